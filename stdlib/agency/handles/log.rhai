@@ -134,8 +134,12 @@ fn Log.append(payload, options) {
 fn Log.entry(index) { this.entry(index, #{}) }
 fn Log.entry(index, options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
-    let fetch = |log| requests::to_server(established_leader(log), "GET", route(log, `entry/${index}`), #{});
-    run_read(this, options, fetch).result?.payload
+
+    run_read(this, options, |log| {
+        let server = established_leader(log);
+        let fetch = || requests::to_server(server, "GET", route(log, `entry/${index}`), #{});
+        requests::idempotent(options, fetch).result?.payload
+    })
 }
 
 /// Adds a DB-server as a follower.

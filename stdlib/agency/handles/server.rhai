@@ -13,6 +13,7 @@
 //! ```
 
 import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/requests" as requests;
 
 const FAIL_POINTS_PATH = "/_admin/debug/failat";
 
@@ -85,7 +86,8 @@ fn Server.remove(options) {
 fn Server.supports_fail_points() { this.supports_fail_points(#{}) }
 fn Server.supports_fail_points(options) {
     let options = errors::check_options(options, global::REQUEST_OPTIONS);
-    this.request("GET", global::FAIL_POINTS_PATH, options).body == "true"
+    let server = this;
+    requests::idempotent(options, || server.request("GET", global::FAIL_POINTS_PATH, options)).body == "true"
 }
 
 /// Sets a failure point: the server fails whenever it reaches that point in its code.
@@ -156,7 +158,7 @@ private fn fail_point_path(point) {
 
 /// Sends a request about failure points, and returns the body of the response.
 private fn fail_point_request(server, method, path, options) {
-    let response = server.request(method, path, options);
+    let response = requests::idempotent(options, || server.request(method, path, options));
     let context = #{ server: server.name, code: response.code, body: response.body };
 
     if response.code in [404, 405, 501] {

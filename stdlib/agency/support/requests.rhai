@@ -38,6 +38,9 @@ fn once(server, method, path, options) {
     }
 }
 
+/// Returns the result of `send`, which sends an idempotent request to one server, and repeats it once if it is lost.
+fn idempotent(options, send) { wait::retry(send, #{ label: "a response", attempts: 2, timeout: options.timeout }) }
+
 /// Like `to_server`, for the first coordinator that can be reached.
 ///
 /// Errors: `cluster.no_coordinator` if none is running; those of `to_server`.

@@ -183,6 +183,11 @@ impl ClientError {
         }
     }
 
+    /// Returns whether another attempt may succeed.
+    pub(super) fn is_temporary(&self) -> bool {
+        crate::is_temporary(self.kind(), self.status())
+    }
+
     /// HTTP status of the underlying response.
     pub fn status(&self) -> Option<u16> {
         match self {

@@ -54,7 +54,16 @@ impl AgencyClient {
         }
 
         let call = ApiCall::get_within("/_admin/time", HEALTH_TIMEOUT);
-        let body = match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
+        let endpoints = &self.inner.endpoints;
+        let first = endpoints.current();
+        let mut response = finish(self.request_agent(&first, &call));
+        // Any agent has the time. But most callers can do without it, so they do not wait for more than two.
+        if response.as_ref().is_err_and(ClientError::is_temporary) {
+            endpoints.rotate(&first);
+            response = finish(self.request_agent(&endpoints.current(), &call));
+        }
+
+        let body = match response {
             Ok(response) => response.json().unwrap_or_default(),
             Err(error @ ClientError::Stopped(_)) => return Err(error),
             Err(_) => return Ok(None),

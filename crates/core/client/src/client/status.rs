@@ -93,7 +93,11 @@ impl AgencyClient {
                     recipient: Identity::Agent(id.to_owned()),
                     ..call
                 };
-                finish(self.request_agent(&self.agent_endpoint(id)?, &call))
+                let endpoint = self.agent_endpoint(id)?;
+                match finish(self.request_agent(&endpoint, &call)) {
+                    Err(ClientError::ConnectionReset { .. }) => finish(self.request_agent(&endpoint, &call)),
+                    response => response,
+                }
             }
             None => finish(self.request(&call, &self.budget())),
         }

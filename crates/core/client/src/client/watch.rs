@@ -17,7 +17,7 @@ use super::response::{parse, truncated};
 use super::retry::ApiCall;
 use super::{AgencyClient, ClientError, Result, RetryBudget, finish};
 use crate::agent_config::CONFIG_PATH;
-use crate::{is_temporary, log};
+use crate::log;
 
 /// Maximum duration of a long poll on an agent.
 pub(super) const MAX_POLL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -279,7 +279,7 @@ impl AgencyClient {
         let control = self.control();
         let mut has_warned = false;
         while let Err(error) = &result
-            && (is_temporary(error.kind(), error.status()) || matches!(error, ClientError::LeaderOutOfReach { .. }))
+            && (error.is_temporary() || matches!(error, ClientError::LeaderOutOfReach { .. }))
             && !control.clamp(total.remaining()).is_zero()
         {
             if has_warned {

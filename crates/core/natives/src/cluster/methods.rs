@@ -82,16 +82,22 @@ fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHa
         .collect())
 }
 
-/// Sends a request to a server and returns the JSON body of the response.
+/// Sends an idempotent request to a server, again if the connection breaks, and returns the JSON body of the response.
 ///
 /// # Errors
 /// `cluster.refused` for any status but 200, and `json.malformed` if the body cannot be parsed.
 pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option<&Value>, run: &Run) -> Result<Value> {
     run.check_send_to_arangodb(method, path)?;
-    let response = server
-        .cluster()
-        .request(server.name(), method, path, body, REQUEST_TIMEOUT)
-        .map_err(cluster_error)?;
+    let attempt = || {
+        server
+            .cluster()
+            .request(server.name(), method, path, body, REQUEST_TIMEOUT)
+    };
+    let response = match attempt() {
+        Err(error) if matches!(error.kind(), "http.broken" | "http.closed" | "http.truncated") => attempt(),
+        response => response,
+    };
+    let response = response.map_err(cluster_error)?;
 
     if response.status != 200 {
         let name = server.name();
