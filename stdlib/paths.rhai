@@ -1,4 +1,4 @@
-//! Paths in the agency's tree, for the commands that read keys.
+//! Paths in the agency's tree.
 
 /// Splits a key into its segments, without empty ones.
 ///
@@ -10,6 +10,25 @@
 /// ```
 fn segments(key) {
     key.split("/").filter(|segment| segment != "")
+}
+
+/// Returns a path from the root; one that does not begin with `/` is relative to `/arango`.
+fn absolute(path) { if path.starts_with("/") { path } else { "/arango/" + path } }
+
+/// Throws an error of this `kind` if a path has an empty key. Agents ignore one, so a write would hit its parent.
+///
+/// `paths::check_keys(path: string, kind: string) -> ()`
+///
+/// ```rhai
+/// import "<stdlib>/paths" as paths;
+/// paths::check_keys("/Target/ToDo/1", "usage.path");
+/// assert::throws(|| paths::check_keys("Target/ToDo/", "usage.path"), "usage.path");
+/// ```
+fn check_keys(path, kind) {
+    if path == "" || path.ends_with("/") || path.contains("//") {
+        let message = `the path '${path}' has an empty key: name each key; is a variable unset?`;
+        throw errors::of_kind(kind, message, #{ path: path });
+    }
 }
 
 /// Looks up a path in a tree; paths are relative to `/arango` unless they begin with `/`.
@@ -25,10 +44,8 @@ fn segments(key) {
 /// assert(!paths::find(tree, "Target/Nothing").exists);
 /// ```
 fn find(tree, path) {
-    let absolute = if path.starts_with("/") { path } else { "/arango/" + path };
-
     let value = tree;
-    for key in segments(absolute) {
+    for key in segments(absolute(path)) {
         if type_of(value) != "map" || key !in value {
             return #{ exists: false, value: () };
         }

@@ -3,6 +3,8 @@
 //!     import "<stdlib>/transactions" as transactions;
 //!     transactions::send(agency::current(), [[#{ "Target/Note": 1 }]], #{ undo: "undo.json" });
 
+import "<stdlib>/paths" as paths;
+
 const MAX_SHOWN_CHARS = 200;
 const MAX_SHOWN_LOSSES = 5;
 
@@ -33,25 +35,6 @@ fn change_lines(changes) {
             `would change ${change.path}: ${before} -> ${after}`
         }
     })
-}
-
-/// Rejects a path that may name a parent of the intended key because a shell variable was unset.
-///
-/// `transactions::check_path(path: string) -> ()`
-///
-/// Errors: `usage.path` if the path is empty, ends with a slash, or contains two in a row.
-///
-/// ```rhai
-/// import "assert" as assert;
-/// import "<stdlib>/transactions" as transactions;
-/// transactions::check_path("Target/ToDo/1");
-/// assert::throws(|| transactions::check_path("Target/ToDo/"), "usage.path");
-/// ```
-fn check_path(path) {
-    if path == "" || path.ends_with("/") || path.contains("//") {
-        let message = `the path '${path}' has an empty segment: name each key; is a variable unset?`;
-        throw errors::of_kind("usage.path", message, #{ path: path });
-    }
 }
 
 /// Sends transactions unless data would be lost, or shows what they would change.
@@ -87,7 +70,7 @@ fn send(agency, transactions, options) {
 
     for transaction in transactions {
         for part in transaction.filter(|part| type_of(part) == "map") {
-            for path in part.keys() { check_path(path); }
+            for path in part.keys() { paths::check_keys(path, "usage.path"); }
         }
     }
 

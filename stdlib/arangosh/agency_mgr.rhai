@@ -2,6 +2,7 @@
 //!
 //! Keys are relative to `/arango/`, except in the bodies of `call`, `write` and `transact`. Requests go to the leader.
 //! Any status but 200 throws, even for a failed precondition. The id of a log is a number or a string of digits.
+//! Unlike the original, `set` and the other writes of one key refuse an empty key, as in `Target/Failed/`.
 //!
 //! ```rhai
 //! import "arangosh/agency_mgr" as agencyMgr;
@@ -16,6 +17,7 @@ import "<stdlib>/arangosh/support/logs" as logs;
 import "<stdlib>/arangosh/support/operations" as operations;
 import "<stdlib>/arangosh/support/servers" as servers;
 import "<stdlib>/arangosh/support/values" as values;
+import "<stdlib>/paths" as paths;
 
 const DEFAULT_MAX_TRIES = 240;
 
@@ -110,7 +112,7 @@ fn transact(body) { call_("transact", body) }
 /// Reads a key and returns the tree from the root, which has `arango`.
 ///
 /// `agency_mgr::get(key: string) -> Object`
-fn get(key) { call_("read", [["/arango/" + key]])[0] }
+fn get(key) { call_("read", [["/arango/" + js::text(key)]])[0] }
 
 /// Same as `get`.
 ///
@@ -145,7 +147,7 @@ fn increaseVersion(key) { write_key(key, #{ op: "increment" }) }
 /// Adds to a key atomically and returns its previous value.
 ///
 /// `agency_mgr::casValue(key: string, delta: integer) -> integer`
-fn casValue(key, delta) { servers::agency().increment("/arango/" + key, delta) - delta }
+fn casValue(key, delta) { servers::agency().increment(writable_path(key), delta) - delta }
 
 /// Reserves ids: adds to `Sync/LatestID` and returns its previous value.
 ///
@@ -225,7 +227,7 @@ fn getDbServers() { js::map(servers::with_role("dbserver"), "id") }
 /// Returns the reboot id of a server.
 ///
 /// `agency_mgr::getServerRebootId(id: string) -> integer | ()`
-fn getServerRebootId(id) { getAt(`Current/ServersKnown/${id}/rebootId`) }
+fn getServerRebootId(id) { getAt(`Current/ServersKnown/${js::text(id)}/rebootId`) }
 
 /// Increments the reboot id of a server and returns the new one.
 ///
@@ -237,12 +239,12 @@ fn bumpServerRebootId(id) { cluster::current().find(id).bump_reboot_id() }
 /// Returns the entry of a server in `Current/DBServers`; undefined if there is none.
 ///
 /// `agency_mgr::isDBServerInCurrent(id: string) -> any`
-fn isDBServerInCurrent(id) { getAt("Current/DBServers/" + id) }
+fn isDBServerInCurrent(id) { getAt("Current/DBServers/" + js::text(id)) }
 
 /// Returns whether a server has the given health status.
 ///
 /// `agency_mgr::checkServerHealth(id: string, status: string) -> boolean`
-fn checkServerHealth(id, status) { js::identical(getAt(`Supervision/Health/${id}/Status`), status) }
+fn checkServerHealth(id, status) { js::identical(getAt(`Supervision/Health/${js::text(id)}/Status`), status) }
 
 /// Returns whether the health status of a server is GOOD.
 ///
@@ -264,19 +266,19 @@ fn removeServerFromAgency(id) {
         cluster::current().find(id).remove();
     } catch (error) {
         let is_unknown = errors::normalize(error).kind == "cluster.unknown_server";
-        if !is_unknown || servers::agency().exists(`Supervision/Health/${id}`) { throw; }
+        if !is_unknown || servers::agency().exists(`Supervision/Health/${js::text(id)}`) { throw; }
     }
 }
 
 /// Sets `Testing/NAME/Begin` to the current time.
 ///
 /// `agency_mgr::registerAgencyTestBegin(name: string) -> ()`
-fn registerAgencyTestBegin(name) { set(`Testing/${name}/Begin`, time::iso8601()); }
+fn registerAgencyTestBegin(name) { mark_test(name, "Begin"); }
 
 /// Sets `Testing/NAME/End` to the current time.
 ///
 /// `agency_mgr::registerAgencyTestEnd(name: string) -> ()`
-fn registerAgencyTestEnd(name) { set(`Testing/${name}/End`, time::iso8601()); }
+fn registerAgencyTestEnd(name) { mark_test(name, "End"); }
 
 /// Calls `check` with this manager until it returns true or undefined. Returning an Error means "not yet".
 ///
@@ -556,10 +558,22 @@ fn createTermSpecification(term, participants, leader) {
     js::object(specs::term(cluster::current(), term, leader))
 }
 
+/// Returns the path of a key. As in JavaScript, undefined becomes "undefined", where Rhai would write nothing.
+private fn writable_path(key) {
+    let text = js::text(key);
+    paths::check_keys(text, "argument.invalid");
+    "/arango/" + paths::segments(text).join("/")
+}
+
+/// The name of a test may be an absolute path, whose first slash is not a slip.
+private fn mark_test(name, mark) {
+    set(`Testing/${paths::segments(js::text(name)).join("/")}/${mark}`, time::iso8601())
+}
+
 /// Applies one operation, such as `#{ op: "delete" }`, to a key below `/arango/`.
 private fn write_key(key, operation) {
     let operations = js::object();
-    operations["/arango/" + key] = operation;
+    operations[writable_path(key)] = operation;
     write([[operations]])
 }
 

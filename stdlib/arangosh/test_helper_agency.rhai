@@ -19,7 +19,7 @@ fn get(key, token) {
     }
 
     let agency = agency::connect(#{ endpoints: servers::agency().endpoints(), jwt_token: token });
-    js::value(agency.read("/arango/" + key))
+    js::value(agency.read("/arango/" + js::text(key)))
 }
 
 /// Sets a key and returns `results`.

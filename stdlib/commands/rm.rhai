@@ -1,6 +1,7 @@
 //! agencysh rm: removes keys from the agency.
 
 import "<stdlib>/output" as output;
+import "<stdlib>/paths" as paths;
 import "<stdlib>/transactions" as transactions;
 
 fn command() {
@@ -34,7 +35,7 @@ fn main(args) {
     let agency = agency::current();
     let operations = #{};
     for path in args.path {
-        transactions::check_path(path);
+        paths::check_keys(path, "usage.path");
         if !agency.exists(path) {
             term::note(`key not found: '${path}'`);
             return 1;

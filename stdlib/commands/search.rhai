@@ -41,7 +41,7 @@ fn main(args) {
         let entry = paths::find(tree, path);
         if !entry.exists { continue; }
 
-        let absolute = if path.starts_with("/") { path } else { "/arango/" + path };
+        let absolute = paths::absolute(path);
         let start = paths::segments(absolute).map(|segment| "/" + segment).join("");
         rows += find_matches(start, entry.value, text.to_lower());
     }

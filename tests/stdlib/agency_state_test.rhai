@@ -62,3 +62,18 @@ fn test_errors_name_the_request() {
     let error = assert::throws(|| agencyMgr::write([[#{ "/.agency": 1 }]]), "agency.forbidden");
     assert::equal([error.code, error.context.op, error.context.key], [403, "write", "/.agency"]);
 }
+
+fn test_agency_mgr_turns_a_key_into_text_and_refuses_an_empty_one() {
+    agencyMgr::set("/Test/kept", 1);
+    agencyMgr::set((), 2);
+    assert::equal(agency::current().get("undefined"), 2);
+    agencyMgr::remove(());
+
+    for key in ["", "/", "Test/", "Test//kept"] {
+        assert::throws(|| agencyMgr::remove(key), "argument.invalid");
+        assert::throws(|| agencyMgr::set(key, 0), "argument.invalid");
+        assert::throws(|| agencyMgr::increaseVersion(key), "argument.invalid");
+        assert::throws(|| agencyMgr::casValue(key, 1), "argument.invalid");
+    }
+    assert::equal(agencyMgr::getAt("Test/kept"), 1);
+}

@@ -54,6 +54,12 @@ impl Agency {
         absolute
     }
 
+    /// As [`Self::path`], but refuses an empty key, which that function would drop.
+    fn writable_path(&self, py: Python<'_>, path: &str) -> PyResult<String> {
+        AgencyClient::writable_path(path).map_err(|error| errors::from_client(py, error))?;
+        Ok(self.path(path))
+    }
+
     /// Takes a client for one operation.
     ///
     /// # Errors
@@ -126,7 +132,7 @@ impl Agency {
     ///
     ///     agency.set("Target/Jobs/1", {"type": "moveShard", "shard": "s1"})
     fn set(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>) -> PyResult<u64> {
-        let path = self.path(path);
+        let path = self.writable_path(py, path)?;
         let value = argument("value", value)?;
         self.run(py, |client| client.set(&path, value))
     }
@@ -135,7 +141,7 @@ impl Agency {
     ///
     ///     agency.remove("Target/Jobs/1")
     fn remove(&self, py: Python<'_>, path: &str) -> PyResult<u64> {
-        let path = self.path(path);
+        let path = self.writable_path(py, path)?;
         self.run(py, |client| client.remove(&path))
     }
 
@@ -147,7 +153,7 @@ impl Agency {
     ///     if agency.cas("Target/Leader", None, "A"):
     ///         ...
     fn cas(&self, py: Python<'_>, path: &str, old: &Bound<'_, PyAny>, new: &Bound<'_, PyAny>) -> PyResult<bool> {
-        let path = self.path(path);
+        let path = self.writable_path(py, path)?;
         let old = optional_argument("old", old)?;
         let new = optional_argument("new", new)?;
         self.run(py, |client| client.cas(&path, old, new))
@@ -161,7 +167,7 @@ impl Agency {
     ///     agency.update("Target/Counter", lambda n: (n or 0) + 1)
     #[pyo3(signature = (path, r#fn))]
     fn update<'py>(&self, py: Python<'py>, path: &str, r#fn: Py<PyAny>) -> PyResult<Bound<'py, PyAny>> {
-        let path = self.path(path);
+        let path = self.writable_path(py, path)?;
         let value = self.run(py, |client| {
             client.update(&path, |old: Option<&Value>| {
                 attach_unless_exiting(|py| updated_value(r#fn.bind(py), old))?
@@ -178,7 +184,7 @@ impl Agency {
     ///     agency.increment("Plan/Version")
     #[pyo3(signature = (path, step=1))]
     fn increment(&self, py: Python<'_>, path: &str, step: i64) -> PyResult<i64> {
-        let path = self.path(path);
+        let path = self.writable_path(py, path)?;
         self.run(py, |client| client.increment(&path, step))
     }
 
@@ -186,7 +192,7 @@ impl Agency {
     ///
     ///     agency.push("Target/Todo", "s1")
     fn push(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>) -> PyResult<u64> {
-        let path = self.path(path);
+        let path = self.writable_path(py, path)?;
         let value = argument("value", value)?;
         self.run(py, |client| client.push(&path, value))
     }

@@ -185,3 +185,13 @@ def test_agents_report_their_configuration() -> None:
         with pytest.raises(agencysh.AgencyshError) as raised:
             agency.config("nobody")
         assert raised.value.kind == "agency.unknown_agent"
+
+
+@pytest.mark.parametrize("path", ["", "/", "jobs/", "jobs//1"])
+def test_a_write_refuses_an_empty_key(agency: Agency, path: str) -> None:
+    agency.set("jobs/1", True)
+    with pytest.raises(Exception, match="empty key"):
+        agency.remove(path)
+    with pytest.raises(Exception, match="empty key"):
+        agency.set(path, 1)
+    assert agency.get("jobs") == {"1": True}

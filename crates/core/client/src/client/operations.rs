@@ -1,6 +1,6 @@
 //! A method for each everyday operation.
 //!
-//! Paths are relative to `/arango` unless they begin with `/`.
+//! Paths are relative to `/arango` unless they begin with `/`. The methods that write refuse an empty key.
 //!
 //! Most methods are a single read or a single transaction. Those whose write depends on the current value, such as
 //! `update` and `unique_id`, share the compare-and-swap loop in `swap_with_retries`. The parsers for transactions as
@@ -69,6 +69,20 @@ impl AgencyClient {
     /// [`ClientError`].
     pub fn exists(&self, path: &str) -> Result<bool> {
         self.get(path).map(|value| value.is_some())
+    }
+
+    /// Returns the absolute form of a path that is to be written.
+    ///
+    /// # Errors
+    /// [`ClientError::BadArgument`] if a key is empty. Agents ignore such a key, so the write would hit its parent.
+    pub fn writable_path(path: &str) -> Result<String> {
+        let keys = path.strip_prefix('/').unwrap_or(path);
+        if keys.split('/').any(str::is_empty) {
+            return Err(bad_argument(format!(
+                "the path '{path}' has an empty key: name each key; is a variable unset?"
+            )));
+        }
+        Ok(absolute_path(path))
     }
 
     /// Replaces the value at a path; returns the log index.
@@ -162,7 +176,7 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn cas(&self, path: &str, old: Option<Value>, new: Option<Value>) -> Result<bool> {
-        let path = &absolute_path(path);
+        let path = &Self::writable_path(path)?;
         let old = old.filter(|old| !old.is_null());
         let change = match new {
             None | Some(Value::Null) => Transaction::new().delete(path),
@@ -229,7 +243,7 @@ impl AgencyClient {
         path: &str,
         mut compute: impl FnMut(Option<&Value>) -> Result<(T, Option<Transaction>), E>,
     ) -> Result<T, E> {
-        let path = absolute_path(path);
+        let path = Self::writable_path(path)?;
         let budget = self.budget();
 
         let mut tries = 0;
@@ -251,7 +265,7 @@ impl AgencyClient {
 
     /// Applies one operator; returns the log index.
     fn apply_operation(&self, path: &str, operation: Value) -> Result<u64> {
-        let path = absolute_path(path);
+        let path = Self::writable_path(path)?;
         let index = self.apply(&path, Transaction::new().operation(&path, operation))?;
         index.ok_or(ClientError::OperationFailed { path })
     }

@@ -158,8 +158,8 @@ pub mod natives {
     ///
     /// As for `get`, a path is relative to `/arango` unless it starts with `/`. A value never expires: the agency of
     /// ArangoDB 3.12 ignores a `ttl`.
-    /// Errors: `agency.forbidden` (11), `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for
-    /// `get`.
+    /// Errors: `argument.invalid` (10) for a path with an empty key, such as "Shop/"; `agency.forbidden` (11),
+    /// `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for `get`.
     /// arangosh equivalent: `agencyMgr.set`.
     ///
     /// ```rhai
