@@ -77,3 +77,13 @@ fn test_agency_mgr_turns_a_key_into_text_and_refuses_an_empty_one() {
     }
     assert::equal(agencyMgr::getAt("Test/kept"), 1);
 }
+
+fn test_shift_and_pop_return_what_they_have_removed() {
+    let agency = agency::current();
+    agency.set("Test/work", #{ queue: [7001, 7002] });
+
+    assert::equal([agency.pop("Test/work/queue"), agency.shift("Test/work/queue")], [7002, 7001]);
+    assert::equal([agency.pop("Test/work/queue"), agency.shift("Test/work/missing")], [(), ()]);
+    assert::throws(|| agency.shift("Test/work"), "argument.invalid");
+    assert::equal(agency.get("Test/work"), #{ queue: [] });
+}

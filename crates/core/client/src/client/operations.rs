@@ -128,12 +128,12 @@ impl AgencyClient {
         self.apply_operation(path, json!({"op": "push", "new": value}))
     }
 
-    /// Removes the last element of the array at a path; returns the log index.
+    /// Removes the last element of the array at a path, and returns it; `None` if the array is empty or missing.
     ///
     /// # Errors
-    /// [`ClientError`].
-    pub fn pop(&self, path: &str) -> Result<u64> {
-        self.apply_operation(path, json!({"op": "pop"}))
+    /// [`ClientError::BadArgument`] for another value, and [`ClientError::CasExhausted`] if others keep changing it.
+    pub fn pop(&self, path: &str) -> Result<Option<Value>> {
+        self.take_element(path, "pop", <[Value]>::last)
     }
 
     /// Inserts at the front of the array at a path; returns the log index.
@@ -144,12 +144,33 @@ impl AgencyClient {
         self.apply_operation(path, json!({"op": "prepend", "new": value}))
     }
 
-    /// Removes the first element of the array at a path; returns the log index.
+    /// Removes the first element of the array at a path, and returns it; `None` if the array is empty or missing.
     ///
     /// # Errors
-    /// [`ClientError`].
-    pub fn shift(&self, path: &str) -> Result<u64> {
-        self.apply_operation(path, json!({"op": "shift"}))
+    /// [`ClientError::BadArgument`] for another value, and [`ClientError::CasExhausted`] if others keep changing it.
+    pub fn shift(&self, path: &str) -> Result<Option<Value>> {
+        self.take_element(path, "shift", <[Value]>::first)
+    }
+
+    /// Applies an operator that removes the element that `choose` finds. The agency does not report the element, so it
+    /// is read first, and the array must not change in between.
+    fn take_element(
+        &self,
+        path: &str,
+        operator: &str,
+        choose: fn(&[Value]) -> Option<&Value>,
+    ) -> Result<Option<Value>> {
+        self.check_writable()?;
+        self.swap_with_retries(path, |current| match current {
+            Some(Value::Array(elements)) if !elements.is_empty() => {
+                let removal = Transaction::new().operation(absolute_path(path), json!({ "op": operator }));
+                Ok((choose(elements).cloned(), Some(removal)))
+            }
+            None | Some(Value::Null | Value::Array(_)) => Ok((None, None)),
+            Some(_) => Err(bad_argument(format!(
+                "{operator} needs an array, and the value of '{path}' is not one"
+            ))),
+        })
     }
 
     /// Removes all elements that equal `element` from the array at a path; returns the log index.

@@ -234,22 +234,23 @@ pub mod natives {
         })
     }
 
-    /// Removes the last element of the array at a path and returns the log index.
+    /// Removes the last element of the array at a path and returns it; `()` if the array is empty or missing.
     ///
-    /// `agency.pop(path: string, options?: map) -> integer`
+    /// `agency.pop(path: string, options?: map) -> any`
     ///
-    /// Errors: as for `set`.
+    /// This is a compare-and-swap of the array that is repeated after a conflict, so each element goes to one client.
+    /// Errors: `argument.invalid` (10) for a value that is not an array; `agency.cas_exhausted` (412); as for `set`.
     /// arangosh equivalent: operator `pop`.
     ///
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/queue", ["Ada", "Bob"]);
-    /// agency.pop("Shop/queue");
+    /// assert::equal(agency.pop("Shop/queue"), "Bob");
     /// assert::equal(agency.get("Shop/queue"), ["Ada"]);
     /// ```
-    fn pop(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
+    fn pop(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
-            Ok(to_int(agency.pop(path).during("pop", path)?))
+            Ok(agency.pop(path).during("pop", path)?.map_or(Dynamic::UNIT, from_json))
         })
     }
 
@@ -272,22 +273,26 @@ pub mod natives {
         })
     }
 
-    /// Removes the first element of the array at a path and returns the log index.
+    /// Removes the first element of the array at a path and returns it; `()` if the array is empty or missing.
     ///
-    /// `agency.shift(path: string, options?: map) -> integer`
+    /// `agency.shift(path: string, options?: map) -> any`
     ///
-    /// Errors: as for `set`.
+    /// This is a compare-and-swap of the array that is repeated after a conflict, so each element goes to one client.
+    /// Errors: `argument.invalid` (10) for a value that is not an array; `agency.cas_exhausted` (412); as for `set`.
     /// arangosh equivalent: operator `shift`.
     ///
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/queue", ["Ada", "Bob"]);
-    /// agency.shift("Shop/queue");
+    /// assert::equal(agency.shift("Shop/queue"), "Ada");
     /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
-    fn shift(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
+    fn shift(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
-            Ok(to_int(agency.shift(path).during("shift", path)?))
+            Ok(agency
+                .shift(path)
+                .during("shift", path)?
+                .map_or(Dynamic::UNIT, from_json))
         })
     }
 
