@@ -87,3 +87,13 @@ fn test_shift_and_pop_return_what_they_have_removed() {
     assert::throws(|| agency.shift("Test/work"), "argument.invalid");
     assert::equal(agency.get("Test/work"), #{ queue: [] });
 }
+
+fn test_update_keeps_the_hidden_keys_that_it_has_not_seen() {
+    let agency = agency::current();
+    agency.set("Test/shop", #{ ".key": 1, gone: 2, till: #{ ".code": 3, coins: 4 } });
+
+    agency.update("Test/shop", |shop| #{ till: #{ notes: shop.till.coins } });
+
+    assert::equal(agency.get("Test/shop"), #{ till: #{ notes: 4 } });
+    assert::equal([agency.get("Test/shop/.key"), agency.get("Test/shop/till/.code")], [1, 3]);
+}

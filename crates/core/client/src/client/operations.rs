@@ -6,7 +6,7 @@
 //! `update` and `unique_id`, share the compare-and-swap loop in `swap_with_retries`. The parsers for transactions as
 //! scripts write them are here as well.
 
-use agencysh_model::paths;
+use agencysh_model::{is_valid_key, paths};
 use agencysh_store::{absolute_path, segments};
 use serde_json::{Map, Value, json};
 
@@ -248,7 +248,10 @@ impl AgencyClient {
     ) -> Result<Option<Value>, E> {
         self.swap_with_retries(path, |old| {
             let new = change(old)?;
-            let write = new.as_ref().map(|new| assignment(path, new));
+            let edits = new
+                .as_ref()
+                .map(|new| add_edits(Transaction::new(), &absolute_path(path), old, new));
+            let write = edits.filter(|edits| !edits.is_empty());
             let value_afterwards = new.or_else(|| old.cloned());
             Ok((value_afterwards, write))
         })
@@ -387,6 +390,24 @@ struct CounterUpdate<N> {
 
 fn assignment(path: &str, value: &Value) -> Transaction {
     Transaction::new().set(absolute_path(path), value)
+}
+
+/// Adds the operations that turn `old` into `new`. An object is edited member by member: a read omits its hidden keys,
+/// which begin with a dot, so replacing it as a whole would delete them.
+fn add_edits(mut edits: Transaction, path: &str, old: Option<&Value>, new: &Value) -> Transaction {
+    match (old, new) {
+        (Some(old), new) if old == new => edits,
+        (Some(Value::Object(old)), Value::Object(new)) if old.keys().chain(new.keys()).all(|key| is_valid_key(key)) => {
+            for removed in old.keys().filter(|key| !new.contains_key(*key)) {
+                edits = edits.delete(format!("{path}/{removed}"));
+            }
+            for (key, value) in new {
+                edits = add_edits(edits, &format!("{path}/{key}"), old.get(key), value);
+            }
+            edits
+        }
+        _ => edits.set(path, new),
+    }
 }
 
 fn invalid_transaction(reason: &str) -> ClientError {
