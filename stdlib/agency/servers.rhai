@@ -76,6 +76,7 @@ fn set_maintenance(on, options) {
 /// ```
 fn rolling_restart() { rolling_restart(#{}) }
 fn rolling_restart(options) {
+    operation::refuse_unit(options, "roles");
     let options = errors::check_options(options, #{
         roles: #{ type: "array", "default": global::ROLES_IN_START_ORDER },
         upgrade: #{ type: "boolean", "default": false },
@@ -92,7 +93,7 @@ fn rolling_restart(options) {
             throw errors::of_kind("cluster.not_ours", "only the harness that started these servers can upgrade them");
         }
 
-        let servers = options.roles.map(|role| cluster.servers(role)).flat();
+        let servers = options.roles.map(|role| cluster.servers(`${role}`)).flat();
         cluster.wait_until_healthy(limit);
         servers
     };

@@ -9,18 +9,27 @@
 
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
+import "<stdlib>/paths" as paths;
+
+// The keys of a condition (agency-protocol.md §4.1).
+const OPERATORS = [
+    "old", "oldNot", "oldEmpty", "isArray", "in", "notin", "intersectionEmpty", "can-read-lock", "can-write-lock",
+    "is-read-locked", "is-write-locked",
+];
 
 /// Applies changes in one transaction, and returns its log index; throws if one of the `preconditions` fails.
 ///
 /// `state::update(changes: map, options?: map) -> integer`
 ///
-/// `changes` maps paths to values, or to operations such as `#{ op: "delete" }`.
+/// `changes` maps paths to values, or to operations such as `#{ op: "delete" }`. Among the `preconditions`, a map is
+/// a condition only if it has keys, and all of them are operators of the agency. Any other map is an expected value.
 /// Option `bump: array = []`: the paths of versions to increment.
 /// Option `preconditions: map = {}`: maps paths to expected values, or to conditions such as `#{ oldEmpty: true }`.
 /// Option `timeout: seconds = 120`.
 /// Option `cluster: Cluster`: the current one by default.
 /// Errors: `agency.precondition_failed`, whose context lists the failed paths in `failed`; `agency.not_applied` if the
-/// agency rejects an operation; those of `agency.write`.
+/// agency rejects an operation; `argument.invalid` for a path that has an empty key or is given twice; those of
+/// `agency.write`.
 /// arangosh equivalent: `agencyMgr.set(…)` followed by `agencyMgr.increaseVersion(…)`.
 ///
 /// ```rhai
@@ -29,6 +38,7 @@ import "<stdlib>/agency/support/store" as store;
 /// ```
 fn update(changes) { update(changes, #{}) }
 fn update(changes, options) {
+    operation::refuse_unit(options, "preconditions");
     let options = errors::check_options(options, #{
         bump: #{ type: "array", "default": [] },
         preconditions: #{ type: "map", "default": #{} },
@@ -36,7 +46,44 @@ fn update(changes, options) {
         cluster: "Cluster",
     });
 
+    if type_of(changes) != "map" {
+        throw errors::of_kind("argument.type", `the changes must be a map, not ${term::compact(changes)}`);
+    }
+    check_paths(changes.keys() + options.bump);
+    check_paths(options.preconditions.keys());
+
+    let conditions = #{};
+    for path in options.preconditions.keys() {
+        conditions[path] = as_condition(options.preconditions[path]);
+    }
+
     operation::write_once("the transaction", options, || {
-        store::commit(options.cluster?.agency() ?? agency::current(), changes, options.bump, options.preconditions)
+        store::commit(options.cluster?.agency() ?? agency::current(), changes, options.bump, conditions)
     })
+}
+
+/// A transaction has one operation and one condition for each path, so a second one would replace the first.
+private fn check_paths(list) {
+    let seen = #{};
+    for path in list {
+        if type_of(path) != "string" {
+            throw errors::of_kind("argument.type", `a path must be a string, not ${term::compact(path)}`);
+        }
+        paths::check_keys(path, "argument.invalid");
+
+        let absolute = paths::absolute(path);
+        if absolute in seen {
+            throw errors::of_kind("argument.invalid", `the path '${path}' is given twice; leave out one of the two`);
+        }
+        seen[absolute] = true;
+    }
+}
+
+/// Agents take every map for a condition, and an empty one always holds.
+private fn as_condition(given) {
+    if type_of(given) != "map" {
+        return given;
+    }
+    let is_condition = !given.is_empty() && given.keys().all(|key| key in global::OPERATORS);
+    if is_condition { given } else { store::expecting(given) }
 }

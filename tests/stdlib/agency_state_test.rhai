@@ -97,3 +97,19 @@ fn test_update_keeps_the_hidden_keys_that_it_has_not_seen() {
     assert::equal(agency.get("Test/shop"), #{ till: #{ notes: 4 } });
     assert::equal([agency.get("Test/shop/.key"), agency.get("Test/shop/till/.code")], [1, 3]);
 }
+
+fn test_a_map_without_operators_is_an_expected_value() {
+    for value in [#{}, #{ owner: "Ada" }, #{ old: 1, owner: "Ada" }] {
+        let replace = || state::update(#{ "Test/map": #{ other: 1 } }, #{ preconditions: #{ "Test/map": value } });
+        agency::current().remove("Test/map");
+        assert::throws(replace, "agency.precondition_failed");
+
+        agency::current().set("Test/map", value);
+        replace.call();
+        assert::throws(replace, "agency.precondition_failed");
+    }
+}
+
+fn test_a_path_that_is_given_twice_is_refused() {
+    assert::throws(|| state::update(#{ "Test/twice": 7 }, #{ bump: ["/arango/Test/twice"] }), "argument.invalid");
+}

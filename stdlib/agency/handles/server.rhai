@@ -111,12 +111,16 @@ fn Server.fail_at(point, options) {
 /// arangosh equivalent: `instanceManager.debugClearFailAt(point, role, url)`.
 fn Server.clear_fail_at() { this.clear_fail_at(#{}) }
 fn Server.clear_fail_at(point) {
-    if type_of(point) == "map" { this.clear_fail_at((), point) } else { this.clear_fail_at(point, #{}) }
+    if type_of(point) != "map" {
+        return this.clear_fail_at(point, #{});
+    }
+    let options = errors::check_options(point, global::REQUEST_OPTIONS);
+    fail_point_request(this, "DELETE", global::FAIL_POINTS_PATH, options);
+    ()
 }
 fn Server.clear_fail_at(point, options) {
     let options = errors::check_options(options, global::REQUEST_OPTIONS);
-    let path = if point == () { global::FAIL_POINTS_PATH } else { fail_point_path(point) };
-    fail_point_request(this, "DELETE", path, options);
+    fail_point_request(this, "DELETE", fail_point_path(point), options);
     ()
 }
 

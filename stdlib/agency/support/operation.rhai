@@ -43,6 +43,13 @@ fn keep_busy(work, is_over) {
     }
 }
 
+/// Throws if an option is given as `()`. That usually selects the default, which here would widen a change.
+fn refuse_unit(given, name) {
+    if type_of(given) == "map" && name in given && given[name] == () {
+        throw errors::of_kind("argument.type", `the option '${name}' is (); give it a value, or leave it out`);
+    }
+}
+
 /// Returns the cluster given in the options, or else the current one. Finding that one may take a request.
 fn cluster_in(options) { options.cluster ?? cluster::current() }
 

@@ -48,6 +48,11 @@ fn status_of(log) {
     }
 }
 
+/// Returns the precondition that a key has this value, or with `()` that it is missing.
+///
+/// Agents take a missing key for an empty map, so a value also requires that the key exists.
+fn expecting(value) { if value == () { #{ oldEmpty: true } } else { #{ old: value, oldEmpty: false } } }
+
 /// Sends one transaction that also increments `versions`, and returns its log index. It throws as `state::update` does.
 fn commit(agency, changes, versions, preconditions) {
     let context = #{ op: "update", key: changes.keys().join(", ") };

@@ -86,7 +86,7 @@ fn crash(instance) {
 }
 
 private fn clear_now(instance, point) {
-    if_supported(|| instance.clear_fail_at(point));
+    if_supported(|| if point == () { instance.clear_fail_at() } else { instance.clear_fail_at(point) });
 }
 
 /// Calls a function; the result is `()` if the server has no failure points.
