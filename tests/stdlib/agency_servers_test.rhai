@@ -73,3 +73,11 @@ fn test_only_an_existing_reboot_id_is_incremented() {
     assert::throws(|| cluster::current().find("agent1").bump_reboot_id(), "cluster.unknown_server");
     assert::equal(cluster::current().find("agent1").reboot_id(), ());
 }
+
+fn test_a_number_that_is_not_a_signal_kills_nothing() {
+    let server = cluster::current().find("dbserver1");
+    for number in [0, -9, 999, 4294967305] {
+        assert::throws(|| server.kill(number), "argument.invalid");
+    }
+    assert::equal(server.state(), "running");
+}

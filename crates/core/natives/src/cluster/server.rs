@@ -117,8 +117,11 @@ pub mod natives {
     /// assert(agency::current().exists("Current/DBServers/" + dbserver.id));
     /// ```
     fn kill(run: &Run, server: &mut ServerHandle, signal: Option<INT>, options: CallOptions) -> Result<()> {
-        let number = i32::try_from(signal.unwrap_or(Signal::SIGKILL as INT)).unwrap_or_default();
-        act(run, server, &options, Action::Kill(number))
+        let number = signal.unwrap_or(Signal::SIGKILL as INT);
+        let Some(signal) = crate::process::signals::by_number(number) else {
+            bail!("{number} is not a signal that can be sent");
+        };
+        act(run, server, &options, Action::Kill(signal as i32))
     }
 
     /// Kills a server as a crash of its machine would: it loses the data that it has not synced to its disk.

@@ -31,7 +31,7 @@ pub(super) fn parse_pid(pid: INT) -> Result<Option<Pid>> {
     Ok(i32::try_from(pid).ok().map(Pid::from_raw))
 }
 
-fn by_number(number: INT) -> Option<Signal> {
+pub(crate) fn by_number(number: INT) -> Option<Signal> {
     i32::try_from(number)
         .ok()
         .and_then(|number| Signal::try_from(number).ok())
