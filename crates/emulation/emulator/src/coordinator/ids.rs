@@ -45,8 +45,8 @@ impl Coordinator {
         Ok(self.reserve_ids(count, minimum).await?.start)
     }
 
-    /// Reserves `count` ids, none below `minimum`, by a compare-and-swap of the agency's latest id. That is the last id
-    /// already taken: with a latest id of 10 and a count of 3, the result is `11..14` and the latest id becomes 13.
+    /// Reserves `count` ids, none below `minimum`, by a compare-and-swap of `Sync/LatestID`. Despite its name, that is
+    /// the next free id: if it is 10 and the count is 3, the result is `10..13` and it becomes 13.
     async fn reserve_ids(&self, count: u64, minimum: u64) -> ApiResult<Range<u64>> {
         self.read_and_write(|tree| {
             let latest = tree.number(paths::LATEST_ID).ok_or_else(|| {
@@ -54,12 +54,12 @@ impl Coordinator {
                 ApiError::new(ErrorCode::HttpServiceUnavailable, message)
             })?;
 
-            let before = latest.max(minimum.saturating_sub(1));
-            let after = before.checked_add(count).filter(|after| *after <= MAX_ID);
+            let first = latest.max(minimum).max(1);
+            let after = first.checked_add(count).filter(|after| *after <= MAX_ID);
             let after = after.ok_or_else(|| bad_request("no ids are left"))?;
 
             let transaction = Transaction::new().set(paths::LATEST_ID, after);
-            Ok((transaction.when_equal(paths::LATEST_ID, latest), before + 1..after + 1))
+            Ok((transaction.when_equal(paths::LATEST_ID, latest), first..after))
         })
         .await
     }
@@ -84,8 +84,8 @@ mod tests {
         for _ in 0..3 {
             assert!(seen.insert(crdn1.unique_id().await.unwrap()));
             assert!(seen.insert(crdn2.unique_id().await.unwrap()));
-            cluster.apply(Transaction::new().increment(paths::LATEST_ID));
             assert!(seen.insert(cluster.tree().number(paths::LATEST_ID).unwrap()));
+            cluster.apply(Transaction::new().increment(paths::LATEST_ID));
             let first = crdn1.unique_ids(ID_BLOCK_SIZE - 1).await.unwrap();
             assert!(seen.range(first..first + ID_BLOCK_SIZE - 1).next().is_none());
             seen.extend([first, first + ID_BLOCK_SIZE - 2]);
@@ -107,7 +107,7 @@ mod tests {
             cluster.thaw();
         };
         let (id, ()) = tokio::join!(coordinator.unique_id(), thawing);
-        assert_eq!(id.unwrap(), 501);
+        assert_eq!(id.unwrap(), 500);
     }
 
     /// Spec: cluster-model.md §7.2
