@@ -519,3 +519,12 @@ fn the_endpoint_of_an_agent_gives_servers_that_cannot_be_controlled() {
     "#,
     );
 }
+
+#[test]
+fn processes_start_without_a_supervision() {
+    run(r#"
+        let options = #{ backend: "processes", agents: 1, dbservers: 1, coordinators: 0, supervision: false };
+        let cluster = cluster::launch(options + #{ program: program });
+        assert::equal(cluster.find("dbserver1").health(), ());
+    "#);
+}

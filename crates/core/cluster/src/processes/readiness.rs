@@ -24,17 +24,28 @@ pub(super) struct ReadinessProbe {
     auth: ClientAuth,
     /// `None` for a single server.
     agency: Option<AgencyClient>,
+    /// Whether a supervision writes health records.
+    is_supervised: bool,
 }
 
 impl ReadinessProbe {
-    pub(super) fn new(agency: Option<AgencyClient>, ServerAccess { auth, tls, .. }: ServerAccess) -> Result<Self> {
+    pub(super) fn new(
+        agency: Option<AgencyClient>,
+        is_supervised: bool,
+        ServerAccess { auth, tls, .. }: ServerAccess,
+    ) -> Result<Self> {
         let options = HttpOptions {
             timeout: PROBE_TIMEOUT,
             tls,
             ..HttpOptions::default()
         };
         let http = HttpClient::new(options).map_err(agencysh_client::ClientError::from)?;
-        Ok(Self { http, auth, agency })
+        Ok(Self {
+            http,
+            auth,
+            agency,
+            is_supervised,
+        })
     }
 
     /// Returns why a member is not ready, or `None` if it is.
@@ -50,8 +61,7 @@ impl ReadinessProbe {
             };
         }
         let server = &process.status.server;
-        let is_supervised = true;
-        member_problem(self.agency.as_ref()?, server.role, &server.id, is_supervised)
+        member_problem(self.agency.as_ref()?, server.role, &server.id, self.is_supervised)
     }
 
     /// Returns why the system collections are not ready, or `None` if they exist or these servers cannot create them.

@@ -384,7 +384,7 @@ impl ProcessCluster {
         } else {
             Some(self.client(PROBE_TIMEOUT)?)
         };
-        ReadinessProbe::new(agency, self.access()?)
+        ReadinessProbe::new(agency, self.options.launch.supervision, self.access()?)
     }
 
     /// The endpoints of the agents that have been started.
