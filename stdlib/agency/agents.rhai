@@ -21,6 +21,8 @@ const WAIT_OPTIONS = #{
 ///
 /// `agents::wait_until_ready(options?: map) -> Server`
 ///
+/// An agent that is cut off notices that only after its election timeout. So with several agents, the wait takes at
+/// least that long: 5 s by default in ArangoDB.
 /// Option `timeout: seconds = 120`.
 /// Option `cluster: Cluster`: the current one by default.
 /// Errors: those of `wait::poll`; `agency.agent_died`, with `exit_status`, as soon as an agent has stopped or crashed.
@@ -33,7 +35,12 @@ const WAIT_OPTIONS = #{
 fn wait_until_ready() { wait_until_ready(#{}) }
 fn wait_until_ready(options) {
     let options = errors::check_options(options, global::WAIT_OPTIONS);
-    wait_for_common_leader(options, ())
+
+    // With a single attempt, this only puts the steps under one timeout.
+    wait::retry(|| {
+        wait_for_common_leader(options, ()).wait_until_healthy(#{ timeout: options.timeout });
+        wait_for_common_leader(options, ())
+    }, #{ label: "the agents to agree on a leader", attempts: 1, timeout: options.timeout })
 }
 
 /// Forces an election, and returns the new leader once all agents follow it.
@@ -54,17 +61,17 @@ fn elect_new_leader() { elect_new_leader(#{}) }
 fn elect_new_leader(options) {
     let options = errors::check_options(options, global::WAIT_OPTIONS + #{ meanwhile: "function" });
 
-    let limits = #{ cluster: options.cluster, timeout: options.timeout };
     let find_leader = || {
         if operation::controlled_cluster_in(options, ["suspend", "resume"]).servers("agent").len() < 3 {
             throw errors::of_kind("cluster.not_enough_servers", "an election needs at least three agents");
         }
-        wait_until_ready(limits)
+        wait_for_common_leader(options, ())
     };
 
     operation::run_steps("the election", options, find_leader, |leader| loop {
         suspend_until_replaced(leader, options);
-        let successor = wait_until_ready(limits);
+        // Only agents that are in touch can have learnt of this leader, so their agreement is enough.
+        let successor = wait_for_common_leader(options, ());
         if successor != leader {
             return successor;
         }

@@ -138,7 +138,7 @@ fn revive_all(options) {
 
     // Role by role, because no agent is healthy without a quorum, and no other server starts without the agency.
     operation::run_steps("the revival", options, check, |cluster| {
-        global::ROLES_IN_START_ORDER.map(|role| revive(cluster.servers(role), options.timeout)).flat()
+        (global::ROLES_IN_START_ORDER + ["single"]).map(|role| revive(cluster.servers(role), options.timeout)).flat()
     })
 }
 

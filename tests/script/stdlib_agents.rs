@@ -1,8 +1,12 @@
 //! Agency modules against mock agents in virtual time.
 
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use agencysh::{LogLevel, LogRecord};
+use agencysh_cluster::{Action, Backend, Capabilities, Cluster, ClusterError, Role, Server, ServerAccess, State};
+use agencysh_control::RunControl;
 use serde_json::{Value, json as value};
 
 use crate::mock_network::{CLOSED_PORT, MockNetwork};
@@ -139,4 +143,54 @@ fn an_unreachable_coordinator_is_skipped() {
         requests::to_coordinator(cluster, "GET", "/_api/version", #{{}})"#
     );
     assert_eq!(run(&network, &script).0, 7);
+}
+
+/// A deployment of one server, which any action starts.
+struct SingleServer(Mutex<Server>);
+
+impl Backend for SingleServer {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            control: true,
+            ..Capabilities::default()
+        }
+    }
+
+    fn is_single(&self) -> bool {
+        true
+    }
+
+    fn access(&self) -> Result<ServerAccess, ClusterError> {
+        Ok(ServerAccess::default())
+    }
+
+    fn servers(&self, _: &RunControl) -> Result<Vec<Server>, ClusterError> {
+        Ok(vec![self.0.lock().unwrap().clone()])
+    }
+
+    fn act(&self, _: &str, _: &Action, _: &RunControl) -> Result<(), ClusterError> {
+        self.0.lock().unwrap().state = State::Running;
+        Ok(())
+    }
+
+    fn shutdown(&self, _: Duration, _: &RunControl) -> Result<(), ClusterError> {
+        Ok(())
+    }
+}
+
+#[test]
+fn a_single_server_is_revived_and_serves_afterwards() {
+    let network = MockNetwork::new();
+    let requests = AtomicU32::new(0);
+    let starting = network.serve(move |request| {
+        let is_served = request.target.starts_with("/_api/version") || requests.fetch_add(1, Ordering::Relaxed) >= 3;
+        json(if is_served { 200 } else { 503 }, "{}")
+    });
+    let mut server = Server::new("single1".to_owned(), Role::Single, starting.url);
+    server.state = State::Stopped;
+    let cluster = Cluster::new(Arc::new(SingleServer(server.into())), network.control());
+
+    let host = network.host().target(cluster).build().unwrap();
+    let status = host.eval_as::<u16>(r#"servers::revive_all()[0].request("GET", "/_api/collection").code"#);
+    assert_eq!(status.unwrap(), 200);
 }

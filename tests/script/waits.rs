@@ -148,7 +148,7 @@ fn readiness_error(network: &MockNetwork, servers: &[VirtualServer]) -> serde_js
 fn serve_config(network: &MockNetwork, id: &str, leader: &str, acked: bool) -> VirtualServer {
     let acks = if acked { r#""lastAcked":{},"# } else { "" };
     let config = format!(r#"{{"leaderId":"{leader}",{acks}"term":1,"configuration":{{"id":"{id}"}}}}"#);
-    network.serve(move |_| json(200, &config))
+    network.serve(move |request| json(200, if request.method == "POST" { "[{}]" } else { &config }))
 }
 
 /// Spec: M74

@@ -319,12 +319,13 @@ fn Log.drop(options) {
 ///
 /// `log.wait_until_ready(options?: map) -> ()`
 ///
+/// The leader and the quorum must send a heartbeat during the wait, which therefore takes up to a second.
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `agencyMgr.replicatedLogLeaderEstablished`.
 fn Log.wait_until_ready() { this.wait_until_ready(#{}) }
 fn Log.wait_until_ready(options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
-    wait_for(this, `${this} to be ready`, options, |log| status_of(log).problem ?? true)
+    wait_for(this, `${this} to be ready`, options, |status, target| status.problem ?? true)
 }
 
 /// Waits until the log is ready under a leader other than `former`, and returns that server.
@@ -337,9 +338,9 @@ fn Log.wait_for_failover(former) { this.wait_for_failover(former, #{}) }
 fn Log.wait_for_failover(former, options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
 
+    let log = this;
     let successor = ();
-    wait_for(this, `a failover of ${this}`, options, |log| {
-        let status = status_of(log);
+    wait_for(log, `a failover of ${log}`, options, |status, target| {
         if status.leader == store::dbserver_id(log.cluster, former) {
             return `${former} is still the leader`;
         }
@@ -358,19 +359,21 @@ fn Log.wait_until(check) { this.wait_until(check, #{}) }
 fn Log.wait_until(check, options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
 
-    wait_for(this, `a state of ${this}`, options, |log| {
+    let log = this;
+    wait::poll(|| {
         let state = store::read_parts(log);
         if state.target == () && state.plan == () { throw_dropped(log) } else { check.call(state) }
-    })
+    }, options + #{ label: `a state of ${log}`, agency: log.cluster.agency(), watch: store::paths(log) })
 }
 
 /// Returns `action(log)`, which must change nothing: with a `timeout`, it is repeated after temporary errors.
 private fn run_read(log, options, action) { operation::read(log, options, || action.call(log)) }
 
-/// Waits until `check(log)` returns true. Any other result describes the obstacle, for the message of a timeout.
+/// Waits until `check(status, target)` returns true. Any other result describes the obstacle, for a timeout's message.
 private fn wait_for(log, goal, options, check) {
-    let watching = #{ label: goal, agency: log.cluster.agency(), watch: store::paths(log) };
-    wait::poll(|| check.call(log), options + watching)
+    model::wait_for(log.cluster, store::status_paths(log), |model| {
+        check.call(store::status_in(model, log) ?? throw_dropped(log), model.get(store::path(log, "Target")))
+    }, #{ label: goal, timeout: options.timeout })
 }
 
 /// Replaces the Target or the Plan by `change(log, old)`, which is called again after a concurrent write.
@@ -388,9 +391,9 @@ private fn change_part(log, part, options, appointed, change) {
     });
 
     operation::write_once(`the change of ${log}`, options, write, |written| if options.wait {
-        wait_for(log, `${log} to be ready`, #{ timeout: options.timeout }, |log| {
-            let status = status_of(log);
-            let is_led = appointed == () || status.leader == written.leader;
+        wait_for(log, `${log} to be ready`, options, |status, target| {
+            // If another client has appointed another leader since, ours is not going to take over.
+            let is_led = appointed == () || status.leader == written.leader || target?.leader != written.leader;
             status.problem ?? if is_led { true } else { `${appointed} cannot take over as the leader` }
         })
     })

@@ -13,6 +13,9 @@ fn log_handle(cluster, database, id) {
     new_handle("Log", `log ${database}/${id}`, #{ cluster: cluster, database: database, id: id })
 }
 
+/// Returns the path of a part.
+fn path(log, part) { `${part}/ReplicatedLogs/${log.database}/${log.id}` }
+
 /// Lists the paths of the three parts.
 fn paths(log) { ["Target", "Plan", "Current"].map(|part| path(log, part)) }
 
@@ -39,8 +42,13 @@ fn read_part(log, part) {
 }
 
 /// Returns the `problem`, `leader` and so on that `model.logs` gives for a log, or `()` if it has been dropped.
-fn status_of(log) {
-    let model = model::read(log.cluster, paths(log) + shard_paths(`/${log.database}`));
+fn status_of(log) { status_in(model::read(log.cluster, status_paths(log)), log) }
+
+/// Lists the paths on which the status of a log depends.
+fn status_paths(log) { paths(log) + shard_paths(`/${log.database}`) }
+
+/// Like `status_of`, for a model that has been read already.
+fn status_in(model, log) {
     if model.get(`Plan/Databases/${log.database}`) != () {
         // Only this log has been read. If the model does not list it, it is either new and only in Target, or gone.
         let unplanned = #{ problem: "it is not in the Plan", leader: (), term: (), readable: false };
@@ -164,8 +172,6 @@ fn dbserver_id(cluster, server) {
 
 /// Returns the name of a participant for a message, or its id if it has left the cluster.
 fn server_name(log, id) { `${log.cluster.servers("dbserver").find(|server| server.id == id) ?? id}` }
-
-private fn path(log, part) { `${part}/ReplicatedLogs/${log.database}/${log.id}` }
 
 /// Lists the parts of the Plan that describe shards. `suffix` is `/DATABASE`, or empty for all databases.
 private fn shard_paths(suffix) { ["Databases", "Collections", "CollectionGroups"].map(|name| `Plan/${name}${suffix}`) }

@@ -6,6 +6,7 @@
 //! still missing. They run in this order, so that the message names the cause rather than a consequence.
 
 use crate::log::effective_write_concern;
+use crate::words::listed;
 use crate::{Log, Outage, ParticipantFlags, Role, Shard, child_str};
 
 impl<'a> Log<'a> {
@@ -19,7 +20,8 @@ impl<'a> Log<'a> {
             .or_else(|| self.unplanned_request())
             .or_else(|| self.uncommitted_config())
             .or_else(|| self.late_participant())
-            .or_else(|| self.stale_shard())?;
+            .or_else(|| self.stale_shard())
+            .or_else(|| self.unverified_quorum())?;
 
         let reports = self.current.at("supervision/StatusReport").elements();
         let reasons: Vec<&str> = reports.iter().filter_map(|report| child_str(report, "type")).collect();
@@ -148,6 +150,18 @@ impl<'a> Log<'a> {
             status.at("term").number() != Some(term) || status.at("state").string() != Some("ServiceOperational")
         })?;
         Some(format!("{} is not operational in term {term}", self.name_of(late)))
+    }
+
+    /// The records above may be older than a fault, so a leader and a quorum must also have shown that they are alive.
+    fn unverified_quorum(&self) -> Option<String> {
+        let unverified = &self.tree().liveness().unverified;
+        self.outage_if(&mut |id| !self.is_healthy(id) || unverified.contains(id))?;
+
+        let silent = self.healthy_participants().filter(|id| unverified.contains(*id));
+        Some(format!(
+            "there is no new heartbeat of {}",
+            listed(silent.map(|id| self.name_of(id)))
+        ))
     }
 
     /// Coordinators use the servers that a shard lists, which the supervision copies from its log some rounds later.

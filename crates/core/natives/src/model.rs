@@ -9,7 +9,7 @@ use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
-use agencysh_model::{Agents, Change, LivenessReport, Refusal, Server, Shard, Snapshot, Tree, paths};
+use agencysh_model::{Agents, Change, Refusal, Server, Shard, Snapshot, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
@@ -18,7 +18,9 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use crate::agency::{current_client, strings, within_timeout};
+use crate::cluster::wait::{liveness_of, observe_until};
 use crate::dump::{open_dump, read_part};
+use crate::wait::{Wait, WaitAttempt, condition};
 use crate::{cluster_error, source_error};
 
 /// The pause before a change is decided again.
@@ -264,17 +266,9 @@ fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[Immut
     };
     let tree = Tree::new(agency.read_value(&wanted)?);
 
-    let down = cluster
-        .servers_for_diagnosis()
-        .map_err(cluster_error)?
-        .into_iter()
-        .filter(|server| server.state.is_down());
-    let silent = down.filter_map(|server| Some((server.id?, format!("it is {}", server.state))));
+    let servers = cluster.servers_for_diagnosis().map_err(cluster_error)?;
     Ok(Snapshot {
-        tree: tree.with_liveness(LivenessReport {
-            silent: silent.collect(),
-            ..LivenessReport::default()
-        }),
+        tree: tree.with_liveness(liveness_of(&servers)),
         now: agency.cluster_time()?,
         ..Snapshot::default()
     })
@@ -341,6 +335,51 @@ pub mod natives {
             ));
         };
         Ok(super::Model(Arc::new(snapshot)))
+    }
+
+    /// Waits until a function returns true for the model of a cluster. Otherwise it should return the observed state.
+    ///
+    /// `model::wait_for(cluster: Cluster, paths: array, check: function, options?: map) -> ()`
+    ///
+    /// The model has the `paths` and the state of the servers, but not the time. A log in it has a `problem` until its
+    /// leader and a quorum have sent a heartbeat during the wait. The waits of a log are built on this function.
+    /// Option `timeout: seconds = 120`.
+    /// Option `label: string = "the cluster"`: completes "waiting for …" in errors.
+    /// Errors: as for `wait::poll`.
+    ///
+    /// ```rhai
+    /// let paths = ["Target", "Plan", "Current"];
+    /// model::wait_for(cluster::current(), paths, |model| model.logs().all(|log| log.problem == ()));
+    /// ```
+    fn wait_for(
+        ctx: &Call,
+        run: &Run,
+        cluster: Dynamic,
+        paths: Dynamic,
+        check: FnPtr,
+        options: CallOptions,
+    ) -> Result<()> {
+        let cluster = cluster
+            .try_cast::<Cluster>()
+            .ok_or_else(|| NativeError::wrong_type("expected a Cluster"))?;
+        let mut scope = Vec::from(paths::SERVER_STATE.map(str::to_owned));
+        scope.extend(strings(&paths, "a path")?.iter().map(ToString::to_string));
+
+        let wait = Wait::new(run, &options.string("label")?.unwrap_or_default(), &options)?;
+        let scope = |_: &Tree| scope.clone();
+        observe_until(run, &cluster, wait, scope, |seen| {
+            let model = super::Model(Arc::new(Snapshot {
+                tree: seen.tree_with_liveness(),
+                ..Snapshot::default()
+            }));
+            condition(run, || {
+                let verdict: Dynamic = check.call_within_context(ctx, (model,))?;
+                if verdict.as_bool() == Ok(true) {
+                    return Ok(WaitAttempt::Done(()));
+                }
+                Ok(WaitAttempt::NotYet(verdict))
+            })
+        })
     }
 
     /// Changes a cluster by the rules of the commands, and returns the id of the job that does the work, or `()`.

@@ -14,6 +14,7 @@ use std::time::Duration;
 use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, LivenessReport, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, paths};
 use serde_json::{Value as Json, json};
 
+use super::error::bad_argument;
 use super::retry::{ApiCall, RetryBudget};
 use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::{Endpoint, HttpError, Identity, Request};
@@ -189,6 +190,19 @@ impl AgencyClient {
             }
         }
         Ok(())
+    }
+
+    /// Returns whether a server answers a request of the coordinator to which this client is connected.
+    ///
+    /// # Errors
+    /// The coordinator does not relay such a request, or the run was stopped.
+    pub fn answers_coordinator(&self, id: &str) -> Result<bool> {
+        match self.relayed_probe(None, id)? {
+            Liveness::Unknown => Err(bad_argument(format!(
+                "the coordinator does not ask {id} whether it is alive: connect as an administrator, or to an agent"
+            ))),
+            liveness => Ok(liveness == Liveness::Alive),
+        }
     }
 
     /// Lets a coordinator, by default the one that this client uses, ask a server for its version.

@@ -20,6 +20,9 @@ pub(super) const LEADER_STATE_PATH: &str = "/_api/agency/state?redirectToLeader=
 /// Timeout of a health check of one agent.
 pub(super) const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// ArangoDB's default for the longest election timeout.
+const DEFAULT_MAX_PING_SECONDS: f64 = 5.0;
+
 /// Health of one agent.
 #[derive(Debug, Clone, Serialize)]
 pub struct AgentHealth {
@@ -39,6 +42,15 @@ pub struct AgentHealth {
     /// Its response to `GET /_api/agency/config`.
     #[serde(skip)]
     pub(super) config: Value,
+}
+
+impl AgentHealth {
+    /// For how long the agent may name a leader, which may be itself, after it has lost touch with the others.
+    pub fn election_timeout(&self) -> Duration {
+        let setting = |name: &str| self.config["configuration"][name].as_f64();
+        let seconds = setting("max ping").unwrap_or(DEFAULT_MAX_PING_SECONDS) * setting("timeoutMult").unwrap_or(1.0);
+        Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
+    }
 }
 
 /// Health of the agency.

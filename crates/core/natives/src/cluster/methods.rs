@@ -306,7 +306,7 @@ pub mod natives {
     ///
     /// `cluster.servers(role?: string, options?: map) -> array`
     ///
-    /// `role` is `agent`, `dbserver` or `coordinator`. Agents come first, then DB-servers, then coordinators, each in
+    /// `role` is `agent`, `dbserver`, `coordinator` or `single`. The servers are sorted by role, in that order, then by
     /// start order. A `Server` has the properties `name` (such as `dbserver1`), `role`, `id` (such as `PRMR-…`; `()`
     /// until it is known), `short_name` (such as `DBServer0001`; `()` for agents), `url`, `endpoint`, `port`,
     /// `data_dir`, `log_file` and `cluster`. It equals each of its names. A server that is down and has been removed
@@ -323,8 +323,6 @@ pub mod natives {
     fn servers(run: &Run, cluster: &mut Cluster, role: Option<&str>, options: CallOptions) -> Result<Array> {
         options.within_timeout(&run.control, || {
             let servers = match role {
-                // arangosh's tests also ask for single servers.
-                Some("single") => Vec::new(),
                 Some(role) => cluster
                     .servers_with(role.parse().map_err(cluster_error)?)
                     .map_err(cluster_error)?,
@@ -447,12 +445,12 @@ pub mod natives {
         })
     }
 
-    /// Waits until a cluster has recovered: all servers are healthy, all shards in sync, and no job is open.
+    /// Waits until a cluster has recovered: servers are healthy, shards in sync, logs ready, and no job is open.
     ///
     /// `cluster.wait_until_healthy(options?: map) -> ()`
     ///
     /// All agents, and the DB-servers and coordinators in the Plan, must be healthy as for `server.wait_until_healthy`,
-    /// so restart or resume them first.
+    /// so restart or resume them first. Logs without a Target are left out, as the supervision does not recover them.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`.
     ///

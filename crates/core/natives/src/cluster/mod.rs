@@ -15,7 +15,7 @@ pub mod server;
 pub mod shard;
 mod snapshot;
 pub mod tools;
-mod wait;
+pub(crate) mod wait;
 
 use agencysh_cluster::{Action, Cluster, Crash, Exit, Fault, Role, Server, State};
 use agencysh_runtime::prelude::*;

@@ -1,5 +1,7 @@
 //! Methods of `Server`.
 
+use std::time::Duration;
+
 use crate::cluster::activity::{Activity, ClusterChange};
 use crate::cluster_error;
 use agencysh_model::paths;
@@ -7,11 +9,15 @@ use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
-use super::wait::{CheckResult, Observation, wait_for};
+use super::wait::{CheckResult, Observation, wait_for, wait_in_scope};
 use super::{Action, Role, ServerHandle, status_json};
 use crate::agency::within_timeout;
 use crate::http::{new_request, set_body};
 use crate::response::text_response;
+use crate::wait::{Wait, WaitAttempt};
+
+/// The time that a single server gets to respond during a wait.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Changes the state of a server, if the run has permission to.
 fn act(run: &Run, server: &ServerHandle, options: &CallOptions, action: Action) -> Result<()> {
@@ -61,6 +67,17 @@ fn wait_for_member(
         }
         check(seen, &id).map(Ok)
     })?
+}
+
+/// Asks a single server for its database. One that is still starting may already tell its version.
+fn probe_single(server: &ServerHandle) -> Result<WaitAttempt<()>> {
+    let response = server
+        .cluster()
+        .request(server.name(), "GET", "/_api/database/current", None, PROBE_TIMEOUT);
+    match response.map_err(cluster_error)?.status {
+        ..500 => Ok(WaitAttempt::Done(())),
+        status => Ok(WaitAttempt::NotYet(format!("status {status}").into())),
+    }
 }
 
 /// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
@@ -242,7 +259,8 @@ pub mod natives {
     /// `server.wait_until_healthy(options?: map) -> ()`
     ///
     /// A server stays GOOD for some seconds after a fault. So only a heartbeat that it sends during the wait counts,
-    /// and the wait takes about a second at least. An agent is healthy when it responds and knows the leader.
+    /// and the wait takes about a second at least. An agent is healthy if it still knows the leader after its
+    /// election timeout, which is 5 s by default in ArangoDB. A single server only has to serve a request.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`; `cluster.unknown_server` once it is removed.
     /// arangosh equivalent: `agencyMgr.serverHealthy`.
@@ -255,13 +273,18 @@ pub mod natives {
     fn wait_until_healthy(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
         let goal = format!("{} to be healthy", server.name());
         let status = server.status()?;
-        if status.role == Role::Agent {
-            return wait_for(run, server.cluster(), &goal, &options, |seen| {
-                seen.check_agents(Some(&status))
-            });
+        match status.role {
+            Role::Agent => {
+                let scope = |_: &_| vec![paths::SHORT_IDS.to_owned()];
+                wait_in_scope(run, server.cluster(), &goal, &options, scope, |seen| {
+                    seen.check_agents(Some(&status))
+                })
+            }
+            Role::Single => Wait::new(run, &goal, &options)?.until(run, || probe_single(server)),
+            Role::DbServer | Role::Coordinator => {
+                wait_for_member(run, server, &goal, &options, |seen, id| seen.check_server(id))
+            }
         }
-
-        wait_for_member(run, server, &goal, &options, |seen, id| seen.check_server(id))
     }
 
     /// Returns the state of a server's process, such as "running", "suspended", "stopped" or "crashed".

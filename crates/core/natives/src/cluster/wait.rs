@@ -1,16 +1,17 @@
 //! Waits for a state of a cluster.
 //!
 //! For several seconds after a fault, the agency still describes the cluster as it was before. So a server counts as
-//! healthy only once it has sent a heartbeat *during* the wait.
+//! healthy only once it has sent a heartbeat *during* the wait. Only agents have the heartbeats; without one, a
+//! server's answer to the coordinator takes their place.
 //!
 //! Each poll builds an `Observation` and passes it to a check. An `Err` from that check is not a failure: it says what
 //! is still missing, and is shown if the wait times out.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use agencysh_client::{AgencyClient, ClientError};
-use agencysh_model::{Job, Role as MemberRole, Shard, Tree, paths};
+use agencysh_model::{Job, LivenessReport, Role as MemberRole, Shard, Tree, paths};
 use agencysh_runtime::prelude::*;
 use serde_json::json;
 
@@ -21,22 +22,40 @@ use crate::wait::{Wait, WaitAttempt};
 /// The timeout of a read. It is short, so that the client soon turns away from a leader that hangs.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Agents check their election timeout only now and then.
+const ELECTION_MARGIN: Duration = Duration::from_millis(300);
+
 /// The result of a wait, or what is still missing.
 pub(super) type CheckResult<T = ()> = Result<T, String>;
 
-/// The first and the latest heartbeat of a server that a wait has seen, as timestamps that sort by time.
-struct HeartbeatTimes {
-    first: String,
-    latest: String,
+/// The evidence of one wait that servers are alive.
+#[derive(Default)]
+struct SignsOfLife {
+    /// The first heartbeat seen of each server, as a timestamp that sorts by time. It may be older than the wait.
+    first_heartbeats: HashMap<String, String>,
+    /// The ids of the servers that have given a sign of life during the wait.
+    alive: HashSet<String>,
 }
 
-/// The heartbeats that a wait has seen, by server id.
-#[derive(Default)]
-struct SeenHeartbeats(HashMap<String, HeartbeatTimes>);
+impl SignsOfLife {
+    /// Looks for further signs. `tree` is that of the previous poll.
+    fn update(&mut self, agency: &AgencyClient, tree: &Tree) -> Result<(), ClientError> {
+        match self.read_heartbeats(agency) {
+            Err(ClientError::NotAnAgent { .. }) => self.ask_coordinator(agency, tree),
+            result => result,
+        }
+    }
 
-impl SeenHeartbeats {
-    /// Reads the current heartbeats from the leader's transient store, and keeps them as the latest ones.
-    fn update(&mut self, agency: &AgencyClient) -> Result<(), ClientError> {
+    fn ask_coordinator(&mut self, agency: &AgencyClient, tree: &Tree) -> Result<(), ClientError> {
+        for server in tree.known_servers() {
+            if server.is_good() && !self.alive.contains(server.id) && agency.answers_coordinator(server.id)? {
+                self.alive.insert(server.id.to_owned());
+            }
+        }
+        Ok(())
+    }
+
+    fn read_heartbeats(&mut self, agency: &AgencyClient) -> Result<(), ClientError> {
         let results = agency.transient(&[json!([paths::HEARTBEATS])])?;
         let servers = results
             .first()
@@ -46,18 +65,12 @@ impl SeenHeartbeats {
             let Some(time) = heartbeat["time"].as_str() else {
                 continue;
             };
-            let seen = self.0.entry(id.clone()).or_insert_with(|| HeartbeatTimes {
-                first: time.into(),
-                latest: time.into(),
-            });
-            time.clone_into(&mut seen.latest);
+            let first = self.first_heartbeats.entry(id.clone()).or_insert_with(|| time.into());
+            if time > first.as_str() {
+                self.alive.insert(id.clone());
+            }
         }
         Ok(())
-    }
-
-    /// Returns whether a server has sent a heartbeat during the wait. The first one seen may be older than the wait.
-    fn has_new(&self, id: &str) -> bool {
-        self.0.get(id).is_some_and(|seen| seen.latest > seen.first)
     }
 }
 
@@ -92,8 +105,10 @@ struct CachedTree {
 impl CachedTree {
     /// Reads the paths of `scope`, unless the leader has committed nothing since the last call.
     fn read(&mut self, agency: &AgencyClient, scope: impl Fn(&Tree) -> Vec<String>) -> Result<Tree, ClientError> {
-        let config = agency.config(None)?;
-        let position = LeaderPosition::from_config(&config);
+        let position = match agency.config(None) {
+            Err(ClientError::NotAnAgent { .. }) => None,
+            config => LeaderPosition::from_config(&config?),
+        };
         if position.is_none() || position != self.position {
             // An entry may refer to other entries, which then need another read.
             loop {
@@ -111,16 +126,27 @@ impl CachedTree {
 }
 
 /// The state of the cluster at one poll of a wait.
-pub(super) struct Observation<'a> {
+pub(crate) struct Observation<'a> {
     pub(super) tree: Tree,
     servers: Vec<Server>,
-    heartbeats: &'a SeenHeartbeats,
+    signs: &'a SignsOfLife,
+    /// The time since the wait began.
+    elapsed: Duration,
     agency: &'a AgencyClient,
 }
 
 impl Observation<'_> {
     fn server(&self, id: &str) -> Option<&Server> {
         self.servers.iter().find(|server| server.id.as_deref() == Some(id))
+    }
+
+    /// The tree, in which the servers that are down or have given no sign of life are marked for the model's rules.
+    pub(crate) fn tree_with_liveness(&self) -> Tree {
+        let ids = self.tree.known_servers().into_iter().map(|server| server.id.to_owned());
+        self.tree.with_liveness(LivenessReport {
+            unverified: ids.filter(|id| !self.signs.alive.contains(id)).collect(),
+            ..liveness_of(&self.servers)
+        })
     }
 
     /// The name that scripts use for a server, plus its short name if the two have different numbers.
@@ -164,13 +190,16 @@ impl Observation<'_> {
         if is_down || !self.tree.server(id).is_serving() {
             return Err(format!("{} is not serving", self.describe(id)));
         }
-        if !self.heartbeats.has_new(id) {
+        if !self.signs.alive.contains(id) {
             return Err(format!("{} has sent no heartbeat during this wait", self.describe(id)));
         }
         Ok(())
     }
 
     /// Checks that all agents (or just `only`) are running, respond, and agree with the majority on the leader.
+    ///
+    /// Idle agents do not report when they have last heard from each other, and a wait must not write. But one that is
+    /// cut off forgets its leader after its election timeout, so their agreement counts once the wait is that old.
     pub(super) fn check_agents(&self, only: Option<&Server>) -> CheckResult {
         let agents = self.servers.iter().filter(|server| server.role == Role::Agent);
         let mut agents = agents.filter(|agent| only.is_none_or(|only| only.name == agent.name));
@@ -188,16 +217,27 @@ impl Observation<'_> {
                 return Err(format!("{}: {problem}", self.name(&member.agent.id)));
             }
         }
+
+        let age = self.elapsed.saturating_sub(ELECTION_MARGIN);
+        let mut responding = health.agents.iter().filter(|member| member.reachable);
+        if health.agents.len() > 1 && responding.any(|member| age < member.election_timeout()) {
+            return Err("the agents agree on a leader, but one that is cut off would not have noticed yet".to_owned());
+        }
         Ok(())
     }
 
-    /// Checks that the planned leader of a shard is healthy and has taken over, and returns its id.
+    /// Checks that the planned leader of a shard is healthy, has taken over and can commit, and returns its id.
     pub(super) fn check_leader<'t>(&self, shard: &Shard<'t>) -> CheckResult<&'t str> {
         let leader = shard.intended_leader().ok_or("it has no leader")?;
         self.check_server(leader)?;
 
         if !shard.has_established_leader() {
             return Err(format!("{} has not taken over as its leader", self.name(leader)));
+        }
+        if let Some(log) = shard.log()
+            && log.outage_if(&mut |id| self.check_server(id).is_err()).is_some()
+        {
+            return Err("its log has no quorum of healthy servers".to_owned());
         }
         Ok(leader)
     }
@@ -214,10 +254,8 @@ impl Observation<'_> {
         }
     }
 
-    /// Checks that all servers are healthy, all shards are in sync, and no job is open.
+    /// Checks that all servers are healthy, all shards are in sync, all logs are ready, and no job is open.
     pub(super) fn check_cluster(&self) -> CheckResult {
-        self.check_agents(None)?;
-
         for role in MemberRole::IN_CLUSTER {
             for server in self.tree.planned_servers(role) {
                 self.check_server(server.id)?;
@@ -232,10 +270,32 @@ impl Observation<'_> {
             })?;
         }
 
+        // The supervision leaves a log without a Target alone, so waiting would not help it.
+        for (database, id, _) in self.tree.database_entries(paths::TARGET_LOGS) {
+            let problem = match self.tree.log(database, id.into()) {
+                Some(log) => log.problem(),
+                None if self.tree.has(&paths::plan_database(database)) => Some("it is not in the Plan".to_owned()),
+                None => None,
+            };
+            if let Some(problem) = problem {
+                return Err(format!("log {database}/{id}: {problem}"));
+            }
+        }
+
         match Job::all_open(&self.tree).next() {
             Some(job) => Err(format!("a job of the type {} is open", job.type_name())),
-            None => Ok(()),
+            None => self.check_agents(None),
         }
+    }
+}
+
+/// Reports the servers that are known to be down.
+pub(crate) fn liveness_of(servers: &[Server]) -> LivenessReport {
+    let down = servers.iter().filter(|server| server.state.is_down());
+    let silent = down.filter_map(|server| Some((server.id.clone()?, format!("it is {}", server.state))));
+    LivenessReport {
+        silent: silent.collect(),
+        ..LivenessReport::default()
     }
 }
 
@@ -262,24 +322,42 @@ pub(super) fn wait_in_scope<T>(
     scope: impl Fn(&Tree) -> Vec<String>,
     check: impl Fn(&Observation<'_>) -> CheckResult<T>,
 ) -> Result<T> {
-    let wait = Wait::new(run, goal, options)?;
+    observe_until(
+        run,
+        cluster,
+        Wait::new(run, goal, options)?,
+        scope,
+        |seen| match check(seen) {
+            Ok(result) => Ok(WaitAttempt::Done(result)),
+            Err(missing) => Ok(WaitAttempt::NotYet(missing.into())),
+        },
+    )
+}
+
+/// Makes each attempt of a wait with a new observation of the paths of `scope`.
+pub(crate) fn observe_until<T>(
+    run: &Run,
+    cluster: &Cluster,
+    wait: Wait,
+    scope: impl Fn(&Tree) -> Vec<String>,
+    attempt: impl Fn(&Observation<'_>) -> Result<WaitAttempt<T>>,
+) -> Result<T> {
     let agency = cluster.agency().map_err(cluster_error)?.with_timeout(READ_TIMEOUT);
-    let mut heartbeats = SeenHeartbeats::default();
+    let clock = run.control.environment();
+    let start = clock.now();
+    let mut signs = SignsOfLife::default();
     let mut cache = CachedTree::default();
 
     wait.until(run, || {
         // Read the heartbeats first, so that the tree is at least as recent as they are.
-        heartbeats.update(&agency)?;
-        let observation = Observation {
+        signs.update(&agency, &cache.tree)?;
+        attempt(&Observation {
             tree: cache.read(&agency, &scope)?,
             // Attached servers are not asked. Their heartbeats say more, and a suspended one would delay each poll.
             servers: cluster.servers().map_err(cluster_error)?,
-            heartbeats: &heartbeats,
+            signs: &signs,
+            elapsed: clock.since(start),
             agency: &agency,
-        };
-        match check(&observation) {
-            Ok(result) => Ok(WaitAttempt::Done(result)),
-            Err(missing) => Ok(WaitAttempt::NotYet(missing.into())),
-        }
+        })
     })
 }
