@@ -108,7 +108,7 @@ fn of_shard(shard, options) {
 
     store::check_shard(shard);
     let id = operation::read(`the log of shard ${shard}`, options, || {
-        check_database(shard.cluster, shard.database);
+        check_database(shard.database, shard.cluster.agency().tree(`Plan/Databases/${shard.database}`));
         store::log_id_of_shard(shard.cluster, shard.database, shard.name)
     });
     if id == () {
@@ -124,23 +124,32 @@ private fn database_in(options) { options.database ?? arango::database() }
 /// This is repeated after temporary errors, so the write of the log has to be the last step.
 private fn write_log(config, options) {
     let cluster = operation::cluster_in(options);
-    check_database(cluster, database_in(options));
-    let leader = if options.leader != () { store::dbserver_id(cluster, options.leader) };
-    let servers = choose_servers(cluster, config.remove("replicationFactor"), options.servers, leader);
+    let database = database_in(options);
 
-    let log = store::log_handle(cluster, database_in(options), store::new_id(cluster));
-    if options.plan_only {
-        let config = #{ effectiveWriteConcern: config.writeConcern, waitForSync: config.waitForSync };
-        store::set_part(log, "Plan", specs::plan(log, config, servers, leader ?? servers[0], options.state_type));
-    } else {
-        store::set_part(log, "Target", specs::target(log, config, servers, leader, options.state_type));
-    }
-    log
+    store::decide(cluster, [`Plan/Databases/${database}`], options, |model, preconditions| {
+        check_database(database, store::planned_database(model, database));
+        let leader = if options.leader != () { store::dbserver_id(cluster, options.leader) };
+        let servers = choose_servers(cluster, model, config.replicationFactor, options.servers, leader);
+        for id in servers {
+            store::check_planned(model, id);
+        }
+
+        let log = store::log_handle(cluster, database, store::new_id(cluster));
+        if options.plan_only {
+            let planned = #{ effectiveWriteConcern: config.writeConcern, waitForSync: config.waitForSync };
+            let plan = specs::plan(log, planned, servers, leader ?? servers[0], options.state_type);
+            store::set_part(log, "Plan", plan, preconditions);
+        } else {
+            let requested = config.filter(|name, value| name != "replicationFactor");
+            let target = specs::target(log, requested, servers, leader, options.state_type);
+            store::set_part(log, "Target", target, preconditions);
+        }
+        log
+    })
 }
 
-/// Throws unless the database exists and has replication version 2.
-private fn check_database(cluster, database) {
-    let planned = cluster.agency().tree(`Plan/Databases/${database}`);
+/// Throws unless a database, whose entry in the Plan is `planned`, exists and has replication version 2.
+private fn check_database(database, planned) {
     if planned?.replicationVersion != "2" {
         let problem = if planned == () { "does not exist" } else { "has replication version 1, and thus no logs" };
         let remedy = `call db::create_database(name, #{ replicationVersion: "2" }) and db::use_database(name)`;
@@ -182,9 +191,9 @@ private fn complete_config(given, options) {
 }
 
 /// Returns the ids of `count` participants, with the leader among them: the given servers, or else random ones.
-private fn choose_servers(cluster, count, given, leader) {
+private fn choose_servers(cluster, model, count, given, leader) {
     if given.is_empty() {
-        let ids = store::random_servers(cluster, count);
+        let ids = store::random_servers(store::eligible_in(model), count);
         if leader != () && leader !in ids {
             ids[0] = leader;
         }

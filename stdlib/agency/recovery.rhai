@@ -14,6 +14,7 @@
 //! ```
 
 import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/store" as store;
 
 /// Lists the logs of a collection in the order of its shards.
 ///
@@ -48,7 +49,8 @@ fn logs_of(collection, options) {
 /// Option `wait: boolean = true`.
 /// Option `timeout: seconds = 120`.
 /// Options of `logs_of` except `timeout`.
-/// Errors: those of `logs_of`, before anything is written; those of `wait::poll`.
+/// Errors: those of `logs_of`, and `argument.invalid` if an election could not succeed, before anything is written;
+/// those of `wait::poll`.
 /// arangosh equivalent: `agencyMgr.bumpTermOfLogsAndWaitForConfirmation`.
 fn recover(collection) { recover(collection, #{}) }
 fn recover(collection, options) {
@@ -59,7 +61,15 @@ fn recover(collection, options) {
         cluster: "Cluster",
     });
 
-    let find_logs = || logs_of(collection, #{ cluster: options.cluster, database: options.database });
+    let find_logs = || {
+        let found = logs_of(collection, #{ cluster: options.cluster, database: options.database });
+        if options.wait {
+            for log in found {
+                store::check_election(log, store::status_of(log));
+            }
+        }
+        found
+    };
 
     operation::run_steps(`the recovery of ${collection}`, options, find_logs, |logs| {
         for log in logs {

@@ -525,7 +525,7 @@ fn triggerLeaderElection(database, logId) {
 ///
 /// `agency_mgr::createReconfigureJob(database: string, logId: any, operations: List) -> integer`
 fn createReconfigureJob(database, logId, operations) {
-    parse_int(store::add_log_job(logs::at(database, logId), values::data(operations)).id)
+    parse_int(store::add_log_job(logs::at(database, logId), values::data(operations), #{}).id)
 }
 
 /// Returns the default flags by server.

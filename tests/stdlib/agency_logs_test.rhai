@@ -139,6 +139,8 @@ fn test_a_job_reconfigures_a_log() {
     let followers = log.followers();
     let joining = spare(log.participants());
     assert::throws(|| log.reconfigure(#{}), "argument.invalid");
+    assert::throws(|| log.reconfigure(#{ remove: followers }), "argument.invalid");
+    assert::throws(|| log.reconfigure(#{ add: (), remove: [followers[0]] }), "argument.type");
     assert::throws(|| log.reconfigure(#{ leader: joining }), "log.not_a_participant");
     let index = next_index();
 
@@ -259,9 +261,13 @@ fn test_a_failed_leader_is_replaced_and_stays_removed() {
 fn test_a_job_is_not_finished_while_its_leader_cannot_take_over() {
     let log = logs::create();
     let follower = log.followers()[0];
-    log.set_flags(follower, #{ allowedAsLeader: false });
-
+    servers::set_maintenance(true);
     let job = log.reconfigure(#{ leader: follower });
+    log.set_flags(follower, #{ allowedAsLeader: false }, #{ wait: false });
+    assert::throws(|| log.reconfigure(#{ leader: follower }), "argument.invalid");
+    assert::throws(|| log.set_flags(follower, #{ allowedAsLeader: () }), "argument.type");
+
+    servers::set_maintenance(false);
     assert::throws(|| job.wait_until_finished(#{ timeout: 5 }), "wait.timeout");
 
     log.set_flags(follower, #{ allowedAsLeader: true });
@@ -272,4 +278,34 @@ fn test_a_job_is_not_finished_while_its_leader_cannot_take_over() {
 
 fn test_the_logs_of_an_unknown_database_are_an_error() {
     assert::throws(|| logs::all(#{ database: "typo" }), "argument.invalid");
+}
+
+fn test_an_election_that_cannot_succeed_is_not_started() {
+    let log = logs::create(#{ replicationFactor: 2, writeConcern: 1 });
+    log.set_flags(log.followers()[0], #{ allowedAsLeader: false });
+
+    assert::throws(|| log.bump_term(), "argument.invalid");
+    log.append(1);
+    log.drop();
+}
+
+fn test_a_new_term_without_a_target_has_the_present_reboot_id() {
+    let log = logs::create(#{}, #{ plan_only: true });
+    let reboot_id = log.leader().bump_reboot_id();
+
+    log.bump_term(#{ wait: false });
+    assert::equal(log.read().plan.currentTerm.leader.rebootId, reboot_id);
+    log.drop();
+}
+
+fn test_a_cluster_is_not_healthy_while_a_log_has_no_leader() {
+    let log = logs::create();
+    cluster::current().wait_until_healthy();
+    servers::set_maintenance(true);
+    log.bump_term(#{ wait: false });
+
+    let error = assert::throws(|| cluster::current().wait_until_healthy(#{ timeout: 5 }), "wait.timeout");
+    assert::contains(error.message, `${log}`);
+    servers::set_maintenance(false);
+    log.drop();
 }

@@ -150,15 +150,15 @@ fn Log.entry(index, options) {
 /// there.
 /// Option `flags: map`: as for `set_flags`.
 /// Options of `bump_term`.
-/// Errors: `cluster.unknown_server`; `log.already_a_participant`.
+/// Errors: `cluster.unknown_server`; `change.refused` if it has been cleaned out; `log.already_a_participant`.
 /// arangosh equivalent: `agencyMgr.replicatedLogUpdateTargetParticipants`.
 fn Log.add_participant(server) { this.add_participant(server, #{}) }
 fn Log.add_participant(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS + #{ flags: "map" });
     let requested = specs::checked_flags(options.flags ?? #{});
 
-    change_part(this, "Target", options, |log, target| {
-        target.participants[newcomer_id(log, target.participants, server)] = requested;
+    change_part(this, "Target", options, |log, target, model| {
+        target.participants[newcomer_id(log, model, target.participants, server)] = requested;
         target
     })
 }
@@ -173,7 +173,7 @@ fn Log.remove_participant(server) { this.remove_participant(server, #{}) }
 fn Log.remove_participant(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
-    change_part(this, "Target", options, |log, target| {
+    change_part(this, "Target", options, |log, target, model| {
         let id = participant_id(log, target.participants, server);
         target.participants.remove(id);
         if target?.leader == id {
@@ -194,8 +194,11 @@ fn Log.remove_participant(server, options) {
 fn Log.set_flags(server, changes) { this.set_flags(server, changes, #{}) }
 fn Log.set_flags(server, changes, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
+    for flag in specs::checked_flags(changes).keys() {
+        operation::refuse_unit(changes, flag);
+    }
 
-    change_part(this, "Target", options, |log, target| {
+    change_part(this, "Target", options, |log, target, model| {
         let id = participant_id(log, target.participants, server);
         target.participants[id] = specs::checked_flags(target.participants[id] + changes);
         target
@@ -213,7 +216,7 @@ fn Log.set_leader(server) { this.set_leader(server, #{}) }
 fn Log.set_leader(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
-    change_part(this, "Target", options, server, |log, target| {
+    change_part(this, "Target", options, server, |log, target, model| {
         target.remove("leader");
         if server != () {
             target.leader = participant_id(log, target.participants, server);
@@ -234,10 +237,17 @@ fn Log.bump_term() { this.bump_term(#{}) }
 fn Log.bump_term(options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
-    change_part(this, "Plan", options, |log, plan| {
+    change_part(this, "Plan", options, |log, plan, model| {
         plan.currentTerm.term += 1;
-        if store::read_parts(log).target != () {
+        let leader = specs::leader_of(plan);
+        if model.get(store::path(log, "Target")) != () {
+            if options.wait {
+                store::check_election(log, model.logs()[0]);
+            }
             plan.currentTerm.remove("leader");
+        } else if leader != () {
+            // A term is valid for one start of its leader, which may have restarted.
+            plan.currentTerm += specs::term(log.cluster, plan.currentTerm.term, leader);
         }
         plan
     })
@@ -254,6 +264,8 @@ fn Log.bump_term(options) {
 /// Errors: `log.already_a_participant`, `log.not_a_participant` and `argument.invalid`, before the job is started.
 /// arangosh equivalent: `agencyMgr.createReconfigureJob`.
 fn Log.reconfigure(options) {
+    // Without its newcomer, a replacement would be a mere removal.
+    operation::refuse_unit(options, "add");
     let options = errors::check_options(options, global::OPERATION_OPTIONS + #{
         add: #{ type: "array", "default": [] },
         remove: #{ type: "array", "default": [] },
@@ -261,7 +273,11 @@ fn Log.reconfigure(options) {
     });
 
     let log = this;
-    operation::write_once(`the start of a job for ${log}`, options, || store::add_log_job(log, job_steps(log, options)))
+    operation::write_once(`the start of a job for ${log}`, options, || {
+        store::decide(log.cluster, checked_paths(log, "Target"), options, |model, preconditions| {
+            store::add_log_job(log, job_steps(log, model, options), preconditions)
+        })
+    })
 }
 
 /// Edits the Target directly, and returns what was written without waiting for its effect.
@@ -376,17 +392,18 @@ private fn wait_for(log, goal, options, check) {
     }, #{ label: goal, timeout: options.timeout })
 }
 
-/// Replaces the Target or the Plan by `change(log, old)`, which is called again after a concurrent write.
+/// Replaces the Target or the Plan by `change(log, old, model)`, which is called again after a concurrent write.
 ///
 /// With `options.wait`, this then waits until the log is ready. `appointed` is the server that the change makes the
 /// leader, or `()`. A log can be ready under another leader, so the wait checks this separately.
 private fn change_part(log, part, options, change) { change_part(log, part, options, (), change) }
 private fn change_part(log, part, options, appointed, change) {
-    let write = || store::update_part(log, part, |old| {
-        let changed = specs::checked(log, part, change.call(log, old));
+    let write = || store::decide(log.cluster, checked_paths(log, part), options, |model, preconditions| {
+        let changed = specs::checked(log, part, change.call(log, store::part_in(model, log, part), model));
         if options.wait && part == "Target" {
-            check_feasible(log, changed, appointed);
+            check_feasible(log, after_queued_jobs(log, model, changed), appointed);
         }
+        store::set_part(log, part, changed, preconditions);
         changed
     });
 
@@ -399,11 +416,33 @@ private fn change_part(log, part, options, appointed, change) {
     })
 }
 
+/// Lists the paths that are checked before a part is changed.
+private fn checked_paths(log, part) {
+    if part == "Target" { [store::path(log, part), "Target/ToDo"] } else { store::paths(log) }
+}
+
+/// Returns a Target as it will be once the supervision has started the jobs that are queued for the log.
+private fn after_queued_jobs(log, model, target) {
+    let queued = (model.get("Target/ToDo") ?? #{}).values().filter(|job| type_of(job) == "map");
+    for job in queued.filter(|job| job?.type == "reconfigureReplicatedLog" && job?.logId == log.id) {
+        for step in job.operations {
+            if step.operation == "remove-participant" {
+                target.participants.remove(step.participant);
+            } else if step.operation == "add-participant" {
+                target.participants[step.participant] = #{};
+            }
+        }
+    }
+    target
+}
+
 /// Throws if the log could never be ready with this Target, so that the caller does not wait for its timeout.
 private fn check_feasible(log, target, appointed) {
     let in_quorum = target.participants.values().filter(|own| own?.allowedInQuorum != false).len();
     let problem = if in_quorum < target.config.writeConcern {
         `its write concern needs ${target.config.writeConcern} participants that are allowedInQuorum; add one first`
+    } else if appointed != () && target.leader !in target.participants {
+        `a queued job removes ${appointed}; choose another leader`
     } else if appointed != () && target.participants[target.leader]?.allowedAsLeader == false {
         `${appointed} is not allowedAsLeader; change that with set_flags first`
     };
@@ -419,11 +458,12 @@ private fn edit_part(log, part, change, options) {
 }
 
 /// Returns the operations of a job. The supervision accepts any id, so each is checked against those before it.
-private fn job_steps(log, changes) {
-    let participants = store::read_part(log, "Target").participants;
+private fn job_steps(log, model, changes) {
+    let target = after_queued_jobs(log, model, store::part_in(model, log, "Target"));
+    let participants = target.participants;
     let operations = [];
     for server in changes.add {
-        let id = newcomer_id(log, participants, server);
+        let id = newcomer_id(log, model, participants, server);
         participants[id] = #{};
         operations.push(#{ operation: "add-participant", participant: id });
     }
@@ -433,8 +473,11 @@ private fn job_steps(log, changes) {
         operations.push(#{ operation: "remove-participant", participant: id });
     }
     if changes.leader != () {
-        operations.push(#{ operation: "set-leader", participant: participant_id(log, participants, changes.leader) });
+        target.leader = participant_id(log, participants, changes.leader);
+        operations.push(#{ operation: "set-leader", participant: target.leader });
     }
+
+    check_feasible(log, target + #{ participants: participants }, changes.leader);
     operations
 }
 
@@ -474,10 +517,15 @@ private fn participant_id(log, participants, server) {
 }
 
 /// Returns the id of a DB-server that must not be one of `participants` yet.
-private fn newcomer_id(log, participants, server) {
+private fn newcomer_id(log, model, participants, server) {
     let id = store::dbserver_id(log.cluster, server);
     if id in participants {
         throw errors::of_kind("log.already_a_participant", `${server} is already a participant of ${log}`);
+    }
+
+    store::check_planned(model, id);
+    if ["CleanedServers", "ToBeCleanedServers"].some(|list| id in (model.get(`Target/${list}`) ?? [])) {
+        throw errors::of_kind("change.refused", `${server} is giving up its replicas, or has done so; choose another`);
     }
     id
 }

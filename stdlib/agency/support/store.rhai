@@ -5,6 +5,12 @@
 
 export const JOB_STATES = ["ToDo", "Pending", "Finished", "Failed"];
 
+// What the checks of a server read.
+const SERVER_PATHS = [
+    "Plan/DBServers", "Current/ServersKnown", "Current/MaintenanceDBServers", "Supervision/Health",
+    "Supervision/DBServers", "Target/CleanedServers", "Target/ToBeCleanedServers", "Target/FailedServers",
+];
+
 /// Returns the handle of a job, whether it exists or not.
 fn job_handle(cluster, id) { new_handle("Job", `job ${id}`, #{ cluster: cluster, id: `${id}` }) }
 
@@ -31,8 +37,12 @@ fn read_parts(log) {
 }
 
 /// Reads a part that must exist.
-fn read_part(log, part) {
-    let value = log.cluster.agency().get(path(log, part));
+fn read_part(log, part) { existing_part(log, part, log.cluster.agency().get(path(log, part))) }
+
+/// Like `read_part`, for a model that has been read already.
+fn part_in(model, log, part) { existing_part(log, part, model.get(path(log, part))).to_map() }
+
+private fn existing_part(log, part, value) {
     if value == () {
         let cause = if part == "Target" { "exists only in the Plan" } else { "is not ready yet" };
         let message = `${log} has no ${part}: it has been dropped, or ${cause}`;
@@ -44,12 +54,15 @@ fn read_part(log, part) {
 /// Returns the `problem`, `leader` and so on that `model.logs` gives for a log, or `()` if it has been dropped.
 fn status_of(log) { status_in(model::read(log.cluster, status_paths(log)), log) }
 
+/// Returns the entry of a database in the Plan, or `()`.
+fn planned_database(model, name) { model.get(`Plan/Databases/${name}`) }
+
 /// Lists the paths on which the status of a log depends.
 fn status_paths(log) { paths(log) + shard_paths(`/${log.database}`) }
 
 /// Like `status_of`, for a model that has been read already.
 fn status_in(model, log) {
-    if model.get(`Plan/Databases/${log.database}`) != () {
+    if planned_database(model, log.database) != () {
         // Only this log has been read. If the model does not list it, it is either new and only in Target, or gone.
         let unplanned = #{ problem: "it is not in the Plan", leader: (), term: (), readable: false };
         model.logs().get(0) ?? if model.get(path(log, "Target")) != () { unplanned }
@@ -83,8 +96,21 @@ fn commit(agency, changes, versions, preconditions) {
     throw errors::of_kind("agency.precondition_failed", `precondition failed for ${paths}`, context);
 }
 
+/// Reads the `checked` paths and the state of the servers at once, and returns `write(model, preconditions)`.
+///
+/// `write` makes its checks on the model, and sends one transaction with the preconditions, which require all that was
+/// read. If another client has changed any of that, it is called again with a new model.
+fn decide(cluster, checked, options, write) {
+    wait::retry(|| {
+        let model = model::read(cluster, checked);
+        let preconditions = (checked + global::SERVER_PATHS).map(|key| [key, expecting(model.get(key))]).to_map();
+        write.call(model, preconditions)
+    }, #{ label: "a write without a conflict", kinds: ["agency.precondition_failed"], timeout: options.timeout })
+}
+
 /// Creates or replaces a part.
-fn set_part(log, part, value) { write_parts(log, [part], #{ op: "set", "new": value }, #{}) }
+fn set_part(log, part, value) { set_part(log, part, value, #{}) }
+fn set_part(log, part, value, preconditions) { write_parts(log, [part], #{ op: "set", "new": value }, preconditions) }
 
 /// Removes parts in one transaction.
 fn remove_parts(log, parts) { write_parts(log, parts, #{ op: "delete" }, #{}) }
@@ -94,8 +120,7 @@ fn update_part(log, part, change) {
     wait::retry(|| {
         let old = read_part(log, part);
         let value = change.call(old);
-        let unchanged = [[path(log, part), #{ old: old }]].to_map();
-        write_parts(log, [part], #{ op: "set", "new": value }, unchanged);
+        set_part(log, part, value, [[path(log, part), expecting(old)]].to_map());
         value
     }, #{ label: `a write to the ${part} of ${log}`, kinds: ["agency.precondition_failed"] })
 }
@@ -107,13 +132,14 @@ fn new_id(cluster) {
 
 /// Writes a job that reconfigures a log, and returns it. A coordinator could do that, too, but only the agency client
 /// can tell whether a write without a response was applied.
-fn add_log_job(log, operations) {
+fn add_log_job(log, operations, preconditions) {
     if type_of(operations) != "array" || operations.is_empty() {
         throw errors::of_kind("argument.invalid", `a job needs at least one change of ${log}`);
     }
     let record = #{ type: "reconfigureReplicatedLog", database: log.database, logId: log.id, operations: operations };
     let job = job_handle(log.cluster, new_id(log.cluster));
-    log.cluster.agency().set(`Target/ToDo/${job.id}`, record + #{ jobId: job.id });
+    let changes = [[`Target/ToDo/${job.id}`, #{ op: "set", "new": record + #{ jobId: job.id } }]].to_map();
+    commit(log.cluster.agency(), changes, [], preconditions);
     job
 }
 
@@ -139,13 +165,28 @@ fn log_id_of_shard(cluster, database, name) {
 }
 
 /// Lists the ids of the DB-servers that may get new shards and logs.
-fn eligible_servers(cluster) {
-    model::read(cluster, ["Plan/DBServers"]).servers().filter(|server| server.accepts_shards).map(|server| server.id)
+fn eligible_servers(cluster) { eligible_in(model::read(cluster, ["Plan/DBServers"])) }
+
+/// Like `eligible_servers`, for a model that has been read already.
+fn eligible_in(model) { model.servers().filter(|server| server.accepts_shards).map(|server| server.id) }
+
+/// Throws unless the DB-server with this id is still part of the cluster.
+fn check_planned(model, id) {
+    if model.get(`Plan/DBServers/${id}`) == () {
+        throw errors::of_kind("cluster.unknown_server", `${id} has been removed from the cluster; choose another`);
+    }
 }
 
-/// Returns `count` of the eligible servers at random.
-fn random_servers(cluster, count) {
-    let ids = eligible_servers(cluster);
+/// Throws if an election would leave a log with this status without a leader.
+fn check_election(log, status) {
+    if status?.leader != () && !status.can_elect {
+        let problem = `an election needs ${status.required_votes} healthy participants that are allowedAsLeader`;
+        throw errors::of_kind("argument.invalid", `${log} would not be ready again: ${problem}`);
+    }
+}
+
+/// Returns `count` of the `ids` of the eligible servers at random.
+fn random_servers(ids, count) {
     if ids.len() < count {
         let message = `the log needs ${count} DB-servers, but only ${ids.len()} are healthy and accept new replicas`;
         throw errors::of_kind("cluster.not_enough_servers", message, #{ wanted: count, available: ids });

@@ -24,7 +24,7 @@ fn at(database, id) {
 }
 
 /// Returns the ids of the given number of random DB-servers, 3 if the number is `()`.
-fn pick(count) { store::random_servers(cluster::current(), count ?? 3) }
+fn pick(count) { store::random_servers(store::eligible_servers(cluster::current()), count ?? 3) }
 
 /// Creates a log in Target, and waits for its leader and for a report of each server in `awaited`.
 fn create(database, config, participants, state_type, awaited) {

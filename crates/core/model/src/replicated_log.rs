@@ -176,6 +176,18 @@ impl<'a> Log<'a> {
         voters
     }
 
+    /// Returns whether an election that began now would get enough votes. If all participants take part, those that
+    /// may have lost entries vote, too (cluster-model.md §4.6).
+    pub fn can_elect(&self) -> bool {
+        let mut voters = self.participants();
+        let is_up = |id: &str| !self.tree().server(id).is_down();
+        let do_all_attend = voters.iter().all(|id| is_up(id));
+        voters.retain(|id| {
+            is_up(id) && self.flags(id).allowed_as_leader && (do_all_attend || self.has_acknowledged_entries(id))
+        });
+        voters.len() as u64 >= self.required_votes()
+    }
+
     /// The number of votes that an election needs.
     pub fn required_votes(&self) -> u64 {
         let assumed = self.current.at("supervision/assumedWriteConcern").number();

@@ -551,8 +551,9 @@ pub mod natives {
     /// `model.logs() -> array`
     ///
     /// Each is a map of `database`, `id`, `term`, `leader`, `established`, `participants`, `write_concern`, `voters`
-    /// (the participants that would vote in an election, and may be elected), `required_votes`, `readable` (its leader
-    /// serves requests) and `problem` (why it is not ready, or `()`).
+    /// (the participants that would vote in an election, and may be elected), `required_votes`, `can_elect` (an
+    /// election would succeed now), `readable` (its leader serves requests) and `problem` (why it is not ready, or
+    /// `()`).
     ///
     /// ```rhai
     /// let plan = #{ currentTerm: #{ term: 2 }, participantsConfig: #{ participants: #{ A: #{}, B: #{} } } };
@@ -571,6 +572,7 @@ pub mod natives {
                 "write_concern": log.write_concern(),
                 "voters": log.voters(),
                 "required_votes": log.required_votes(),
+                "can_elect": log.can_elect(),
                 "readable": log.outage().is_none_or(|outage| outage.allows_reads()),
                 "problem": log.problem(),
             }))
