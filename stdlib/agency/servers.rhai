@@ -8,6 +8,8 @@ import "<stdlib>/agency/support/store" as store;
 const ROLES_IN_START_ORDER = ["agent", "dbserver", "coordinator"];
 const MAINTENANCE = "Supervision/Maintenance";
 const MAINTENANCE_SECONDS = 3600;
+// A restart recognizes its maintenance by the end. This odd duration makes that differ from the end of any usual one.
+const OWN_MAINTENANCE_SECONDS = 3467;
 const ROLLING_RESTART_SECONDS = 3600;
 
 /// Switches maintenance mode on or off. While it is on, the supervision neither fails servers over nor runs jobs.
@@ -39,20 +41,9 @@ fn set_maintenance(on, options) {
         throw errors::of_kind("argument.type", `set_maintenance takes true or false, not ${term::compact(on)}`);
     }
 
-    let mode = if on { "Maintenance" } else { "Normal" };
-    let write = || {
-        let agency = operation::cluster_in(options).agency();
-        let start = #{ type: "maintenance_on", seconds: global::MAINTENANCE_SECONDS };
-        model::apply(agency, if on { start } else { #{ type: "maintenance_off", force: options.force } });
-        agency
-    };
-
-    operation::write_once("the switch of maintenance mode", options, write, |agency| {
-        if options.wait && operation::cluster_in(options).capabilities().supervision != false {
-            agency.wait_until("Supervision/State/Mode", |seen| (seen ?? mode) == mode, #{ timeout: options.timeout });
-        }
-        ()
-    })
+    let start = #{ type: "maintenance_on", seconds: global::MAINTENANCE_SECONDS };
+    let change = if on { start } else { #{ type: "maintenance_off", force: options.force } };
+    switch_maintenance(change, on, options)
 }
 
 /// Restarts all servers, or those with some `roles`, one by one, and lets the cluster recover after each. Returns them.
@@ -61,13 +52,13 @@ fn set_maintenance(on, options) {
 ///
 /// A DB-server first resigns its leaderships if another one can take them, and maintenance mode is on while an agent or
 /// a DB-server is down. Both steps are skipped if the mode is already on. Even if the call fails or is interrupted,
-/// the mode is restored, and a server that it has stopped is started.
+/// it starts a server that it has stopped, and ends the mode unless another client has set it meanwhile.
 /// Option `roles: array = ["agent", "dbserver", "coordinator"]`.
 /// Option `upgrade: boolean = false`: runs a real arangod with `--database.auto-upgrade` before it starts again.
 /// Option `timeout: seconds`: without it, each wait may take 120 s, and the whole call an hour.
 /// Option `cluster: Cluster`: the current one by default.
-/// Errors: `cluster.not_ours`, before anything is changed; `cluster.upgrade_failed`; those of `server.restart` and
-/// `job.wait_until_finished`.
+/// Errors: `cluster.not_ours`, before anything is changed; `cluster.upgrade_failed`; `change.refused` if the
+/// maintenance of another client holds up a resignation; those of `server.restart` and `job.wait_until_finished`.
 /// arangosh equivalent: `instanceManager.upgradeCycleInstance()`.
 ///
 /// ```rhai
@@ -181,7 +172,7 @@ private fn restart_without_failover(server, upgrade, limit) {
 
     let eligible = wait::retry(|| store::eligible_servers(cluster), limit);
     if server.id in eligible && eligible.len() > 1 {
-        jobs::resign_leadership(server, limit).wait_until_finished(limit);
+        resign(server, limit);
     }
 
     // Turning maintenance mode off is the more urgent cleanup, but it may need the agent.
@@ -192,21 +183,65 @@ private fn restart_without_failover(server, upgrade, limit) {
     }
 }
 
-/// Calls `action` in maintenance mode, and ends the mode even after an error. `location` has `cluster` and `timeout`.
-private fn during_maintenance(location, action) {
-    let work = || {
-        set_maintenance(true, location);
-        action.call();
+/// Lets a DB-server resign. Throws as soon as another client starts a maintenance, during which no job runs.
+private fn resign(server, limit) {
+    let job = jobs::resign_leadership(server, limit);
+    wait::poll(|| {
+        let state = job.state();
+        if state in ["Finished", "Failed"] {
+            return true;
+        }
+        if model::read(server.cluster, [global::MAINTENANCE]).is_in_maintenance() {
+            let problem = `another client has started a maintenance, so ${server} cannot resign in ${job}`;
+            throw errors::of_kind("change.refused", `${problem}; try again when that has ended`);
+        }
+        state
+    }, limit + #{ label: `${job} to finish` });
+    job.wait_until_finished(limit);
+}
+
+/// Applies a `change` that switches maintenance mode `on` or off. `options` has `wait`, `cluster` and `timeout`.
+private fn switch_maintenance(change, on, options) {
+    let write = || {
+        let cluster = operation::cluster_in(options);
+        model::apply(cluster.agency(), change);
+        cluster
     };
 
-    // A hot backup owns maintenance mode, and turns it off itself.
-    let end = || {
-        try {
-            set_maintenance(false, location + #{ wait: false });
-        } catch (error) {
-            if errors::normalize(error).kind != "change.refused" { throw; }
+    operation::write_once("the switch of maintenance mode", options, write, |cluster| {
+        if options.wait && cluster.capabilities().supervision != false {
+            wait_for_mode(cluster.agency(), on, options.timeout);
         }
+    })
+}
+
+/// Waits until the supervision has followed a switch of maintenance mode, or another client has switched it back.
+private fn wait_for_mode(agency, on, timeout) {
+    let wanted = if on { "Maintenance" } else { "Normal" };
+    let paths = [global::MAINTENANCE, "Supervision/State/Mode"];
+    wait::poll(|| {
+        let supervision = agency.read(paths)?.arango?.Supervision ?? #{};
+        let mode = supervision?.State?.Mode ?? wanted;
+        let is_overruled = ("Maintenance" in supervision) != on;
+        if mode == wanted || is_overruled { true } else { mode }
+    }, #{ label: `the supervision to be in the mode ${wanted}`, agency: agency, watch: paths, timeout: timeout });
+}
+
+/// Calls `action` in maintenance mode. If this has started the mode, it ends it, even after an error. `location` has
+/// `cluster` and `timeout`.
+private fn during_maintenance(location, action) {
+    let read_time = || model::read(location.cluster, [global::MAINTENANCE]).time();
+    let now = wait::retry(read_time, #{ timeout: location.timeout });
+    if now == () {
+        throw errors::of_kind("change.refused", "a maintenance needs the cluster's time, which is unknown; try again");
+    }
+    let own = #{ "until": now.to_int() + global::OWN_MAINTENANCE_SECONDS };
+
+    let work = || {
+        switch_maintenance(own + #{ type: "own_maintenance_on" }, true, location + #{ wait: true });
+        action.call();
     };
+    let end = || switch_maintenance(own + #{ type: "own_maintenance_off" }, false, location + #{ wait: false });
     errors::finally(work, end, #{
         left_behind: "maintenance mode may prevent failovers for an hour; servers::set_maintenance(false) ends it",
     });

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use agencysh_client::{AgencyClient, Outcome};
 use agencysh_cluster::Cluster;
@@ -90,7 +90,7 @@ pub fn refusal_error(refusal: Refusal) -> NativeError {
     }
 }
 
-/// A change that a script asks for. Each is also a command.
+/// A change that a script asks for.
 #[derive(Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
 enum ChangeRequest {
@@ -101,6 +101,12 @@ enum ChangeRequest {
     RemoveServer { server: String },
     MaintenanceOn { seconds: u64 },
     MaintenanceOff { force: bool },
+    OwnMaintenanceOn { until: u32 },
+    OwnMaintenanceOff { until: u32 },
+}
+
+fn from_unix_time(seconds: u32) -> SystemTime {
+    SystemTime::UNIX_EPOCH + Duration::from_secs(seconds.into())
 }
 
 impl ChangeRequest {
@@ -113,6 +119,8 @@ impl ChangeRequest {
             Self::RemoveServer { server } => repair::server::remove(snapshot, server),
             Self::MaintenanceOn { seconds } => repair::maintenance::start(snapshot, Duration::from_secs(*seconds)),
             Self::MaintenanceOff { force } => repair::maintenance::stop(snapshot, *force),
+            Self::OwnMaintenanceOn { until } => repair::maintenance::start_own(snapshot, from_unix_time(*until)),
+            Self::OwnMaintenanceOff { until } => Ok(repair::maintenance::stop_own(snapshot, from_unix_time(*until))),
         }
     }
 
@@ -390,6 +398,8 @@ pub mod natives {
     /// The `type` of a change is "move_shard" with `shard`, `from` and `to`; "clean_out" or "remove_server" with
     /// `server`; "resign" with `server` and `undo_moves`; "abort_job" with `id`; "maintenance_on" with `seconds`; or
     /// "maintenance_off" with `force`. If the same job is open already, its id is returned.
+    /// "own_maintenance_on" and "own_maintenance_off" leave the maintenance of other clients alone. Both take its end
+    /// as `until`, in whole Unix seconds by the cluster's clock.
     /// Errors: `change.refused` if the command would refuse it; `usage.name` for an unknown server, shard or open job;
     /// `argument.invalid` (number 10); those of `agency.write`.
     ///
@@ -486,6 +496,22 @@ pub mod natives {
     /// ```
     fn is_in_maintenance(model: &mut Model) -> bool {
         model.0.tree.maintenance(model.0.now).is_active()
+    }
+
+    /// Returns the time of the model by the cluster's clock, in Unix seconds; `()` if it is unknown.
+    ///
+    /// `model.time() -> float | ()`
+    ///
+    /// ```rhai
+    /// let skew = model::read(cluster::current()).time() - time::now();
+    /// assert(skew.abs() < 60);
+    /// ```
+    fn time(model: &mut Model) -> Dynamic {
+        let since_1970 = model
+            .0
+            .now
+            .and_then(|now| now.duration_since(SystemTime::UNIX_EPOCH).ok());
+        since_1970.map_or(Dynamic::UNIT, |time| time.as_secs_f64().into())
     }
 
     /// Returns the state of the agents.

@@ -1,6 +1,6 @@
 //! Maintenance of the supervision, and of single DB-servers.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use serde_json::json;
 
@@ -22,15 +22,20 @@ fn end_timestamp(snapshot: &Snapshot, duration: Duration) -> Result<String, Refu
     }
 }
 
+fn require_no_backup(snapshot: &Snapshot) -> Result<(), Refusal> {
+    if snapshot.tree.hot_backup_lock(snapshot.now).is_active() {
+        refuse!("a hot backup is running, and would end this maintenance when it finishes; try again afterwards");
+    }
+    Ok(())
+}
+
 /// Stops the supervision for a time: it monitors no health, lets nothing fail over and runs no job.
 ///
 /// # Errors
 /// A hot backup is running. When it finishes, it would end this maintenance as well.
 pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
     let tree = &snapshot.tree;
-    if tree.hot_backup_lock(snapshot.now).is_active() {
-        refuse!("a hot backup is running, and would end this maintenance when it finishes; try again afterwards");
-    }
+    require_no_backup(snapshot)?;
 
     let step = Step::new(
         "start",
@@ -71,6 +76,31 @@ pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
             )
         }
     }
+}
+
+/// Starts a maintenance for a procedure, unless there is one already. Its end, `until`, tells it from that of others.
+///
+/// # Errors
+/// As for [`start`].
+pub fn start_own(snapshot: &Snapshot, until: SystemTime) -> Decision {
+    let tree = &snapshot.tree;
+    let step = Step::new("start", "the maintenance of the supervision");
+    if tree.maintenance(snapshot.now).is_active() {
+        return Ok(step);
+    }
+    require_no_backup(snapshot)?;
+    Ok(step.set(&tree.node(paths::MAINTENANCE), timestamp(until)))
+}
+
+/// Ends the maintenance of [`start_own`], unless another client has replaced it, or a hot backup relies on it.
+pub fn stop_own(snapshot: &Snapshot, until: SystemTime) -> Step {
+    let tree = &snapshot.tree;
+    let step = Step::new("end", "the maintenance of the supervision");
+    let maintenance = tree.node(paths::MAINTENANCE);
+    if maintenance.time() != Some(until) || tree.hot_backup_lock(snapshot.now).is_active() {
+        return step;
+    }
+    step.delete(&maintenance)
 }
 
 /// Warns if the supervision will not act on a request for now.
