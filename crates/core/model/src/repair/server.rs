@@ -3,11 +3,11 @@
 use agencysh_store::Value;
 use serde_json::json;
 
-use super::shard::needs_failover;
+use super::shard::{move_replica, needs_failover};
 use super::{Decision, find_server, job, refuse};
 use crate::timestamp::timestamp;
-use crate::words::{count, listed, server_with_state};
-use crate::{Job, JobKind, Refusal, Role, Server, Snapshot, Step, Tree};
+use crate::words::{count, listed, server_with_state, word};
+use crate::{Job, JobKind, Log, Refusal, Role, Server, Snapshot, Step, Tree};
 
 /// The objects that are keyed by server id, and from which a removal deletes the server.
 const SERVER_ENTRIES: [&str; 11] = [
@@ -23,6 +23,9 @@ const SERVER_ENTRIES: [&str; 11] = [
     "Target/FailedServers",
     "Target/MaintenanceDBServers",
 ];
+
+/// The number of logs for which a refused removal lists the next step.
+const MAX_ADVISED_LOGS: usize = 20;
 
 /// The command for a server that [has missed its failover](has_missed_failover).
 pub const START_FAILOVER: &str = "agencysh doctor --fix failover-not-started";
@@ -272,7 +275,7 @@ pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
         );
     }
     if server.role() != Some(Role::Coordinator) {
-        require_unused(tree, server)?;
+        require_unused(snapshot, server)?;
     }
 
     let step = Step::new("remove", format!("{name} from the cluster"));
@@ -305,7 +308,8 @@ fn delete_entries(mut step: Step, tree: &Tree, server: &Server<'_>) -> Step {
 }
 
 /// Requires that no shard or log may need the data of a `FAILED` DB-server.
-fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
+fn require_unused(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> {
+    let tree = &snapshot.tree;
     if let Some(path) = tree.unreadable_shards() {
         refuse!(
             "{path} is missing or invalid, and may name {}; see `agencysh doctor`",
@@ -330,11 +334,60 @@ fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
     });
     uses.extend(needed.map(|shard| shard.name.to_owned()));
 
-    match uses.first() {
-        Some(first) => refuse!(
-            "{} still has shards or logs, such as {first}; see `agencysh doctor`",
-            server.name()
+    let Some(first) = uses.first() else {
+        return Ok(());
+    };
+    let advice = steps_out_of_logs(snapshot, server).unwrap_or_else(|| "see `agencysh doctor`".to_owned());
+    refuse!("{} still has shards or logs, such as {first}; {advice}", server.name())
+}
+
+/// Says how to take a lost DB-server out of its replicated logs, which the supervision never does by itself. Returns
+/// `None` if it is in none.
+fn steps_out_of_logs(snapshot: &Snapshot, server: &Server<'_>) -> Option<String> {
+    let logs = Vec::from_iter(
+        snapshot
+            .tree
+            .logs()
+            .filter(|log| log.participants().contains(&server.id)),
+    );
+    if logs.is_empty() {
+        return None;
+    }
+
+    let mut advice = "the supervision does not replace it in replicated logs, so first:".to_owned();
+    for log in logs.iter().take(MAX_ADVISED_LOGS) {
+        advice += &format!("\n  {}", step_out_of(snapshot, log, server));
+    }
+    if logs.len() > MAX_ADVISED_LOGS {
+        advice += &format!(
+            "\n  then repeat this command for {}",
+            count(logs.len() - MAX_ADVISED_LOGS, "more log")
+        );
+    }
+    Some(advice)
+}
+
+fn step_out_of(snapshot: &Snapshot, log: &Log<'_>, server: &Server<'_>) -> String {
+    let name = format!("replicated log {}/{}", log.database, log.id);
+    let mut candidates = snapshot.tree.planned_servers(Role::DbServer);
+    let Some(free) = candidates.find(|other| other.accepts_shards() && !log.participants().contains(&other.id)) else {
+        return format!("add a DB-server, since none is free for {name}");
+    };
+    let lost = server.name();
+    let Some(shard) = log.shards().first().map(|shard| shard.prototype().name) else {
+        return format!(
+            "in a script, call reconfigure(#{{ add: [{:?}], remove: [{lost:?}] }}) on {name}",
+            free.name()
+        );
+    };
+
+    match move_replica(snapshot, shard, server.id, free.id) {
+        Ok(_) => format!(
+            "agencysh shard move {} {} {}",
+            word(shard),
+            word(lost),
+            word(free.name())
         ),
-        None => Ok(()),
+        Err(refusal) => format!("{shard} cannot be moved yet: {refusal}"),
     }
 }

@@ -77,8 +77,19 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         cause += &format!("; its followers have become leaders in {}", listed(collections));
     }
 
+    // The supervision moves shards away from a failed server, but not replicated logs.
+    let has_logs = snapshot
+        .tree
+        .without_recording()
+        .logs()
+        .any(|log| log.participants().contains(&server.id));
+    let condition = if has_logs {
+        "this lists the moves that its logs need"
+    } else {
+        "and once it has no shard"
+    };
     let next_step = format!(
-        "{}; if it is lost for good, and once it has no shard: agencysh server remove {}",
+        "{}; if it is lost for good, {condition}: agencysh server remove {}",
         bring_back(snapshot, &[server.id]),
         word(server.name())
     );

@@ -250,6 +250,15 @@ fn a_server_is_cleaned_out_only_if_the_others_can_take_its_shards() {
 }
 
 #[test]
+fn a_refused_removal_lists_the_moves_that_take_the_server_out_of_its_logs() {
+    let remove = |snapshot: &Snapshot| server::remove(snapshot, "PRMR-C");
+    let mut cluster = group();
+    cluster.replication2().health("C", "FAILED");
+    assert_refused(&cluster, remove, "agencysh shard move s52 ");
+    assert_refused(cluster.health("D", "FAILED"), remove, "add a DB-server");
+}
+
+#[test]
 fn a_server_is_removed_with_all_its_entries_when_nothing_is_planned_on_it() {
     let remove = |snapshot: &Snapshot| server::remove(snapshot, "PRMR-D");
     let mut cluster = group();
