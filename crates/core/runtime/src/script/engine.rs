@@ -83,6 +83,15 @@ pub(super) fn for_parsing(
     let tokens = AtomicU32::new(0);
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_parse_token(move |token, position, _| {
+        // Rhai panics if it gets an error in place of the text that follows a `${…}`, so the next token has to do.
+        let is_text = matches!(
+            token,
+            Token::StringConstant(_) | Token::InterpolatedString(_) | Token::LexError(_)
+        );
+        if is_text {
+            return on_token(token, position);
+        }
+
         let number = tokens.fetch_add(1, Ordering::Relaxed);
         let is_due = control.is_stopped() || number.is_multiple_of(TOKENS_BETWEEN_CHECKS);
         if is_due && control.check_run().is_err() {
@@ -176,4 +185,23 @@ fn register_run_hooks(
         checks.on_variable(&context)?;
         Ok(linker.variable(name, index, &mut context))
     });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_interrupt_within_an_interpolated_string_ends_the_parsing() {
+        let context = NativeContext::builder().build();
+        let control = context.control.clone();
+        let engine = for_parsing(&context, move |token, _| {
+            if token == Token::RightBrace {
+                control.interrupt();
+            }
+            token
+        });
+
+        assert!(engine.compile("`a${1}b`; 2").is_err());
+    }
 }
