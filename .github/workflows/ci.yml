@@ -74,6 +74,17 @@ jobs:
       - uses: ./.github/actions/rust
       - run: cargo xtask features
 
+  laws:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/rust
+      - run: AGENCYSH_LAWS_SEED=$GITHUB_RUN_NUMBER cargo test --locked --test laws
+
   drivers:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04

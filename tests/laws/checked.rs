@@ -1,0 +1,228 @@
+//! Law 2, *checked means required*: if a second client acts between two requests of a call, the result is that of some
+//! order of the two, or an error.
+//!
+//! The test does not say which results are right. It finds them by running the two clients one after the other.
+
+use std::cell::OnceCell;
+use std::rc::Rc;
+use std::sync::mpsc;
+use std::time::Duration;
+
+use agencysh::HostError;
+use agencysh::rhai::Dynamic;
+use serde_json::Value;
+
+use crate::gate::{Exchange, Interception};
+use crate::once::outcome;
+use crate::operation::{Exemption, Operation, Subject, row};
+use crate::runner::Law;
+use crate::world::World;
+
+/// A call that takes longer has waited for something that the second client has made impossible.
+const MAX_DURATION: Duration = Duration::from_secs(100);
+
+#[derive(Clone, Copy)]
+enum RivalTurn {
+    First,
+    BeforeRequest(usize),
+    Last,
+}
+
+#[derive(derive_more::Debug)]
+struct Case {
+    rival: String,
+    request: usize,
+    /// The endings of both orders, which the cases of one rival share.
+    #[debug(skip)]
+    serial: Rc<OnceCell<[Ending; 2]>>,
+}
+
+#[derive(Debug, PartialEq)]
+struct Ending {
+    summary: Value,
+    times_applied: Option<f64>,
+    /// The results of the call and of a rival that does the same, if they can be compared.
+    results: Vec<Value>,
+}
+
+#[test]
+fn what_was_checked_is_required() {
+    let law = Law {
+        test: "checked::",
+        agents: 1,
+        sampled_in_full: &["agency::shift", "state::update", "logs::create", "log::add_participant"],
+        sample_step: 6,
+        cases,
+        check,
+    };
+    law.check_table();
+}
+
+fn cases(world: &mut World, operation: &Operation) -> Vec<Case> {
+    let removal = match operation.subject {
+        Subject::Keys => Some(r#"agency.remove("Test/own")"#),
+        Subject::Log => Some("log.drop()"),
+        Subject::Job => Some("agency.remove(`Target/ToDo/${job.id}`)"),
+        Subject::Shard => Some(r#"db::collection("orders").drop()"#),
+        // A server that runs cannot be removed.
+        Subject::Servers => None,
+    };
+    let mut rivals = Vec::from_iter(operation.rivals.iter().copied().chain(removal).map(str::to_owned));
+    if operation.effect.is_some() && !operation.is_exempt(Exemption::SameCall) {
+        rivals.push(operation.call());
+    }
+
+    let requests = world.requests_of(operation).len();
+    let mut cases = Vec::new();
+    for rival in rivals {
+        let serial = Rc::default();
+        cases.extend((0..requests).map(|request| Case {
+            rival: rival.clone(),
+            request,
+            serial: Rc::clone(&serial),
+        }));
+    }
+    cases
+}
+
+fn check(world: &mut World, operation: &Operation, case: &Case) {
+    let (ending, error) = race(world, operation, &case.rival, RivalTurn::BeforeRequest(case.request));
+    if operation.effect.is_none() && !operation.is_result_compared {
+        return;
+    }
+
+    let orders = [RivalTurn::First, RivalTurn::Last];
+    let serial = case
+        .serial
+        .get_or_init(|| orders.map(|turn| race(world, operation, &case.rival, turn).0));
+    let is_possible = match &error {
+        None => serial.contains(&ending),
+        // An error without an outcome is a refusal.
+        Some(error) if matches!(outcome(error), None | Some("unchanged")) => {
+            rival_alone(world, operation, &case.rival) == ending.summary
+        }
+        Some(_) => {
+            serial.iter().any(|order| order.summary == ending.summary)
+                || rival_alone(world, operation, &case.rival) == ending.summary
+        }
+    };
+    let report = error.as_ref().map_or("success", HostError::message);
+    assert!(
+        is_possible,
+        "it has ended with {report} and {ending:?}, but the orders give {serial:?}"
+    );
+}
+
+fn rival_alone(world: &mut World, operation: &Operation, rival: &str) -> Value {
+    world.prepare(operation);
+    world.needs_reset = true;
+    world.other.run(rival);
+    world.summary()
+}
+
+/// Runs an operation and its rival, and returns the ending and the error of the operation.
+fn race(world: &mut World, operation: &Operation, rival: &str, turn: RivalTurn) -> (Ending, Option<HostError>) {
+    world.prepare(operation);
+    world.needs_reset = true;
+    let before = world.measure(operation);
+
+    let (sender, received) = mpsc::channel();
+    let other = world.other.clone();
+    let code = rival.to_owned();
+    let act = move || sender.send(other.eval(&code)).unwrap();
+
+    let mut interception = None;
+    match turn {
+        RivalTurn::First => act(),
+        RivalTurn::BeforeRequest(number) => {
+            let handle = Box::new(move |exchange: Exchange| {
+                act();
+                exchange.send()
+            });
+            interception = Some(Interception { number, handle });
+        }
+        RivalTurn::Last => {}
+    }
+    let call = world.call(&operation.call(), interception);
+    let rival_result = received.try_recv().unwrap_or_else(|_| world.other.eval(rival));
+
+    for error in [&call.result, &rival_result]
+        .into_iter()
+        .filter_map(|result| result.as_ref().err())
+    {
+        assert!(
+            !error.kind().starts_with("script."),
+            "the code was not prepared: {}",
+            error.report()
+        );
+    }
+    assert!(
+        call.duration < MAX_DURATION,
+        "it has waited in vain: {:?}",
+        call.result.map_err(|error| error.report())
+    );
+
+    let mut results = Vec::new();
+    if operation.is_result_compared {
+        results.push(as_json(&call.result));
+        if rival == operation.call() {
+            results.push(as_json(&rival_result));
+        }
+    }
+    let ending = Ending {
+        summary: world.summary(),
+        times_applied: world.times_applied(operation, before),
+        results,
+    };
+    (ending, call.result.err())
+}
+
+fn as_json(result: &Result<Dynamic, HostError>) -> Value {
+    match result {
+        Ok(value) => agencysh::to_json(value).unwrap(),
+        Err(error) => error.kind().into(),
+    }
+}
+
+#[test]
+fn a_renewal_makes_a_waiter_start_its_lease_again() {
+    let mut world = World::start(Subject::Keys, 3, 1);
+    let take_over = row("locks::acquire", &["lock.path"]).effect("agency.get(lock.path).holder != lock.holder");
+    let swap = world.requests_of(&take_over).len() - 1;
+
+    world.prepare(&take_over);
+    let holder = world.other.clone();
+    let handle = Box::new(move |exchange: Exchange| {
+        holder.run("locks::renew(lock)");
+        exchange.send()
+    });
+    let call = world.call(&take_over.call(), Some(Interception { number: swap, handle }));
+
+    // The lease of the fixture's lock is one second.
+    assert!(
+        call.result.is_ok() && call.duration >= Duration::from_secs(2),
+        "{:?}",
+        call.duration
+    );
+}
+
+/// The rolling restart has too many cases for the sample, so this is the one that matters most.
+#[test]
+fn a_rolling_restart_leaves_the_maintenance_that_an_operator_has_started_meanwhile() {
+    let mut world = World::start(Subject::Servers, 1, 1);
+    let restart = row("servers::rolling_restart", &[]).option("roles", r#"["agent"]"#);
+    let last_write = world
+        .requests_of(&restart)
+        .iter()
+        .rposition(|request| request.is_write)
+        .unwrap();
+
+    let (ending, error) = race(
+        &mut world,
+        &restart,
+        "servers::set_maintenance(true)",
+        RivalTurn::BeforeRequest(last_write),
+    );
+    assert!(error.is_none() && world.missed == 0, "{error:?}");
+    assert_eq!(ending.summary["is_in_maintenance"], true);
+}

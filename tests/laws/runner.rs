@@ -1,0 +1,113 @@
+//! Checks a law for the rows of the table: for a fixed sample of its cases, or with a seed for all of them.
+
+use std::env;
+use std::fmt::Debug;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use crate::operation::Operation;
+use crate::table::operations;
+use crate::world::World;
+
+/// Asks for all cases, with this seed.
+const SEED_VARIABLE: &str = "AGENCYSH_LAWS_SEED";
+/// Limits the run to the operations whose name begins with this.
+const ONLY_VARIABLE: &str = "AGENCYSH_LAWS_ONLY";
+
+const SAMPLE_SEED: u64 = 1;
+
+/// A law. Its functions panic if it is broken.
+pub(crate) struct Law<Case> {
+    /// The name of its test, or enough of it for `cargo test`.
+    pub(crate) test: &'static str,
+    /// The size of the agency in a cluster. One agent takes a third of the time of three.
+    pub(crate) agents: usize,
+    /// The operations of which the sample has all cases, mostly because they have broken the law before.
+    pub(crate) sampled_in_full: &'static [&'static str],
+    /// Of the others, the sample has one case of every n-th.
+    pub(crate) sample_step: usize,
+    pub(crate) cases: fn(&mut World, &Operation) -> Vec<Case>,
+    pub(crate) check: fn(&mut World, &Operation, &Case),
+}
+
+impl<Case: Debug> Law<Case> {
+    #[allow(clippy::print_stdout, reason = "a long run reports how much it has tried")]
+    pub(crate) fn check_table(&self) {
+        let seed = env::var(SEED_VARIABLE)
+            .ok()
+            .map(|seed| seed.parse::<u64>().expect(SEED_VARIABLE));
+        let only = env::var(ONLY_VARIABLE).unwrap_or_default();
+        let mut operations = operations();
+        operations.retain(|operation| operation.name.starts_with(&only));
+        assert!(!operations.is_empty(), "no operation begins with '{only}'");
+
+        let mut failures = Vec::new();
+        let mut checked = 0;
+        let mut missed = 0;
+        // Operations share a cluster, since a new one takes longer than most of their cases.
+        for group in operations.chunk_by(|a, b| a.subject == b.subject) {
+            let start = || World::start(group[0].subject, self.agents, seed.unwrap_or(SAMPLE_SEED));
+            let mut world = start();
+
+            for (position, operation) in group.iter().enumerate() {
+                let has_all_cases = seed.is_some() || self.sampled_in_full.contains(&operation.name);
+                if !has_all_cases && position % self.sample_step != 0 {
+                    continue;
+                }
+                match self.check_row(&mut world, operation, has_all_cases) {
+                    Ok(count) => checked += count,
+                    Err(failure) => {
+                        failures.push(failure);
+                        world = start();
+                    }
+                }
+            }
+            missed += world.missed;
+        }
+
+        println!(
+            "{} has checked {checked} cases; {missed} did not reach their request",
+            self.test
+        );
+        if only.is_empty() && missed > checked / 10 {
+            failures.push("too many calls have ended before the request that was to be disturbed".to_owned());
+        }
+        assert!(
+            failures.is_empty(),
+            "{}\n\nTo repeat this: {}",
+            failures.join("\n"),
+            self.command()
+        );
+    }
+
+    /// Checks all cases of an operation, or just the middle one. Returns their number, or describes the first failure.
+    fn check_row(&self, world: &mut World, operation: &Operation, has_all_cases: bool) -> Result<usize, String> {
+        let mut current = "while listing its cases".to_owned();
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            let mut cases = (self.cases)(world, operation);
+            if !has_all_cases && !cases.is_empty() {
+                cases = vec![cases.swap_remove(cases.len() / 2)];
+            }
+            for case in &cases {
+                current = format!("{case:?}");
+                (self.check)(world, operation, case);
+            }
+            cases.len()
+        }));
+
+        result.map_err(|panic| {
+            let message = panic.downcast_ref::<String>().map_or("see above", String::as_str);
+            format!("{}, {current}:\n    {message}", operation.call())
+        })
+    }
+
+    /// The command that repeats this run exactly.
+    fn command(&self) -> String {
+        let mut command = String::new();
+        for name in [SEED_VARIABLE, ONLY_VARIABLE] {
+            if let Ok(value) = env::var(name) {
+                command += &format!("{name}={value} ");
+            }
+        }
+        format!("{command}cargo test --test laws {}", self.test)
+    }
+}
