@@ -28,6 +28,7 @@ use agencysh_store::{LogEntry, Value};
 use serde_json::json;
 use store::Store;
 use tokio::sync::{mpsc, watch};
+use tokio::time::Instant;
 
 use crate::environment;
 use crate::lock;
@@ -109,6 +110,8 @@ pub(crate) struct Agent {
     role: watch::Sender<RaftRole>,
     /// The last term in which this agent resigned as the leader.
     resigned_term: watch::Sender<Option<u64>>,
+    /// When the last message of a leader has arrived, or else when this agent has started.
+    leader_heard_at: Mutex<Instant>,
     /// The leader's tree, which includes writes that are not committed yet.
     spearhead: Mutex<Spearhead>,
     /// Sends accepted writes to the task that proposes them to openraft.
@@ -147,6 +150,7 @@ impl Agent {
             peer_client: PeerClient::new(config.authentication.as_ref()),
             role: watch::Sender::new(RaftRole::Leaderless),
             resigned_term: watch::Sender::new(None),
+            leader_heard_at: Mutex::new(Instant::now()),
             spearhead: Mutex::new(Spearhead::frozen(snapshot)),
             proposals,
             transient: Mutex::default(),
@@ -188,6 +192,18 @@ impl Agent {
             self.trace.resigned(term);
             self.set_role(RaftRole::Leaderless);
         }
+    }
+
+    /// The id of the leader that this agent reports in `role`, or `""`.
+    ///
+    /// A follower gives up a silent leader after the maximum ping interval, and clients rely on that. openraft takes up
+    /// to twice as long if it has lost an election to an agent with a longer log.
+    fn reported_leader<'a>(&'a self, role: &'a RaftRole) -> &'a str {
+        let is_silent = lock(&self.leader_heard_at).elapsed() > self.config.leadership_timeout();
+        if is_silent && matches!(role, RaftRole::Follower { .. }) {
+            return "";
+        }
+        role.leader_id(&self.config.id)
     }
 
     /// Returns whether a majority of the agents responded recently.

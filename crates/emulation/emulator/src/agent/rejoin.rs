@@ -67,6 +67,7 @@ impl Agent {
             (Some(last), Some(committed)) => last >= committed,
             _ => false,
         };
+        *lock(&self.leader_heard_at) = Instant::now();
         let response = self.raft.append_entries(message).await?;
 
         if !self.rejoin.is_finished() && response == AppendEntriesResponse::Success && has_everything {

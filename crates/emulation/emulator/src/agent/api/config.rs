@@ -136,7 +136,7 @@ fn describe(agent: &Agent) -> Json {
 
     let mut body = json!({
         "term": agent.term(),
-        "leaderId": role.leader_id(&agent.config.id),
+        "leaderId": agent.reported_leader(&role),
         "commitIndex": commit_index,
         "lastCompactionAt": last_compaction_at,
         "nextCompactionAfter": next_compaction_after,
