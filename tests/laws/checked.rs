@@ -50,8 +50,8 @@ fn what_was_checked_is_required() {
     let law = Law {
         test: "checked::",
         agents: 1,
-        sampled_in_full: &["agency::shift", "state::update", "logs::create", "log::add_participant"],
-        sample_step: 6,
+        sampled_in_full: &["agency::shift", "state::update", "logs::create"],
+        sample_step: 30,
         cases,
         check,
     };

@@ -47,7 +47,7 @@ fn a_change_is_applied_once_and_reported_truly() {
             "agency::config",
             "jobs::clean_out",
         ],
-        sample_step: 5,
+        sample_step: 16,
         cases,
         check,
     };

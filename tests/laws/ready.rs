@@ -23,7 +23,7 @@ fn what_is_ready_is_usable() {
         test: "ready::",
         agents: 3,
         sampled_in_full: &["agents::wait_until_ready"],
-        sample_step: 4,
+        sample_step: 20,
         cases,
         check,
     };

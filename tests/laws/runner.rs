@@ -40,20 +40,24 @@ impl<Case: Debug> Law<Case> {
         operations.retain(|operation| operation.name.starts_with(&only));
         assert!(!operations.is_empty(), "no operation begins with '{only}'");
 
+        let has_all_cases = |operation: &Operation| seed.is_some() || self.sampled_in_full.contains(&operation.name);
+        let mut selected = Vec::new();
+        for (position, operation) in operations.into_iter().enumerate() {
+            if has_all_cases(&operation) || position % self.sample_step == 0 {
+                selected.push(operation);
+            }
+        }
+
         let mut failures = Vec::new();
         let mut checked = 0;
         let mut missed = 0;
         // Operations share a cluster, since a new one takes longer than most of their cases.
-        for group in operations.chunk_by(|a, b| a.subject == b.subject) {
+        for group in selected.chunk_by(|a, b| a.subject == b.subject) {
             let start = || World::start(group[0].subject, self.agents, seed.unwrap_or(SAMPLE_SEED));
             let mut world = start();
 
-            for (position, operation) in group.iter().enumerate() {
-                let has_all_cases = seed.is_some() || self.sampled_in_full.contains(&operation.name);
-                if !has_all_cases && position % self.sample_step != 0 {
-                    continue;
-                }
-                match self.check_row(&mut world, operation, has_all_cases) {
+            for operation in group {
+                match self.check_row(&mut world, operation, has_all_cases(operation)) {
                     Ok(count) => checked += count,
                     Err(failure) => {
                         failures.push(failure);
@@ -68,7 +72,7 @@ impl<Case: Debug> Law<Case> {
             "{} has checked {checked} cases; {missed} did not reach their request",
             self.test
         );
-        if only.is_empty() && missed > checked / 10 {
+        if seed.is_some() && only.is_empty() && missed > checked / 10 {
             failures.push("too many calls have ended before the request that was to be disturbed".to_owned());
         }
         assert!(

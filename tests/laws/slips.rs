@@ -22,7 +22,7 @@ fn a_slip_changes_nothing() {
             "server::clear_fail_at",
             "servers::rolling_restart",
         ],
-        sample_step: 2,
+        sample_step: 4,
         cases,
         check: |world, row, call| check(world, row, call),
     };

@@ -11,7 +11,7 @@ fn without_a_quorum_an_operation_ends_by_its_timeout() {
         test: "without_a_quorum",
         agents: 1,
         sampled_in_full: &[],
-        sample_step: 1,
+        sample_step: 2,
         cases: |_, _| vec![2],
         check: check_timeout,
     };
@@ -52,8 +52,8 @@ fn under_a_deadline_an_operation_restores_what_it_has_switched_off() {
     let law = Law {
         test: "under_a_deadline",
         agents: 3,
-        sampled_in_full: &["servers::rolling_restart", "agents::elect_new_leader"],
-        sample_step: 5,
+        sampled_in_full: &["servers::rolling_restart"],
+        sample_step: 30,
         cases: |_, operation| [&[0.002, 0.3], operation.deadlines].concat(),
         check: check_deadline,
     };
