@@ -188,7 +188,7 @@ def test_agents_report_their_configuration() -> None:
 
 
 @pytest.mark.parametrize("path", ["", "/", "jobs/", "jobs//1"])
-def test_a_write_refuses_an_empty_key(agency: Agency, path: str) -> None:
+def test_a_write_refuses_an_empty_key(agency: agencysh.Agency, path: str) -> None:
     agency.set("jobs/1", True)
     with pytest.raises(Exception, match="empty key"):
         agency.remove(path)
