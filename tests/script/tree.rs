@@ -3,6 +3,9 @@
 use std::sync::{Arc, Mutex};
 
 use agencysh::{Host, HostError, LaunchOptions};
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
 
 const JSON: &str = r#"`{"a": {"list": [3, 1, 2.5], "name": " x ", "none": null},
     "rows": [{"n": 1}, {"n": 2}], "tag": 7}`"#;
@@ -43,6 +46,8 @@ fn reading_gives_what_it_gives_for_maps_and_arrays() {
         r#"[json::stringify(t), json::stringify(#{ inner: t.rows }, 2), t.to_json(), json::to_yaml(t)]"#,
         r#"[json::get(t, "rows/1/n"), json::set(t, "rows/0/n", 5), json::equal(t, t)]"#,
         "term::table(t.rows)",
+        "let sum = 0; t.a.list.for_each(|| sum += this); sum",
+        "let l = [1, 2].zip(t.a.list, |a, b| a + b); l.splice(0, 1, t.rows); l.splice(0..1, t.a.list); l",
         "[[t.rows, t.a.list].flat(), #{ inner: t.a }.to_json(), errors::normalize(#{ inner: t.rows }).message]",
         "[[t.a.list, t.a.list].order(|list| list), js::keys(t), js::is_equal(t.a.list, [3, 1, 2.5])]",
         "let size = |map| map.len(); const C = t; [size.call(C.a), C.a.name.len()]",
@@ -50,6 +55,91 @@ fn reading_gives_what_it_gives_for_maps_and_arrays() {
         let on_tree = result("tree", code).unwrap_or_else(|error| panic!("{code}: {error}"));
         assert_eq!(on_tree, result("parse", code).unwrap(), "{code}");
     }
+}
+
+const NESTED: &str = r#"`{"k": {"k": ["a-b", -3, 1.5], "tag": [[2, 1], ["c", "d"]]},
+    "tag": [{"k": "e-f", "tag": -7}, {"k": [true, null], "tag": {"k": {}, "tag": []}}]}`"#;
+
+/// Returns steps of a chain that only read a value of this type. `key` is "k", and `at` is 1.
+#[rustfmt::skip]
+fn reading_steps(type_name: &str) -> [&'static [&'static str]; 2] {
+    match type_name {
+        "map" => [
+            &[".k", ".tag", "[key]", r#"["tag"]"#, "?.k", "?[key]"],
+            &[
+                ".keys()", ".values()", ".len()", ".is_empty()", ".get(key)", ".contains(key)", ".to_json()", ".none",
+                "?.none", ".filter(|k, v| k == key)", ".map(|k, v| v)", ".to_string()", ".to_debug()", ".own()",
+            ],
+        ],
+        "array" => [
+            &["[0]", "[at]", "[-1]", "?[0]"],
+            &[
+                ".len", ".len()", ".is_empty", ".get(at)", ".contains(1)", ".index_of(1)", ".extract(0..1)", "[9]",
+                ".map(|x| x)", ".map(|| this)", ".filter(|x| x != ())", ".find(|x| true)", ".find_map(|x| x)",
+                ".some(|x| x == 1)", ".all(|x| true)", ".reduce(|a, x| x)", ".reduce_rev(|a, x| x, 0)", ".flat()",
+                ".reversed()", ".order()", ".max()", ".sum()", ".join(key)", ".zip(t.tag, |a, b| b)", ".to_string()",
+                ".contains(t.tag[0])", ".index_of(t.tag[1])", ".own()",
+            ],
+        ],
+        "string" => [
+            &[r#".split("-")"#, ".to_chars()", ".to_upper()"],
+            &[".len", ".len()", "[0]", "[0..1]", ".sub_string(1)", ".contains(key)", ".trimmed()", ".to_blob()"],
+        ],
+        "i64" | "f64" => [&[".to_string()", ".abs()"], &[".is_zero", ".sign()", ".max(1)", ".own()"]],
+        _ => [&[".to_string()"], &[".type_of()", ".own()"]],
+    }
+}
+
+#[test]
+fn any_chain_of_reads_gives_the_same_for_a_tree_and_a_map() {
+    let host = Host::builder().build().unwrap();
+    let mut random = StdRng::seed_from_u64(1);
+    let places = [
+        "let t = VALUE; let r = tCHAIN;",
+        "const t = VALUE; let r = tCHAIN;",
+        "let t = VALUE; let read = || tCHAIN; let r = read.call();",
+        "let t = VALUE; let outer = [#{ t: t }]; let r = outer[0].tCHAIN;",
+        "let t = VALUE; let r = VALUECHAIN;",
+    ];
+
+    let mut differences = Vec::new();
+    for _ in 0..1000 {
+        let place = places.choose(&mut random).unwrap();
+        let mut chain = String::new();
+        let mut type_name = "map".to_owned();
+        for _ in 0..7 {
+            // Most steps lead further into the value.
+            let [inward, others] = reading_steps(&type_name);
+            chain += [inward, inward, others]
+                .choose(&mut random)
+                .unwrap()
+                .choose(&mut random)
+                .unwrap();
+
+            let [on_map, on_tree] = ["parse", "tree"].map(|parse| {
+                let code = place
+                    .replace("CHAIN", &chain)
+                    .replace("VALUE", &format!("json::{parse}({NESTED})"));
+                let code = format!("fn own() {{ this }} let key = `k`; let at = 1; {code} [type_of(r), `${{r}}`]");
+                host.eval_as::<[String; 2]>(&code)
+                    .map_err(|error| error.kind().to_owned())
+            });
+            if on_tree != on_map {
+                differences.push(format!("{place} {chain}: {on_tree:?} instead of {on_map:?}"));
+                break;
+            }
+            let Ok([next_type, _]) = on_map else { break };
+            type_name = next_type;
+        }
+    }
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+#[cfg(feature = "javascript")]
+#[test]
+fn reading_an_element_of_a_javascript_list_does_not_clear_it() {
+    let code = "let list = js::value([-3]); list[0].abs().to_string().split().len(); list[0]";
+    assert_eq!(result("parse", code).unwrap(), "-3\n");
 }
 
 #[test]
@@ -68,6 +158,12 @@ fn a_change_is_an_error_that_names_the_remedy() {
         "t.tag = 1",
         r#"t["a"].list[0] += 1"#,
         "t.rows[5] = 1",
+        "t.rows[0] = ()",
+        "t.b = ()",
+        "t.rows[0].take().len()",
+        "t.rows[0].n.set_bit(3, true).to_string()",
+        r#"t["a"].name.trim()"#,
+        "t.a.list.for_each(|| this += 1)",
         "t.rows[0].n = 5",
         "t.a.name.trim()",
         "t.a.list.push(1)",

@@ -6,7 +6,8 @@
 //! level to a real map or array, whose containers are trees again, and call the ordinary function on that. Functions
 //! that would change it throw `tree.read_only`. To *expand* a tree is to convert all its levels.
 //!
-//! Names such as `index$get$` and `get$len` are those under which Rhai looks up indexers and properties.
+//! Names such as `index$get$` and `get$len` are those under which Rhai looks up indexers and properties. These take
+//! the tree by reference: Rhai would move it otherwise, although it may need it again for a write-back.
 
 use std::any::TypeId;
 use std::convert::Infallible;
@@ -20,6 +21,7 @@ use crate::dispatch::add_function;
 use crate::handle::HandleType;
 use crate::large_integer::from_unsigned;
 use crate::prelude::*;
+use crate::rewrite::is_empty_write_back;
 
 /// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
 /// Each is listed with the numbers of arguments that it accepts.
@@ -60,7 +62,6 @@ const WRITERS: &[&str] = &[
     "dedup",
     "drain",
     "fill_with",
-    "for_each",
     "insert",
     "mixin",
     "pad",
@@ -113,7 +114,7 @@ pub fn is_reader(method: &str) -> bool {
 
 /// Returns whether the built-in method that has this name changes its receiver. `split` does so only for an array.
 pub(crate) fn is_writer(method: &str) -> bool {
-    !matches!(method, "for_each" | "split") && WRITERS.contains(&method)
+    method != "split" && WRITERS.contains(&method)
 }
 
 /// A JSON object as a tree. `type_of` calls it "map", so that code which reads maps also reads trees.
@@ -275,19 +276,22 @@ fn read_only() -> Box<EvalAltResult> {
 }
 
 /// Rejects an assignment unless the value is unchanged. Rhai writes `tree.name` back after `tree.name.len()`.
-fn reject_change(old: &Dynamic, new: &Dynamic) -> EngineResult<()> {
-    if is_equal(old, new) { Ok(()) } else { Err(read_only()) }
+fn reject_change(old: Option<Dynamic>, new: &Dynamic) -> EngineResult<Dynamic> {
+    match old {
+        Some(old) if is_equal(&old, new) => Ok(Dynamic::UNIT),
+        _ => Err(read_only()),
+    }
 }
 
 pub(crate) fn register(module: &mut Module) {
     add_map_functions(module);
     add_array_functions(module);
-    for (tree, copy) in [
-        (TypeId::of::<MapTree>(), "to_map"),
-        (TypeId::of::<ArrayTree>(), "to_array"),
+    for (tree, index, copy) in [
+        (TypeId::of::<MapTree>(), TypeId::of::<ImmutableString>(), "to_map"),
+        (TypeId::of::<ArrayTree>(), TypeId::of::<INT>(), "to_array"),
     ] {
-        add_common_functions(module, tree, copy);
-        add_as_second_operand(module, tree);
+        add_common_functions(module, tree, index, copy);
+        add_as_argument(module, tree);
         add_comparisons(module, tree);
     }
 }
@@ -299,7 +303,7 @@ fn add_map_functions(module: &mut Module) {
     });
 
     module.set_native_fn("get", |tree: MapTree, key: &str| Ok(tree.member(key)));
-    module.set_native_fn("index$get$", |call: Call, tree: MapTree, key: &str| {
+    module.set_native_fn("index$get$", |call: Call, tree: &mut MapTree, key: &str| {
         match tree.0.get(key) {
             Some(value) => Ok(to_tree(value)),
             None if call.engine().fail_on_invalid_map_property() => {
@@ -308,15 +312,13 @@ fn add_map_functions(module: &mut Module) {
             None => Ok(Dynamic::UNIT),
         }
     });
-    module.set_native_fn("index$set$", |tree: MapTree, key: &str, new: Dynamic| {
-        reject_change(&tree.member(key), &new)
-    });
     // Rhai gives every value a `tag` property, which would hide such a member. This error makes it try the indexer.
-    module.set_native_fn("get$tag", |_: MapTree| -> EngineResult<Dynamic> {
+    module.set_native_fn("get$tag", |_: &mut MapTree| -> EngineResult<Dynamic> {
         Err(EvalAltResult::ErrorDotExpr(String::new(), Position::NONE).into())
     });
-    module.set_native_fn("set$tag", |tree: MapTree, new: Dynamic| {
-        reject_change(&tree.member("tag"), &new)
+    let types = [TypeId::of::<MapTree>(), TypeId::of::<Dynamic>()];
+    add_by_reference(module, "set$tag", &types, |_, arguments| {
+        reject_change(child(arguments[0], &"tag".into()), arguments[1])
     });
 
     module.set_native_fn("contains", |tree: MapTree, key: &str| Ok(tree.0.get(key).is_some()));
@@ -342,12 +344,9 @@ fn add_array_functions(module: &mut Module) {
         Box::new((0..elements.len()).map(move |index| to_tree(&elements[index])))
     });
 
-    module.set_native_fn("index$get$", |tree: ArrayTree, index: INT| {
+    module.set_native_fn("index$get$", |tree: &mut ArrayTree, index: INT| {
         let element = tree.element(index);
         Ok(element.ok_or(EvalAltResult::ErrorArrayBounds(tree.0.len(), index, Position::NONE))?)
-    });
-    module.set_native_fn("index$set$", |tree: ArrayTree, index: INT, new: Dynamic| {
-        reject_change(&tree.element(index).ok_or_else(read_only)?, &new)
     });
     module.set_native_fn("get", |tree: ArrayTree, index: INT| {
         Ok(tree.element(index).unwrap_or_default())
@@ -360,8 +359,10 @@ fn add_array_functions(module: &mut Module) {
 
     // As for arrays, these are both methods and properties.
     for prefix in ["", "get$"] {
-        module.set_native_fn(format!("{prefix}len"), |tree: ArrayTree| Ok(length(tree.0.len())));
-        module.set_native_fn(format!("{prefix}is_empty"), |tree: ArrayTree| Ok(tree.0.is_empty()));
+        module.set_native_fn(format!("{prefix}len"), |tree: &mut ArrayTree| Ok(length(tree.0.len())));
+        module.set_native_fn(format!("{prefix}is_empty"), |tree: &mut ArrayTree| {
+            Ok(tree.0.is_empty())
+        });
     }
 }
 
@@ -380,22 +381,47 @@ fn add_method(
     });
 }
 
+/// Adds a function that gets its first argument by reference, even if that is a constant.
+fn add_by_reference(
+    module: &mut Module,
+    name: &str,
+    types: &[TypeId],
+    run: impl Fn(&Call, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static,
+) {
+    let function = rhai::RhaiFunc::Method {
+        func: Arc::new(move |ctx: Option<Call>, arguments: &mut [&mut Dynamic]| {
+            run(&ctx.ok_or("a function was called without a context")?, arguments)
+        }),
+        has_context: true,
+        is_pure: true,
+        is_volatile: true,
+    };
+    FuncRegistration::new(name).set_into_module_raw(module, types, function);
+}
+
 /// Adds the functions common to both kinds of trees. `copy` names the function that converts a tree.
-fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
+fn add_common_functions(module: &mut Module, tree: TypeId, index: TypeId, copy: &'static str) {
     add_method(module, tree, copy, 0, move |ctx, value, _| {
         call(ctx, copy, |run| script_value(run, &value))
+    });
+
+    let any = TypeId::of::<Dynamic>();
+    add_by_reference(module, "index$set$", &[tree, index, any], |_, arguments| {
+        if is_empty_write_back(arguments[1], arguments[2]) {
+            return Ok(Dynamic::UNIT);
+        }
+        reject_change(child(arguments[0], arguments[1]), arguments[2])
+    });
+
+    add_method(module, tree, "for_each", 1, |ctx, value, others| {
+        let mut level = top_level(&value);
+        let _ = ctx.call_native_fn_raw("for_each", true, &mut [&mut level, others[0]])?;
+        reject_change(Some(to_tree(&value)), &level)
     });
 
     for (name, counts) in READERS {
         for &count in counts {
             add_method(module, tree, name, count, move |ctx, value, others| {
-                // The second operand of `+` and `zip` may be a tree as well.
-                if matches!(name, "+" | "zip") {
-                    for other in others.iter_mut() {
-                        **other = open_tree(other.take());
-                    }
-                }
-
                 let mut level = top_level(&value);
                 let mut arguments = vec![&mut level];
                 arguments.extend(others.iter_mut().map(|other| &mut **other));
@@ -412,22 +438,25 @@ fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
 }
 
 /// Adds the functions that join a tree to an array or a map.
-fn add_as_second_operand(module: &mut Module, tree: TypeId) {
-    for plain in [TypeId::of::<Array>(), TypeId::of::<Map>()] {
-        for name in ["+", "+=", "append", "fill_with", "mixin"] {
-            let registration = FuncRegistration::new(name);
-            let forward = move |ctx: Option<Call>, arguments: &mut [&mut Dynamic]| {
-                *arguments[1] = open_tree(arguments[1].take());
-                ctx.map_or(Ok(Dynamic::UNIT), |ctx| ctx.call_native_fn_raw(name, true, arguments))
-            };
-            let function = rhai::RhaiFunc::Method {
-                func: Arc::new(forward),
-                has_context: true,
-                is_pure: true,
-                is_volatile: true,
-            };
-            registration.set_into_module_raw(module, [plain, tree], function);
-        }
+fn add_as_argument(module: &mut Module, tree: TypeId) {
+    let any = TypeId::of::<Dynamic>();
+    let array = TypeId::of::<Array>();
+    let mut overloads = vec![
+        ("zip", vec![array, tree, any]),
+        ("splice", vec![array, any, tree]),
+        ("splice", vec![array, any, any, tree]),
+    ];
+    for plain in [array, TypeId::of::<Map>()] {
+        overloads.extend(["+", "+=", "append", "fill_with", "mixin"].map(|name| (name, vec![plain, tree])));
+    }
+
+    for (name, types) in overloads {
+        add_by_reference(module, name, &types, move |ctx, arguments| {
+            for argument in &mut arguments[1..] {
+                **argument = open_tree(argument.take());
+            }
+            ctx.call_native_fn_raw(name, true, arguments)
+        });
     }
 }
 

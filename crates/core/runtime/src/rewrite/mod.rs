@@ -11,6 +11,7 @@
 //! | `ordering` | a test does not order values of different types |
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
 //! | `receivers` | a closure can use the variable with which its chain begins |
+//! | `write_backs` | reading an element of a tree or a handle does not assign `()` to it |
 //!
 //! `visit` knows the shape of the tree, `analysis` collects facts about the whole source, and `node` makes the
 //! replacements. A node keeps the expressions that it evaluates as its children, so later rules still reach them. To
@@ -34,6 +35,7 @@ mod ordering;
 mod receivers;
 mod secrets;
 pub mod visit;
+mod write_backs;
 
 use std::collections::HashMap;
 
@@ -47,6 +49,7 @@ pub use assertions::{FailedComparison, Operands};
 pub use map_literals::{MAX_POSITION, MapLiterals};
 pub use ordering::CONVERSION;
 pub use secrets::has_secret_argument;
+pub use write_backs::is_empty_write_back;
 
 /// Prefix of the engine's names for closures.
 pub const CLOSURE_PREFIX: &str = "anon$";
@@ -170,6 +173,7 @@ impl SyntaxTree {
         }
         if kind != TextKind::Translated {
             appended_lists::apply(code, analysis);
+            code.walk_up(&mut write_backs::apply);
         }
     }
 

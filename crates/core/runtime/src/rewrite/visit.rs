@@ -148,7 +148,7 @@ impl ChainStep<'_> {
         if let Expr::MethodCall(call, _) = self.operand {
             return call.args.iter().all(is_repeatable);
         }
-        matches!(self.operand, Expr::Property(..)) || is_repeatable(self.operand)
+        matches!(self.operand, Expr::Property(..)) || is_repeatable(super::node::inner(self.operand))
     }
 }
 

@@ -10,6 +10,7 @@
 use std::any::TypeId;
 use std::sync::LazyLock;
 
+use agencysh_runtime::rewrite::is_empty_write_back;
 use agencysh_runtime::{DataHandle, to_plain};
 use rhai::{Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Map, Module, Shared};
 
@@ -216,6 +217,10 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
 
 /// Like [`set`], but ignores the write-back of `object.a` that Rhai performs after `object.a.b = 1`.
 pub(crate) fn assign(ctx: &Call, object: &JsObject, key: &Dynamic, value: &Dynamic) -> Result<()> {
+    if is_empty_write_back(key, value) {
+        return Ok(());
+    }
+
     // A write-back would throw for a frozen object, and would turn an inherited member into an own one.
     let may_be_inherited = value.is::<DataHandle>() && object.prototype().is_some();
     if may_be_inherited || object.is_frozen() {
