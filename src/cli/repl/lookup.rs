@@ -1,20 +1,26 @@
 //! Looks up names in the cluster for completion.
 //!
-//! Each Tab sends a new request from a thread and waits only briefly. A late response is used by the next Tab.
+//! Each Tab sends a new request from a thread. An agency cannot list keys without their values, so the response may be
+//! large. A small request therefore comes first: Tab waits for a server that has responded to it, and only briefly for
+//! one that is silent. A late response is used by the next Tab.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
-use agencysh_model::{Tree, paths};
+use agencysh_client::ClientError;
+use agencysh_model::{Node, Tree, paths};
 use agencysh_os::detached::spawn_detached;
 use serde_json::Value;
 
 use crate::host::TargetProbe;
 
-/// The longest time that Tab waits. People begin to notice a delay at about a tenth of a second.
-const MAX_WAIT: Duration = Duration::from_millis(100);
+/// The longest time that Tab waits for a sign of life. This allows for a new connection to a distant server.
+const MAX_WAIT: Duration = Duration::from_millis(300);
+
+/// The longest time that Tab then waits for the names.
+const MAX_DOWNLOAD_WAIT: Duration = Duration::from_secs(5);
 
 /// Timeout of the requests in the background.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -55,18 +61,25 @@ impl NameKind {
     }
 }
 
+/// A message from the thread of a lookup.
+enum LookupProgress {
+    ServerResponds,
+    Done(Vec<String>),
+}
+
 /// The latest names of one kind, and the request for newer ones.
 #[derive(Default)]
 struct NameLookup {
     names: Vec<String>,
-    pending: Option<Receiver<Vec<String>>>,
+    pending: Option<Receiver<LookupProgress>>,
 }
 
 impl NameLookup {
-    /// Takes the result of the pending request, if it arrives in time.
-    fn wait(&mut self, timeout: Duration) {
+    /// Takes the result of the pending request, if it arrives in time. A server that responds gets the `extension`.
+    fn wait(&mut self, timeout: Duration, extension: Duration) {
         match self.pending.as_ref().map(|pending| pending.recv_timeout(timeout)) {
-            Some(Ok(names)) => *self = Self { names, pending: None },
+            Some(Ok(LookupProgress::ServerResponds)) => self.wait(extension, Duration::ZERO),
+            Some(Ok(LookupProgress::Done(names))) => *self = Self { names, pending: None },
             Some(Err(RecvTimeoutError::Disconnected)) => self.pending = None,
             Some(Err(RecvTimeoutError::Timeout)) | None => {}
         }
@@ -94,20 +107,23 @@ impl ClusterNames {
         let lookup = lookups.entry(self.key(kind)).or_default();
 
         // Collect a late response to the previous Tab. At most one request is pending for each lookup.
-        lookup.wait(Duration::ZERO);
+        lookup.wait(Duration::ZERO, Duration::ZERO);
         if lookup.pending.is_none() {
             let (sender, receiver) = channel();
             let probe = self.probe.clone();
             let kind = kind.clone();
             let request = move || {
+                if responds(&probe, &kind) {
+                    let _ = sender.send(LookupProgress::ServerResponds);
+                }
                 if let Some(names) = fetch(&probe, &kind) {
-                    let _ = sender.send(names);
+                    let _ = sender.send(LookupProgress::Done(names));
                 }
             };
             lookup.pending = spawn_detached("agencysh-completion", request).ok().map(|_| receiver);
         }
 
-        lookup.wait(MAX_WAIT);
+        lookup.wait(MAX_WAIT, MAX_DOWNLOAD_WAIT);
         lookup.names.clone()
     }
 
@@ -127,6 +143,18 @@ impl ClusterNames {
     }
 }
 
+/// Returns whether the server that has these names answers a small request promptly.
+fn responds(probe: &TargetProbe, kind: &NameKind) -> bool {
+    if *kind == NameKind::Collections {
+        return probe.get("/_api/version", MAX_WAIT).is_some();
+    }
+    match probe.client(MAX_WAIT).map(|client| client.config(None)) {
+        Some(Ok(config)) => config["leaderId"] != "",
+        Some(Err(error)) => matches!(error, ClientError::NotAnAgent { .. }),
+        None => false,
+    }
+}
+
 /// Requests names from the cluster, and blocks until they arrive. Completion shows no errors, so a failure is `None`.
 fn fetch(probe: &TargetProbe, kind: &NameKind) -> Option<Vec<String>> {
     // A simulation skips to the end of a wait, which must not be long enough for a failover.
@@ -143,9 +171,11 @@ fn fetch(probe: &TargetProbe, kind: &NameKind) -> Option<Vec<String>> {
 
     Some(match kind {
         NameKind::Keys(parent) => {
-            let node = probe.client(timeout)?.get(parent).ok()??;
-            let children = node.as_object()?.iter();
-            children.map(|(key, child)| key_name(key, child)).collect()
+            let tree = read(parent.as_str())?;
+            tree.node(parent)
+                .children()
+                .map(|(key, child)| key_name(key, &child))
+                .collect()
         }
         // A single server has no agency, and an agent no databases of its own.
         NameKind::Databases => match read(paths::PLAN_DATABASES) {
@@ -171,11 +201,34 @@ fn fetch(probe: &TargetProbe, kind: &NameKind) -> Option<Vec<String>> {
     })
 }
 
-fn key_name(key: &str, value: &Value) -> String {
-    let has_keys = value.as_object().is_some_and(|members| !members.is_empty());
-    format!("{key}{}", if has_keys { "/" } else { "" })
+fn key_name(key: &str, node: &Node<'_>) -> String {
+    format!("{key}{}", if node.is_empty() { "" } else { "/" })
 }
 
 fn owned<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
     names.map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc::sync_channel;
+
+    use super::*;
+
+    #[test]
+    fn a_lookup_outlasts_its_timeout_once_the_server_has_responded() {
+        // The names cannot be sent before the first message has been received.
+        let (sender, receiver) = sync_channel(1);
+        sender.send(LookupProgress::ServerResponds).unwrap();
+        let mut lookup = NameLookup {
+            names: Vec::new(),
+            pending: Some(receiver),
+        };
+
+        std::thread::scope(|threads| {
+            threads.spawn(|| sender.send(LookupProgress::Done(vec!["Plan/".to_owned()])).unwrap());
+            lookup.wait(Duration::ZERO, Duration::MAX);
+        });
+        assert_eq!(lookup.names, ["Plan/"]);
+    }
 }
