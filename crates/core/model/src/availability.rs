@@ -75,7 +75,7 @@ impl Server<'_> {
         let tree = registration.tree();
         let is_listed = |role: Role| tree.node("Current").at(role.key()).child(self.id).exists();
 
-        tree.is_whole()
+        !tree.is_excerpt()
             && !registration.exists()
             && self.entry(paths::KNOWN_SERVERS).exists()
             && !Role::IN_CLUSTER.into_iter().any(is_listed)
@@ -98,7 +98,7 @@ impl Server<'_> {
 
 /// Returns whether a server is known to be down. An excerpt without health records gives no such evidence.
 fn is_known_down(tree: &Tree, id: &str) -> bool {
-    (tree.is_whole() || tree.node(paths::HEALTH).unrecorded().exists()) && tree.server(id).is_down()
+    (!tree.is_excerpt() || tree.node(paths::HEALTH).unrecorded().exists()) && tree.server(id).is_down()
 }
 
 fn are_healthy(tree: &Tree, ids: &[&str]) -> bool {
@@ -301,7 +301,7 @@ impl Snapshot {
     pub fn is_starting(&self) -> bool {
         let tree = &self.tree;
         let bootstrap = tree.string(paths::BOOTSTRAP);
-        let has_only_initial_data = tree.is_whole()
+        let has_only_initial_data = !tree.is_excerpt()
             && !tree.has(paths::UPGRADE_VERSION)
             && !bootstrap.is_some_and(|state| state.ends_with(BOOTSTRAP_DONE_SUFFIX))
             && tree.node("Plan/Databases").keys() == ["_system"]

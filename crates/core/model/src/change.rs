@@ -14,6 +14,7 @@ use agencysh_store::Value;
 use serde::Serialize;
 use serde_json::json;
 
+use crate::paths::ancestors;
 use crate::{Node, Read, Reads, Snapshot, Transaction, Tree, paths};
 
 /// Sections whose version the servers watch.
@@ -327,24 +328,21 @@ impl Change {
         };
 
         for (path, read) in paths.iter().filter(|(path, _)| !ancestors(path).any(is_fixed)) {
-            transaction = match (tree.get(path), read) {
-                (None, _) => transaction.when_missing(path),
-                (Some(_), Read::Presence) => transaction.when_exists(path),
+            // The value is not looked at here, since it may be large and would have to be read.
+            if *read == Read::Presence && tree.has(path) {
+                transaction = transaction.when_exists(path);
+                continue;
+            }
+            transaction = match tree.get(path) {
+                None => transaction.when_missing(path),
                 // The agency treats a missing key as equal to `{}`.
-                (Some(Value::Object(object)), _) if object.is_empty() => {
+                Some(Value::Object(object)) if object.is_empty() => {
                     transaction.when(path, json!({ "old": {}, "oldEmpty": false }))
                 }
-                (Some(value), _) => transaction.when_equal(path, value),
+                Some(value) => transaction.when_equal(path, value),
             };
         }
 
         transaction
     }
-}
-
-/// The paths above an absolute path, the nearest first, without the root.
-fn ancestors(path: &str) -> impl Iterator<Item = &str> {
-    path.rmatch_indices('/')
-        .map(|(end, _)| &path[..end])
-        .filter(|parent| !parent.is_empty())
 }

@@ -6,6 +6,7 @@
 //! |---|---|
 //! | [`Snapshot`] | the tree, the agents, and what time it is |
 //! | [`Tree`], [`Node`] | any value; what was read, and which parts were not given |
+//! | [`Scope`] | which paths a rule needs |
 //! | [`Server`] | its names and health; whether it may take over or get shards |
 //! | [`Collection`], [`Shard`], [`ShardGroup`] | who holds every write, who may lead; locked, built, moved |
 //! | [`Log`] | the same for replicated logs, and whether one is ready |
@@ -34,6 +35,7 @@ mod readiness;
 pub mod repair;
 mod replicated_log;
 mod restarts;
+mod scope;
 mod server;
 mod shard;
 mod snapshot;
@@ -63,6 +65,7 @@ pub use parts::SECTIONS;
 pub use paths::{LATEST_ID, MAINTENANCE};
 pub use pause::pause_after_election;
 pub use replicated_log::{Log, required_votes};
+pub use scope::Scope;
 pub use server::{
     BOOTSTRAP_DONE_SUFFIX, HealthStatus, Role, STATUS_SERVING, STATUS_SHUTDOWN, Server, is_creator_running,
     is_host_or_pod,

@@ -123,6 +123,7 @@ impl<'a> Node<'a> {
 
     /// Returns the value, and records the read if recording is on.
     fn read(&self, read: Read) -> Option<&'a Value> {
+        self.tree.check_scope(|| self.path(), read, self.value.is_some());
         if self.is_recorded && self.tree.is_recording() {
             self.tree.record(self.path(), read, self.value.is_some());
         }

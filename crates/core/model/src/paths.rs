@@ -32,6 +32,9 @@ pub const LICENCE_EXPIRY: &str = "/arango/.license/features/expires";
 /// State of the replication between data centres, which arangosync keeps outside of `/arango`.
 pub const REPLICATION_STATE: &str = "/arangodb/arangosync/synchronizationState";
 
+/// The paths that make up the tree of a cluster.
+pub const CLUSTER: [&str; 3] = [ROOT, LICENCE_EXPIRY, REPLICATION_STATE];
+
 /// The paths that the rules about a [`Server`](crate::Server) read.
 pub const SERVER_STATE: [&str; 14] = [
     HEALTH,
@@ -195,4 +198,11 @@ paths! {
 /// A path as users write it: without `/arango/`.
 pub fn short(path: &str) -> &str {
     path.strip_prefix("/arango/").unwrap_or(path)
+}
+
+/// The paths above an absolute path, the nearest first, without the root.
+pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+    path.rmatch_indices('/')
+        .map(|(end, _)| &path[..end])
+        .filter(|parent| !parent.is_empty())
 }

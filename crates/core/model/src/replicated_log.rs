@@ -84,8 +84,17 @@ impl<'a> Log<'a> {
     pub fn shards(&self) -> Vec<Shard<'a>> {
         let tree = self.tree();
         let database = self.database;
+        let implementation = self.plan.at("properties/implementation");
+        if implementation
+            .at("type")
+            .string()
+            .is_some_and(|kind| kind != "document")
+        {
+            return Vec::new();
+        }
+
         // A log that names its group narrows the search. Otherwise any collection of the database may use it.
-        let collections: Vec<_> = match self.plan.at("properties/implementation/parameters/groupId").number() {
+        let collections: Vec<_> = match implementation.at("parameters/groupId").number() {
             Some(group) => {
                 let group = tree.node(paths::PLAN_GROUPS).child(database).child(group.to_string());
                 let members = group.at("collections").keys().into_iter();

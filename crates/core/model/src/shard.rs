@@ -405,12 +405,17 @@ impl<'a> Shard<'a> {
         database.at("replicationVersion").string() == Some("2")
     }
 
+    /// The id of its replicated log, if it uses replication version 2.
+    pub fn log_id(&self) -> Option<u64> {
+        let logs = self.tree().shard_logs(self.collection.database, self.collection.id);
+        let (_, id) = logs.into_iter().find(|(shard, _)| *shard == self.name)?;
+        Some(id)
+    }
+
     /// Its replicated log, if it uses replication version 2.
     pub fn log(&self) -> Option<Log<'a>> {
-        let Collection { database, id, .. } = self.collection;
-        let logs = self.tree().shard_logs(database, id);
-        let (_, log) = logs.into_iter().find(|(shard, _)| *shard == self.name)?;
-        self.tree().log(database, Cow::Owned(log.to_string()))
+        let id = self.log_id()?.to_string();
+        self.tree().log(self.collection.database, Cow::Owned(id))
     }
 
     /// The corresponding shard of the collection in `distributeShardsLike`; this shard if there is none.

@@ -1,11 +1,12 @@
 //! Typed access to snapshots of the agency's tree, and differences between them.
 //!
-//! Besides the data, a `Tree` keeps track of three things:
+//! Besides the data, a `Tree` keeps track of four things:
 //!
 //! * **What was read.** A *recording* tree notes each path that is read from it. A caller that decides on a write can
 //!   turn these reads into preconditions, so that the write fails if the basis of the decision has changed.
 //! * **What was left out.** An *excerpt*, such as a dump of the Plan alone, lacks parts that the agency has. Finding
 //!   nothing there does not prove that there is nothing, so such a read is marked as uncertain.
+//! * **What was missed.** A tree that was read [within](Tree::within) a [`Scope`] notes each look outside of it.
 //! * **Indexes** for reverse look-ups, such as from a shard to its job. They are built on first use and shared between
 //!   copies of the tree. The `reuse_` methods carry them over to a later snapshot.
 
@@ -21,7 +22,8 @@ use serde_json::Value as Json;
 
 use crate::availability::settling_ends;
 use crate::parts::MissingParts;
-use crate::{LivenessReport, Node, ServerId, Transaction, paths};
+use crate::scope::Coverage;
+use crate::{LivenessReport, Node, Scope, ServerId, Transaction, paths};
 
 /// Snapshot of the whole tree, in which `arango` is a child of the root. Clones share the data.
 ///
@@ -31,6 +33,8 @@ use crate::{LivenessReport, Node, ServerId, Transaction, paths};
 pub struct Tree {
     root: Value,
     missing: Arc<MissingParts>,
+    /// `None` unless the tree is limited to a scope.
+    coverage: Option<Arc<Coverage>>,
     index: Arc<TreeIndex>,
     /// `None` unless the tree is recording.
     reads: Option<Arc<Mutex<Reads>>>,
@@ -51,6 +55,59 @@ impl Tree {
         Self {
             missing: Arc::new(MissingParts::of(&root)),
             ..Self::new(root)
+        }
+    }
+
+    /// Returns a copy that knows that only `scope` was read. It and its clones note their [misses](Self::misses).
+    pub fn within(&self, scope: &Scope) -> Self {
+        let coverage = if paths::CLUSTER.iter().all(|path| scope.covers(path)) {
+            None
+        } else {
+            Some(Arc::new(Coverage::new(scope.clone())))
+        };
+        Self {
+            coverage,
+            ..self.clone()
+        }
+    }
+
+    /// Returns a copy with the same scope, which has not missed anything yet.
+    pub fn without_misses(&self) -> Self {
+        match &self.coverage {
+            Some(coverage) => self.within(&coverage.scope),
+            None => self.clone(),
+        }
+    }
+
+    /// The absolute paths outside of the tree's scope that have been looked at, in that order.
+    pub fn misses(&self) -> Vec<String> {
+        let coverage = self.coverage.as_ref();
+        coverage.map(|coverage| coverage.misses().clone()).unwrap_or_default()
+    }
+
+    /// Returns the result of a rule that reads this tree, or `None` if it has looked outside of the tree's scope.
+    pub fn known<T>(&self, rule: impl FnOnce() -> T) -> Option<T> {
+        let count = || self.coverage.as_ref().map(|coverage| coverage.misses().len());
+        let before = count();
+        let result = rule();
+        if count() == before { Some(result) } else { None }
+    }
+
+    /// Notes a miss if the scope lacks an absolute path. `exists` says whether the read has found a value.
+    pub(crate) fn check_scope(&self, path: impl FnOnce() -> String, read: Read, exists: bool) {
+        let Some(coverage) = &self.coverage else { return };
+        // A response includes the parents of its paths, so these are known to exist.
+        if exists && read == Read::Presence {
+            return;
+        }
+        let path = path();
+        if coverage.scope.covers(&path) {
+            return;
+        }
+
+        coverage.misses().push(path);
+        if let Some(reads) = &self.reads {
+            reads.lock().unwrap_or_else(PoisonError::into_inner).is_uncertain = true;
         }
     }
 
@@ -79,7 +136,12 @@ impl Tree {
 
     /// Returns whether the tree is complete: whatever it lacks is missing from the agency too.
     pub fn is_whole(&self) -> bool {
-        self.missing.is_empty()
+        !self.is_excerpt() && self.coverage.is_none()
+    }
+
+    /// Returns whether the tree lacks parts that no further read can add.
+    pub(crate) fn is_excerpt(&self) -> bool {
+        !self.missing.is_empty()
     }
 
     /// Returns a copy that records every read from it and from its clones.
@@ -140,6 +202,7 @@ impl Tree {
         Ok(Self {
             root: store.root().clone(),
             missing: Arc::clone(&self.missing),
+            coverage: self.coverage.clone(),
             index,
             reads: None,
             liveness: Arc::clone(&self.liveness),
@@ -197,6 +260,7 @@ impl Tree {
 
     fn look_up(&self, path: &str, read: Read) -> Option<&Value> {
         let value = segments(path).try_fold(&self.root, Value::get);
+        self.check_scope(|| absolute_path(path), read, value.is_some());
         if self.is_recording() {
             self.record(absolute_path(path), read, value.is_some());
         }
@@ -205,9 +269,12 @@ impl Tree {
 
     /// The ids of the collections whose `distributeShardsLike` refers to the collection `id`.
     pub(crate) fn collections_distributed_like(&self, database: &str, id: &str) -> &[String] {
-        // The read is recorded as a search even if the index exists already.
-        let databases = self.node(paths::PLAN_COLLECTIONS).searched();
-        let clones = self.index.clones.get_or_init(|| Arc::new(find_clones(&databases)));
+        // The result depends on all collections of this database, even if the index exists already, and on no others.
+        self.node(paths::PLAN_COLLECTIONS).searched().child(database).value();
+        let clones = self.index.clones.get_or_init(|| {
+            let unobserved = Self::new(self.root.clone());
+            Arc::new(find_clones(&unobserved.node(paths::PLAN_COLLECTIONS)))
+        });
 
         clones
             .get(database)
@@ -217,6 +284,8 @@ impl Tree {
 
     /// The id of the SmartGraph edge collection of which a collection is a hidden part.
     pub(crate) fn smart_edges_of(&self, database: &str, part: &str) -> Option<&str> {
+        // A look-up in an index depends on the values from which that was built.
+        self.node(paths::PLAN_COLLECTIONS).unrecorded().value();
         let owners = self.index.smart_edges.get_or_init(|| {
             let mut owners = HashMap::new();
             for collection in self.without_recording().collections() {
@@ -231,6 +300,9 @@ impl Tree {
 
     /// The time until which the servers of a shard may still be carrying out a job that has ended.
     pub(crate) fn settling_end(&self, shard: &str) -> Option<SystemTime> {
+        for source in [paths::FINISHED_JOBS, paths::FAILED_JOBS] {
+            self.node(source).unrecorded().value();
+        }
         self.index
             .settling_ends
             .get_or_init(|| settling_ends(self))

@@ -134,7 +134,11 @@ fn require_fit(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> 
 /// # Errors
 /// A name is unknown, the shard is busy or has no working leader, or `to` cannot take it.
 pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> Decision {
-    let shard = find_shard(snapshot, shard)?;
+    move_replica_of(snapshot, find_shard(snapshot, shard)?, from, to)
+}
+
+/// Like [`move_replica`], for a shard that is known already.
+pub fn move_replica_of(snapshot: &Snapshot, shard: Shard<'_>, from: &str, to: &str) -> Decision {
     let from = find_server(snapshot, from, Some(Role::DbServer))?;
     let to = find_server(snapshot, to, Some(Role::DbServer))?;
     let prototype = shard.prototype();
