@@ -106,9 +106,7 @@ private fn table(handles, names, columns, identify, read) {
 
 /// Returns `state`, `leader` and `followers` of a shard. With replication version 2, they are those of its log.
 private fn shard_state(shard) {
-    let sections = ["Plan/Databases", "Plan/Collections", "Plan/CollectionGroups", "Current/Collections"];
-    let model = model::read(shard.cluster.agency(), sections.map(|section| `${section}/${shard.database}`));
-    let planned = model.shards().find(|planned| planned.name == shard.name);
+    let planned = store::planned_shard(shard);
     if planned == () {
         return #{ state: "dropped" };
     }

@@ -49,6 +49,8 @@ fn move_shard(shard, options) {
         start(shard.cluster, #{
             type: "move_shard",
             shard: shard.name,
+            database: shard.database,
+            collection_id: shard.collection_id,
             from: store::dbserver_id(shard.cluster, options.from ?? planned.leader),
             to: store::dbserver_id(shard.cluster, options.to),
         })
@@ -95,11 +97,15 @@ fn get(id) { get(id, #{}) }
 fn get(id, options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
 
-    let job = all(options).find(|job| job.id == `${id}`);
-    if job == () {
-        throw errors::of_kind("jobs.not_found", `job ${id} does not exist; jobs::all() lists the jobs`, #{ id: id });
+    if !store::is_key(id) {
+        throw errors::of_kind("jobs.not_found", `'${id}' is not the id of a job; jobs::all() lists them`, #{ id: id });
     }
-    job
+    operation::read(`job ${id}`, options, || {
+        let job = store::job_handle(operation::cluster_in(options), id);
+        // This throws if the job does not exist.
+        job.read();
+        job
+    })
 }
 
 /// Lists all jobs, or those in one `state`, including those that the supervision has started itself.
@@ -140,7 +146,7 @@ private fn start_for(server, options, change) {
 private fn settled_plan(shard, timeout) {
     let planned = ();
     wait::poll(|| {
-        planned = store::planned_shards(shard.cluster, shard.database).find(|row| row.name == shard.name);
+        planned = store::planned_shard(shard);
         if planned == () {
             throw errors::of_kind("cluster.unknown_shard", `shard ${shard} has been dropped`);
         }

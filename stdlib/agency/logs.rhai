@@ -66,11 +66,16 @@ fn get(id) { get(id, #{}) }
 fn get(id, options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
 
-    let log = all(options).find(|log| `${log.id}` == `${id}`);
-    if log == () {
-        throw errors::of_kind("log.not_found", `there is no log ${database_in(options)}/${id}; logs::all() lists them`);
-    }
-    log
+    operation::read(`log ${id}`, options, || {
+        let cluster = operation::cluster_in(options);
+        let database = database_in(options);
+        let parts = if store::is_key(id) { store::read_parts(store::log_handle(cluster, database, id)) };
+        if parts?.target == () && parts?.plan == () {
+            require_database(cluster, database);
+            throw errors::of_kind("log.not_found", `there is no log ${database}/${id}; logs::all() lists them`);
+        }
+        store::log_handle(cluster, database, parse_int(`${id}`))
+    })
 }
 
 /// Lists the logs of a database by id, including those of its shards.
@@ -88,8 +93,8 @@ fn all(options) {
         let cluster = operation::cluster_in(options);
         let database = database_in(options);
         let ids = store::log_ids(cluster, database);
-        if ids.is_empty() && !cluster.agency().exists(`Plan/Databases/${database}`) {
-            throw errors::of_kind("argument.invalid", `there is no database '${database}'`);
+        if ids.is_empty() {
+            require_database(cluster, database);
         }
         ids.map(|id| store::log_handle(cluster, database, id))
     })
@@ -107,14 +112,21 @@ fn of_shard(shard, options) {
     let options = errors::check_options(options, #{ timeout: "seconds" });
 
     store::check_shard(shard);
-    let id = operation::read(`the log of shard ${shard}`, options, || {
-        check_database(shard.database, shard.cluster.agency().tree(`Plan/Databases/${shard.database}`));
-        store::log_id_of_shard(shard.cluster, shard.database, shard.name)
+    let is_planned = operation::read(`the log of shard ${shard}`, options, || {
+        let agency = shard.cluster.agency();
+        check_database(shard.database, agency.tree(`Plan/Databases/${shard.database}`));
+        agency.exists(store::shard_path(shard))
     });
-    if id == () {
+    if !is_planned || shard.log_id == () {
         throw errors::of_kind("log.not_found", `the Plan has no log for shard ${shard.name}; has it been dropped?`);
     }
-    store::log_handle(shard.cluster, shard.database, id)
+    store::log_handle(shard.cluster, shard.database, shard.log_id)
+}
+
+private fn require_database(cluster, database) {
+    if !cluster.agency().exists(`Plan/Databases/${database}`) {
+        throw errors::of_kind("argument.invalid", `there is no database '${database}'`);
+    }
 }
 
 private fn database_in(options) { options.database ?? arango::database() }

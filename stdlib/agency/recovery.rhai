@@ -37,7 +37,8 @@ fn logs_of(collection, options) {
             // A smart edge collection has no shards of its own; a hidden collection holds its edges.
             shards = cluster.shards(`_local_${collection.name}`, collection.database);
         }
-        shards.map(|shard| logs::of_shard(shard))
+        // These shards have just been read, so `of_shard` is needed only to say why one has no log.
+        shards.map(|shard| store::log_handle(cluster, shard.database, shard.log_id ?? logs::of_shard(shard).id))
     })
 }
 

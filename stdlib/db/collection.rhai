@@ -210,7 +210,12 @@ fn Collection.shard(document) { this.shard(document, #{}) }
 fn Collection.shard(document, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let collection = this;
-    support::within(options, || cluster::shard(cluster::current(), collection.shard_of(document), options))
+    support::within(options, || {
+        let name = collection.shard_of(document);
+        // The shards of a smart edge collection belong to hidden collections, so they take a search.
+        let own = collection.shards(options).find(|shard| shard.name == name);
+        own ?? cluster::shard(cluster::current(), name, options)
+    })
 }
 
 /// Returns the name of the shard that a document or a key belongs to.

@@ -55,17 +55,20 @@ fn Job.wait_until_finished() { this.wait_until_finished(#{}) }
 fn Job.wait_until_finished(options) {
     let options = errors::check_options(options, #{ timeout: #{ type: "seconds", "default": 120 } });
     let job = this;
+    let limit = options + #{ label: `${job} to finish` };
 
     let is_finished = || {
         let record = job.read();
         switch record.state {
-            "Finished" => outstanding_effect(job.cluster, record) ?? true,
+            "Finished" => {
+                wait_for_effect(job.cluster, record, limit);
+                true
+            }
             "Failed" => throw failure(job, record),
             _ => `${record?.type} is in ${record.state}`,
         }
     };
-    let agency = job.cluster.agency();
-    wait::poll(is_finished, options + #{ label: `${job} to finish`, agency: agency, watch: paths(job) });
+    wait::poll(is_finished, limit + #{ agency: job.cluster.agency(), watch: paths(job) });
 }
 
 /// Asks the supervision to abort a move or a clean-out, which then ends as Failed.
@@ -111,32 +114,49 @@ private fn failure(job, record) {
     errors::of_kind("jobs.failed", message, #{ id: job.id, job: record, reason: record?.reason })
 }
 
-/// Returns which effect of a finished job is still missing, or `()` if none is.
+/// Waits until the Plan shows the effect of a finished job. `limit` has the `label` and the `timeout`.
 ///
 /// With replication version 2, arangod can finish a job before a new participant has taken over, and it updates the
 /// shards' lists of servers seconds later.
-private fn outstanding_effect(cluster, record) {
+private fn wait_for_effect(cluster, record, limit) {
     if record?.type in ["cleanOutServer", "resignLeadership"] {
-        let stale = store::planned_shards(cluster, ()).filter(|shard| shard.lags_behind_log);
-        let shard = stale.find(|shard| record.server in shard.planned);
-        return if shard != () { `shard ${shard.name} does not list the servers of its log yet` };
+        return wait_for_shard_lists(cluster, record.server, limit);
     }
 
     let id = switch record?.type {
         "reconfigureReplicatedLog" => record.logId,
-        "moveShard" => store::log_id_of_shard(cluster, record.database, record.shard),
+        "moveShard" => {
+            let place = #{ cluster: cluster, database: record.database, collection_id: record.collection };
+            store::planned_shard(place + #{ name: record.shard })?.log
+        }
     };
     if id == () {
         return;
     }
 
-    let log = store::log_handle(cluster, record.database, id);
-    let status = store::status_of(log);
-
     // A log counts as ready while its requested leader is down. The job is not, unless a later change has overruled it.
+    let log = store::log_handle(cluster, record.database, id);
     let leader = record.operations?.find(|step| step.operation == "set-leader")?.participant;
-    if leader != () && leader != status?.leader && leader == store::read_parts(log).target?.leader {
-        return `${store::server_name(log, leader)} is not the leader of ${log}`;
+    model::wait_for(cluster, store::status_paths(log), |model| {
+        let status = store::status_in(model, log);
+        if leader != () && leader != status?.leader && leader == model.get(store::path(log, "Target"))?.leader {
+            return `${store::server_name(log, leader)} is not the leader of ${log}`;
+        }
+        status?.problem ?? true
+    }, limit);
+}
+
+/// Waits until each shard that lists the server with this id has the same servers as its log.
+private fn wait_for_shard_lists(cluster, id, limit) {
+    let databases = (cluster.agency().tree("Plan/Databases") ?? #{}).filter(|name, own| own?.replicationVersion == "2");
+    let kinds = ["Databases", "Collections", "CollectionGroups", "ReplicatedLogs"];
+    let planned = databases.keys().map(|name| kinds.map(|kind| `Plan/${kind}/${name}`)).flat();
+    if planned.is_empty() {
+        return;
     }
-    status?.problem
+
+    model::wait_for(cluster, planned, |model| {
+        let stale = model.shards().find(|shard| shard.lags_behind_log && id in shard.planned);
+        if stale == () { true } else { `shard ${stale.name} does not list the servers of its log yet` }
+    }, limit);
 }

@@ -56,7 +56,14 @@ fn Log.term(options) {
 fn Log.leader() { this.leader(#{}) }
 fn Log.leader(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
-    find_leader(this, run_read(this, options, |log| status_of(log).leader))
+
+    find_leader(this, run_read(this, options, |log| {
+        let parts = store::read_parts(log);
+        if parts.target == () && parts.plan == () {
+            throw_dropped(log);
+        }
+        parts.plan?.currentTerm?.leader?.serverId
+    }))
 }
 
 /// Lists the planned participants other than the leader.
@@ -324,7 +331,7 @@ fn Log.drop(options) {
 
     let log = this;
     operation::write_once(`the removal of ${log}`, options, || {
-        if store::planned_shards(log.cluster, log.database).some(|shard| shard.log == `${log.id}`) {
+        if !(store::status_of(log)?.shards ?? []).is_empty() {
             throw errors::of_kind("log.unsupported", `${log} replicates a shard; drop the collection instead`);
         }
         store::remove_parts(log, ["Target", "Plan", "Current"])
@@ -335,7 +342,7 @@ fn Log.drop(options) {
 ///
 /// `log.wait_until_ready(options?: map) -> ()`
 ///
-/// The leader and the quorum must send a heartbeat during the wait, which therefore takes up to a second.
+/// The leader and the quorum must send a heartbeat during the wait, which therefore takes about a second at least.
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `agencyMgr.replicatedLogLeaderEstablished`.
 fn Log.wait_until_ready() { this.wait_until_ready(#{}) }
@@ -425,7 +432,7 @@ private fn checked_paths(log, part) {
 private fn after_queued_jobs(log, model, target) {
     let queued = (model.get("Target/ToDo") ?? #{}).values().filter(|job| type_of(job) == "map");
     for job in queued.filter(|job| job?.type == "reconfigureReplicatedLog" && job?.logId == log.id) {
-        for step in job.operations {
+        for step in job.operations ?? [] {
             if step.operation == "remove-participant" {
                 target.participants.remove(step.participant);
             } else if step.operation == "add-participant" {

@@ -72,9 +72,7 @@ fn Server.remove(options) {
         throw errors::of_kind("usage.role", `only DB-servers and coordinators can be removed, not ${server.name}`);
     }
 
-    operation::write_once(`the removal of ${server}`, options, || {
-        wait::poll(|| try_remove(server), options + #{ label: `${server} to become removable` })
-    })
+    operation::write_once(`the removal of ${server}`, options, || remove_when_possible(server, options))
 }
 
 /// Returns whether a server supports failure points, which release builds of arangod do not.
@@ -138,16 +136,15 @@ fn Server.fail_points(options) {
 
 private fn reboot_id_path(server) { `Current/ServersKnown/${server.id}/rebootId` }
 
-/// Returns `true` if the server is gone, or else the reason why it cannot be removed yet.
-private fn try_remove(server) {
+private fn remove_when_possible(server, options) {
+    let change = #{ type: "remove_server", server: server.id };
+    let waiting = #{ wait: true, label: `${server} to become removable` };
     try {
-        model::apply(server.cluster.agency(), #{ type: "remove_server", server: server.id });
-        return true;
+        model::apply(server.cluster.agency(), change, options + waiting);
     } catch (error) {
-        switch errors::normalize(error).kind {
-            "usage.name" => return true,
-            "change.refused" => return error.message,
-            _ => throw error,
+        // An unknown server has been removed already.
+        if errors::normalize(error).kind != "usage.name" {
+            throw;
         }
     }
 }

@@ -5,12 +5,6 @@
 
 export const JOB_STATES = ["ToDo", "Pending", "Finished", "Failed"];
 
-// What the checks of a server read.
-const SERVER_PATHS = [
-    "Plan/DBServers", "Current/ServersKnown", "Current/MaintenanceDBServers", "Supervision/Health",
-    "Supervision/DBServers", "Target/CleanedServers", "Target/ToBeCleanedServers", "Target/FailedServers",
-];
-
 /// Returns the handle of a job, whether it exists or not.
 fn job_handle(cluster, id) { new_handle("Job", `job ${id}`, #{ cluster: cluster, id: `${id}` }) }
 
@@ -57,14 +51,14 @@ fn status_of(log) { status_in(model::read(log.cluster, status_paths(log)), log) 
 /// Returns the entry of a database in the Plan, or `()`.
 fn planned_database(model, name) { model.get(`Plan/Databases/${name}`) }
 
-/// Lists the paths on which the status of a log depends.
-fn status_paths(log) { paths(log) + shard_paths(`/${log.database}`) }
+/// Lists the paths that say whether a log exists. The model adds what else its status depends on.
+fn status_paths(log) { paths(log) + [`Plan/Databases/${log.database}`] }
 
 /// Like `status_of`, for a model that has been read already.
 fn status_in(model, log) {
     if planned_database(model, log.database) != () {
         // Only this log has been read. If the model does not list it, it is either new and only in Target, or gone.
-        let unplanned = #{ problem: "it is not in the Plan", leader: (), term: (), readable: false };
+        let unplanned = #{ problem: "it is not in the Plan", leader: (), term: (), readable: false, shards: [] };
         model.logs().get(0) ?? if model.get(path(log, "Target")) != () { unplanned }
     }
 }
@@ -103,7 +97,8 @@ fn commit(agency, changes, versions, preconditions) {
 fn decide(cluster, checked, options, write) {
     wait::retry(|| {
         let model = model::read(cluster, checked);
-        let preconditions = (checked + global::SERVER_PATHS).map(|key| [key, expecting(model.get(key))]).to_map();
+        let required = model.paths();
+        let preconditions = required.map(|key| [key, expecting(model.get(key))]).to_map();
         write.call(model, preconditions)
     }, #{ label: "a write without a conflict", kinds: ["agency.precondition_failed"], timeout: options.timeout })
 }
@@ -152,17 +147,14 @@ fn log_ids(cluster, database) {
     ids
 }
 
-/// Lists the shards of one database, or of all databases if it is `()`, as `model.shards` describes them.
-fn planned_shards(cluster, database) {
-    let suffix = if database == () { "" } else { `/${database}` };
-    model::read(cluster, shard_paths(suffix) + [`Plan/ReplicatedLogs${suffix}`]).shards()
-}
+/// Returns whether a value can be a key in a path.
+fn is_key(value) { `${value}` != "" && "/" !in `${value}` }
 
-/// Returns the id of the log that replicates the named shard, or `()`.
-fn log_id_of_shard(cluster, database, name) {
-    let id = planned_shards(cluster, database).find(|shard| shard.name == name)?.log;
-    if id != () { parse_int(id) }
-}
+/// Returns the path of a shard in the Plan.
+fn shard_path(shard) { `Plan/Collections/${shard.database}/${shard.collection_id}/shards/${shard.name}` }
+
+/// Returns a shard as `model.shards` describes it, or `()` if it has been dropped.
+fn planned_shard(shard) { model::read(shard.cluster, [shard_path(shard)]).shards().get(0) }
 
 /// Lists the ids of the DB-servers that may get new shards and logs.
 fn eligible_servers(cluster) { eligible_in(model::read(cluster, ["Plan/DBServers"])) }
@@ -213,9 +205,6 @@ fn dbserver_id(cluster, server) {
 
 /// Returns the name of a participant for a message, or its id if it has left the cluster.
 fn server_name(log, id) { `${log.cluster.servers("dbserver").find(|server| server.id == id) ?? id}` }
-
-/// Lists the parts of the Plan that describe shards. `suffix` is `/DATABASE`, or empty for all databases.
-private fn shard_paths(suffix) { ["Databases", "Collections", "CollectionGroups"].map(|name| `Plan/${name}${suffix}`) }
 
 /// Applies the same operation to each of the parts, and increments their versions, in one transaction.
 private fn write_parts(log, parts, operation, preconditions) {

@@ -98,14 +98,19 @@ fn request_leader(log, method, suffix) {
 
 /// Returns the `shards` of the collection with the given name or id, and the ids of their logs as `shardsToLogs`.
 fn of_collection(database, collection) {
-    let shards = store::planned_shards(cluster::current(), database);
-    shards.retain(|shard| collection in [shard.collection, shard.collection_id]);
-    if shards.is_empty() && !servers::agency().exists(`Plan/Collections/${database}/${collection}`) {
+    let name = servers::agency().get(`Plan/Collections/${database}/${collection}/name`) ?? `${collection}`;
+    let shards = [];
+    try {
+        shards = cluster::current().shards(name, database);
+    } catch (error) {
+        if errors::normalize(error).kind != "cluster.unknown_shard" {
+            throw;
+        }
         throw errors::of_kind("recovery.collection_not_found", `database ${database} has no collection ${collection}`);
     }
 
     // The name of a shard is `s` followed by its number.
-    let logs = shards.map(|shard| [shard.name, parse_int(shard.log ?? shard.name.sub_string(1))]).to_map();
+    let logs = shards.map(|shard| [shard.name, shard.log_id ?? parse_int(shard.name.sub_string(1))]).to_map();
     #{ shards: shards.map(|shard| shard.name), shardsToLogs: logs }
 }
 

@@ -6,8 +6,10 @@
 use std::io::ErrorKind;
 use std::time::Duration;
 
+use agencysh_client::connection::{PATH_SEGMENT, with_database};
 use agencysh_client::http::{Endpoint, HttpError, Request};
 use agencysh_os::lock;
+use percent_encoding::utf8_percent_encode;
 use serde_json::Value;
 
 use crate::{Capabilities, Cluster, ClusterError, Result, Role, Server, State};
@@ -15,6 +17,10 @@ use crate::{Capabilities, Cluster, ClusterError, Result, Role, Server, State};
 /// The time that a server gets to respond. It is less if the caller's timeout is near.
 const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(200);
+
+/// The limits of a question that the agency can answer too, only at a higher cost.
+const COORDINATOR_TIMEOUT: Duration = Duration::from_millis(500);
+const MAX_ASKED_COORDINATORS: usize = 2;
 
 impl Cluster {
     /// As [`Self::servers`], with the states that the servers have now.
@@ -43,6 +49,32 @@ impl Cluster {
             return self.servers();
         }
         self.observed_servers()
+    }
+
+    /// Asks the coordinators for the id of a collection. Returns `None` unless one of them names it promptly.
+    ///
+    /// A coordinator may lag behind the agency, so the caller has to check the id against the Plan.
+    ///
+    /// # Errors
+    /// As [`Self::servers`].
+    pub fn probe_collection_id(&self, database: &str, name: &str) -> Result<Option<String>> {
+        let path = format!("/_api/collection/{}", utf8_percent_encode(name, PATH_SEGMENT));
+        let path = with_database(database, &path);
+        let mut coordinators = self.servers_with(Role::Coordinator)?;
+        coordinators.retain(|server| !server.state.is_down());
+
+        for coordinator in coordinators.iter().take(MAX_ASKED_COORDINATORS) {
+            // Most of the time has to remain for the search in the Plan.
+            let remaining = self.control().operation_remaining().unwrap_or(Duration::MAX);
+            let timeout = COORDINATOR_TIMEOUT.min(self.control().clamp(remaining) / 4);
+            if let Ok(response) = self.send_to(coordinator, Request::new("GET", &path).timeout(timeout))
+                && response.status < 500
+            {
+                let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+                return Ok(body["id"].as_str().map(str::to_owned));
+            }
+        }
+        Ok(None)
     }
 
     /// Asks a server for its state, unless the backend knows it.

@@ -75,7 +75,7 @@ pub mod natives {
             check_finding_id(id).map_err(|error| NativeError::bad_parameter(error.to_string()))?;
         }
 
-        Ok(from_json(json!(diagnose(&model.0, &ids))))
+        Ok(from_json(json!(diagnose(&model.snapshot(), &ids))))
     }
 
     /// Lists the events of a cluster, oldest first, as `agencysh events --format json` prints them.

@@ -1,21 +1,22 @@
 //! `model`: the typed view of a cluster, for scripts.
 
-use std::collections::HashMap;
+mod rows;
+
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::{AgencyClient, Outcome};
+use agencysh_client::{AgencyClient, Mirror, Outcome};
 use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
-use agencysh_model::{Agents, Change, Refusal, Server, Shard, Snapshot, Tree, paths};
+use agencysh_model::{Agents, Change, Refusal, Scope, Snapshot, Transaction, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
-use agencysh_store::absolute_path;
+use agencysh_store::{absolute_path, segments};
 use serde::Deserialize;
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
 use crate::agency::{current_client, strings, within_timeout};
 use crate::cluster::wait::{liveness_of, observe_until};
@@ -28,7 +29,61 @@ const CONFLICT_PAUSE: Duration = Duration::from_millis(20);
 
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
-pub struct Model(pub(crate) Arc<Snapshot>);
+pub struct Model {
+    snapshot: Arc<Snapshot>,
+    /// The paths that the script has asked for. The tree may have more, which their rules have needed.
+    wanted: Arc<Scope>,
+}
+
+impl Model {
+    fn new(snapshot: Snapshot, wanted: &Scope) -> Self {
+        Self {
+            snapshot: Arc::new(snapshot),
+            wanted: Arc::new(wanted.clone()),
+        }
+    }
+
+    /// The snapshot for one call, whose misses are not mixed with those of others.
+    #[cfg(feature = "doctor")]
+    pub(crate) fn snapshot(&self) -> Snapshot {
+        Snapshot {
+            tree: self.tree(),
+            ..Snapshot::clone(&self.snapshot)
+        }
+    }
+
+    fn tree(&self) -> Tree {
+        self.snapshot.tree.without_misses()
+    }
+
+    /// Returns the result of a rule, and fails if that depends on a part that was not read.
+    fn evaluate<T>(&self, rule: impl FnOnce(&Tree) -> T) -> Result<T> {
+        let tree = self.tree();
+        let result = rule(&tree);
+        match tree.misses().first() {
+            Some(path) => Err(not_read(path)),
+            None => Ok(result),
+        }
+    }
+
+    /// Fails unless the script has asked for a whole entry of a list. `entry` is its path there; `*` is any key.
+    fn require_some_of(&self, list: &str, entry: &str) -> Result<()> {
+        let includes_entry = |path: &str| {
+            let mut pattern = segments(list).chain(segments(entry));
+            segments(path).all(|key| pattern.next().is_some_and(|next| next == "*" || next == key))
+        };
+        if self.wanted.paths().into_iter().any(includes_entry) {
+            Ok(())
+        } else {
+            Err(not_read(list))
+        }
+    }
+}
+
+fn not_read(path: &str) -> NativeError {
+    let message = format!("{} was not read; add it to the paths of the model", paths::short(path));
+    NativeError::plain("model.not_read", message)
+}
 
 /// Returns whether a command argument looks like the name of a dump, whether or not the file exists.
 pub fn is_dump_name(argument: &str) -> bool {
@@ -94,15 +149,38 @@ pub fn refusal_error(refusal: Refusal) -> NativeError {
 #[derive(Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
 enum ChangeRequest {
-    MoveShard { shard: String, from: String, to: String },
-    CleanOut { server: String },
-    Resign { server: String, undo_moves: bool },
-    AbortJob { id: String },
-    RemoveServer { server: String },
-    MaintenanceOn { seconds: u64 },
-    MaintenanceOff { force: bool },
-    OwnMaintenanceOn { until: u32 },
-    OwnMaintenanceOff { until: u32 },
+    MoveShard {
+        shard: String,
+        from: String,
+        to: String,
+        database: Option<String>,
+        collection_id: Option<String>,
+    },
+    CleanOut {
+        server: String,
+    },
+    Resign {
+        server: String,
+        undo_moves: bool,
+    },
+    AbortJob {
+        id: String,
+    },
+    RemoveServer {
+        server: String,
+    },
+    MaintenanceOn {
+        seconds: u64,
+    },
+    MaintenanceOff {
+        force: bool,
+    },
+    OwnMaintenanceOn {
+        until: u32,
+    },
+    OwnMaintenanceOff {
+        until: u32,
+    },
 }
 
 fn from_unix_time(seconds: u32) -> SystemTime {
@@ -112,7 +190,19 @@ fn from_unix_time(seconds: u32) -> SystemTime {
 impl ChangeRequest {
     fn decide(&self, snapshot: &Snapshot) -> Decision {
         match self {
-            Self::MoveShard { shard, from, to } => repair::shard::move_replica(snapshot, shard, from, to),
+            Self::MoveShard {
+                shard,
+                from,
+                to,
+                database,
+                collection_id,
+            } => {
+                let place = database.as_ref().zip(collection_id.as_ref());
+                match place.and_then(|(database, id)| snapshot.tree.collection(database, id)?.shard(shard)) {
+                    Some(shard) => repair::shard::move_replica_of(snapshot, shard, from, to),
+                    None => repair::shard::move_replica(snapshot, shard, from, to),
+                }
+            }
             Self::CleanOut { server } => repair::server::clean_out(snapshot, server),
             Self::Resign { server, undo_moves } => repair::server::resign(snapshot, server, *undo_moves),
             Self::AbortJob { id } => repair::job::abort(snapshot, id),
@@ -124,19 +214,40 @@ impl ChangeRequest {
         }
     }
 
+    /// Returns the transaction that makes the change, and the id of its job.
+    fn prepare(&self, snapshot: &Snapshot) -> Result<(Option<Transaction>, Option<String>), Refusal> {
+        let change = Change::of(snapshot, |snapshot| self.decide(snapshot))?;
+        let job = change.steps().iter().find_map(|step| step.job.clone());
+        Ok((change.transaction(), job))
+    }
+
     /// Makes the change, and returns the id of its job. If the cluster changes in between, it is decided again.
-    fn apply(&self, agency: &AgencyClient) -> Result<Option<String>> {
+    fn apply(
+        &self,
+        agency: &AgencyClient,
+        mirror: &mut Mirror,
+        scope: &mut Scope,
+    ) -> Result<Result<Option<String>, Refusal>> {
         loop {
-            let change = Change::of(&agency.snapshot_of_tree()?, |snapshot| self.decide(snapshot));
-            let change = change.map_err(refusal_error)?;
-            let job = change.steps().iter().find_map(|step| step.job.clone());
+            let mut now = None;
+            let prepared = mirror.evaluate(agency, scope, |tree| -> Result<_> {
+                // The time comes after the first read, which has found an agent that responds.
+                if now.is_none() {
+                    now = agency.cluster_time()?;
+                }
+                Ok(self.prepare(&Snapshot {
+                    tree: tree.clone(),
+                    now,
+                    ..Snapshot::default()
+                }))
+            })??;
 
             // Without a transaction there is nothing to write, as when the same job is open already.
-            let Some(transaction) = change.transaction() else {
-                return Ok(job);
+            let Ok((Some(transaction), job)) = prepared else {
+                return Ok(prepared.map(|(_, job)| job));
             };
             match agency.write(&[transaction])?.outcome(0) {
-                Outcome::Applied { .. } => return Ok(job),
+                Outcome::Applied { .. } => return Ok(Ok(job)),
                 Outcome::PreconditionFailed => agency.control().sleep(CONFLICT_PAUSE)?,
                 _ => {
                     return Err(NativeError::plain(
@@ -149,134 +260,21 @@ impl ChangeRequest {
     }
 }
 
-/// The numbers of shards or logs that a server leads and follows.
-#[derive(Clone, Copy, Default, serde::Serialize)]
-struct RoleCounts {
-    led: u64,
-    followed: u64,
+/// The scope of a model of a `Cluster`, before the rules have added to it.
+fn with_servers(wanted: &[ImmutableString]) -> Scope {
+    Scope::of(wanted.iter().map(ImmutableString::as_str).chain(paths::SERVER_STATE))
 }
 
-/// The counts by the id of a server.
-type CountsByServer<'a> = HashMap<&'a str, RoleCounts>;
-
-/// Counts the replicas of shards or logs, each given as its leader and all its servers.
-fn count_replicas<'a>(placements: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>) -> CountsByServer<'a> {
-    let mut counts = CountsByServer::new();
-    for (leader, servers) in placements {
-        for id in servers {
-            let count = counts.entry(id).or_default();
-            if leader == Some(id) {
-                count.led += 1;
-            } else {
-                count.followed += 1;
-            }
-        }
-    }
-    counts
-}
-
-/// Builds the result of `model.servers()`. The replicas are counted for all servers in one pass.
-fn server_rows(tree: &Tree) -> Json {
-    let shards = count_replicas(tree.shards().map(|shard| (shard.leader(), shard.planned())));
-    let logs = count_replicas(tree.logs().map(|log| (log.leader(), log.participants())));
-
-    let servers = tree.known_servers().into_iter();
-    servers
-        .map(|server| server_row(tree, &server, &shards, &logs))
-        .collect()
-}
-
-fn server_row(tree: &Tree, server: &Server<'_>, shards: &CountsByServer<'_>, logs: &CountsByServer<'_>) -> Json {
-    let is_registered = server
-        .role()
-        .is_some_and(|role| tree.node("Current").at(role.key()).child(server.id).exists());
-
-    json!({
-        "id": server.id,
-        "short_name": server.short_name(),
-        "role": server.role(),
-        "status": server.status(),
-        "endpoint": server.endpoint(),
-        "reboot_id": server.reboot_id(),
-        "registered": is_registered,
-        "maintenance": server.entry(paths::TARGET_SERVER_MAINTENANCE).at("Until").string(),
-        "accepts_shards": server.accepts_shards(),
-        "shards": shards.get(server.id).copied().unwrap_or_default(),
-        "logs": logs.get(server.id).copied().unwrap_or_default(),
-    })
-}
-
-/// What the rows of all shards with the same prototype have in common.
-struct GroupSummary<'a> {
-    successors: Vec<&'a str>,
-    is_locked: bool,
-}
-
-impl<'a> GroupSummary<'a> {
-    fn of(shard: &Shard<'a>) -> Self {
-        let group = shard.group();
-        let successors = match shard.log() {
-            Some(log) => log.voters().into_iter().filter(|id| log.leader() != Some(id)).collect(),
-            None => group.successors(),
-        };
-        let is_locked = group.shards().iter().any(|member| !member.lock().holders().is_empty());
-        Self { successors, is_locked }
-    }
-}
-
-/// Builds the result of `model.shards()`.
-///
-/// Shards that `distributeShardsLike` ties to the same prototype form a group, and share their successors and their
-/// lock.
-fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
-    // A group may have thousands of shards, so its successors and its lock are computed once.
-    let mut groups: HashMap<&str, GroupSummary<'_>> = HashMap::new();
-    let mut rows = Array::new();
-    for shard in tree.shards() {
-        run.control.check()?;
-        let collection = &shard.collection;
-        let prototype = shard.prototype().name;
-        let group = groups.entry(prototype).or_insert_with(|| GroupSummary::of(&shard));
-
-        rows.push(from_json(json!({
-            "name": shard.name,
-            "database": collection.database,
-            "collection": collection.name(),
-            "collection_id": collection.id,
-            "prototype": prototype,
-            "log": shard.log().map(|log| log.id),
-            "leader": shard.leader(),
-            "planned": shard.planned(),
-            "in_sync": shard.in_sync(),
-            "complete_copies": shard.complete_copies(),
-            "successors": group.successors,
-            "write_concern": collection.write_concern(),
-            "job": shard.running_job(),
-            "locked": group.is_locked,
-            "building": collection.is_building(),
-            "resigned": shard.is_resigned(),
-            "lags_behind_log": shard.lags_behind_log(),
-        })));
-    }
-
-    Ok(rows)
-}
-
-/// Reads these paths, or else the whole tree, and adds what the backend knows about the servers.
-fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[ImmutableString]) -> Result<Snapshot> {
-    let wanted: Vec<&str> = match wanted {
-        [] => vec![paths::ROOT, paths::LICENCE_EXPIRY],
-        _ => wanted
-            .iter()
-            .map(ImmutableString::as_str)
-            .chain(paths::SERVER_STATE)
-            .collect(),
-    };
-    let tree = Tree::new(agency.read_value(&wanted)?);
-
-    let servers = cluster.servers_for_diagnosis().map_err(cluster_error)?;
+/// Reads these paths and what their rules need, and adds what the backend knows about the servers.
+fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &Scope) -> Result<Snapshot> {
+    let liveness = liveness_of(&cluster.servers_for_diagnosis().map_err(cluster_error)?);
+    let tree = agency.evaluate_from(wanted.clone(), |tree| {
+        let tree = tree.with_liveness(liveness.clone());
+        rows::look_at_subjects(&tree, wanted);
+        tree
+    })?;
     Ok(Snapshot {
-        tree: tree.with_liveness(liveness_of(&servers)),
+        tree,
         now: agency.cluster_time()?,
         ..Snapshot::default()
     })
@@ -292,16 +290,20 @@ pub mod natives {
     ///
     /// `model::read(source: Agency | Cluster | Dump | map, paths?: array, options?: map) -> Model`
     ///
-    /// A map is a tree with `arango` in it, such as the result of `agency.read`. If `paths` are given, only these are
-    /// read from an agency. If the leader cannot be read, another agent's copy of the tree is used.
+    /// A map is a tree with `arango` in it, such as the result of `agency.read`. If the leader cannot be read, another
+    /// agent's copy of the tree is used.
+    /// If `paths` are given, only these are read from an agency. The rest does not count as missing: a method that
+    /// needs it raises `model.not_read`, and the map of a server, shard or log lacks the keys that depend on it. Its
+    /// `job`, `log`, `maintenance` and `problem` are "not read" instead.
     /// A `Cluster` is read only from the leader, always with the state of its DB-servers and coordinators, and without
-    /// that of its agents. A server that is known to be down is BAD, even before the supervision has noticed.
+    /// that of its agents. A server that is known to be down is BAD, even before the supervision has noticed. For the
+    /// path of one collection, shard or log in the Plan, the entries on which its state depends are read as well.
     /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
     ///
     /// ```rhai
     /// let cluster = model::read(agency::current());
     /// assert::equal(cluster.get("Plan/Databases/_system/name"), "_system");
-    /// assert::equal(model::read(agency::current(), ["Plan"]).get("Sync"), ());
+    /// assert::throws(|| model::read(agency::current(), ["Plan"]).get("Sync"), "model.not_read");
     /// ```
     fn read(run: &Run, source: Dynamic, paths: Option<Dynamic>, options: CallOptions) -> Result<Model> {
         // The options may take the place of the paths. An empty list of paths stands for the whole tree.
@@ -311,14 +313,23 @@ pub mod natives {
             None => (Vec::new(), options),
         };
 
+        let mut wanted = Scope::whole();
         let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
             let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-            within_timeout(&agency, &options, |agency| {
+            let mut snapshot = within_timeout(&agency, &options, |agency| {
                 Source::Live(agency.clone()).snapshot_of(&paths).map_err(source_error)
-            })?
+            })?;
+            if !paths.is_empty() {
+                wanted = Scope::of(paths);
+                snapshot.tree = snapshot.tree.within(&wanted);
+            }
+            snapshot
         } else if let Some(cluster) = source.read_lock::<Cluster>() {
+            if !paths.is_empty() {
+                wanted = with_servers(&paths);
+            }
             within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
-                let mut snapshot = snapshot_of_cluster(&cluster, agency, &paths)?;
+                let mut snapshot = snapshot_of_cluster(&cluster, agency, &wanted)?;
                 if paths.is_empty() {
                     Source::Live(agency.clone())
                         .add_restarts(&mut snapshot)
@@ -342,14 +353,14 @@ pub mod natives {
                 "the source must be an Agency, a Cluster, a Dump or a map",
             ));
         };
-        Ok(super::Model(Arc::new(snapshot)))
+        Ok(super::Model::new(snapshot, &wanted))
     }
 
     /// Waits until a function returns true for the model of a cluster. Otherwise it should return the observed state.
     ///
     /// `model::wait_for(cluster: Cluster, paths: array, check: function, options?: map) -> ()`
     ///
-    /// The model has the `paths` and the state of the servers, but not the time. A log in it has a `problem` until its
+    /// The model is that of `model::read(cluster, paths)`, but without the time. A log in it has a `problem` until its
     /// leader and a quorum have sent a heartbeat during the wait. The waits of a log are built on this function.
     /// Option `timeout: seconds = 120`.
     /// Option `label: string = "the cluster"`: completes "waiting for …" in errors.
@@ -370,16 +381,21 @@ pub mod natives {
         let cluster = cluster
             .try_cast::<Cluster>()
             .ok_or_else(|| NativeError::wrong_type("expected a Cluster"))?;
-        let mut scope = Vec::from(paths::SERVER_STATE.map(str::to_owned));
-        scope.extend(strings(&paths, "a path")?.iter().map(ToString::to_string));
+        let wanted = with_servers(&strings(&paths, "a path")?);
 
         let wait = Wait::new(run, &options.string("label")?.unwrap_or_default(), &options)?;
-        let scope = |_: &Tree| scope.clone();
-        observe_until(run, &cluster, wait, scope, |seen| {
-            let model = super::Model(Arc::new(Snapshot {
-                tree: seen.tree_with_liveness(),
+        observe_until(run, &cluster, wait, wanted.clone(), |seen| {
+            let tree = seen.tree_with_liveness();
+            // After a miss, this result is dropped, and the script must not see the tree.
+            if tree.known(|| rows::look_at_subjects(&tree, &wanted)).is_none() {
+                return Ok(WaitAttempt::NotYet(Dynamic::UNIT));
+            }
+
+            let snapshot = Snapshot {
+                tree,
                 ..Snapshot::default()
-            }));
+            };
+            let model = super::Model::new(snapshot, &wanted);
             condition(run, || {
                 let verdict: Dynamic = check.call_within_context(ctx, (model,))?;
                 if verdict.as_bool() == Ok(true) {
@@ -399,7 +415,11 @@ pub mod natives {
     /// `server`; "resign" with `server` and `undo_moves`; "abort_job" with `id`; "maintenance_on" with `seconds`; or
     /// "maintenance_off" with `force`. If the same job is open already, its id is returned.
     /// "own_maintenance_on" and "own_maintenance_off" leave the maintenance of other clients alone. Both take its end
-    /// as `until`, in whole Unix seconds by the cluster's clock.
+    /// as `until`, in whole Unix seconds by the cluster's clock. The `database` and `collection_id` of a shard are
+    /// optional, and save a search of the whole tree.
+    /// Option `wait: boolean = false`: waits while the change is refused, as `wait::poll` does.
+    /// Option `label: string = "the change"`: completes "waiting for …" in errors.
+    /// Option `timeout: seconds`: defaults to the client's timeout, or to 120 for such a wait.
     /// Errors: `change.refused` if the command would refuse it; `usage.name` for an unknown server, shard or open job;
     /// `argument.invalid` (number 10); those of `agency.write`.
     ///
@@ -416,7 +436,21 @@ pub mod natives {
         let request = serde_json::from_value::<ChangeRequest>(to_json(&change.into())?);
         let request = request.map_err(|error| NativeError::bad_parameter(format!("invalid change: {error}")))?;
 
-        let job = within_timeout(&agency, &options, |agency| request.apply(agency))?;
+        let mut mirror = Mirror::default();
+        let mut scope = Scope::servers();
+        let mut apply = |agency: &AgencyClient| request.apply(agency, &mut mirror, &mut scope);
+        let job = if options.is_set("wait")? {
+            let label = options.string("label")?.unwrap_or_default();
+            Wait::new(run, &label, &options)?.until(run, || match apply(&agency)? {
+                Ok(job) => Ok(WaitAttempt::Done(job)),
+                Err(refusal @ Refusal::WrongState(_)) => {
+                    Ok(WaitAttempt::NotYet(refusal_error(refusal).message().into()))
+                }
+                Err(refusal) => Err(refusal_error(refusal)),
+            })?
+        } else {
+            within_timeout(&agency, &options, apply)?.map_err(refusal_error)?
+        };
         Ok(job.map_or(Dynamic::UNIT, Dynamic::from))
     }
 
@@ -479,23 +513,37 @@ pub mod natives {
     /// `model.get(path: string) -> any`
     ///
     /// `path` is relative to `/arango` unless it begins with `/`. A map or an array is a `Tree`, see `json::tree`.
+    /// Errors: `model.not_read`.
     ///
     /// ```rhai
     /// assert::equal(model::read(#{ arango: #{ Plan: #{ Version: 7 } } }).get("Plan/Version"), 7);
     /// ```
-    fn get(model: &mut Model, path: &str) -> Dynamic {
-        model.0.tree.get(&absolute_path(path)).map(to_tree).unwrap_or_default()
+    fn get(model: &mut Model, path: &str) -> Result<Dynamic> {
+        model.evaluate(|tree| tree.get(&absolute_path(path)).map(to_tree).unwrap_or_default())
+    }
+
+    /// Lists the absolute paths for which the model was read. For a `Cluster`, they include the state of the servers.
+    ///
+    /// `model.paths() -> array`
+    ///
+    /// ```rhai
+    /// assert::equal(model::read(agency::current(), ["Plan", "Plan/Version"]).paths(), ["/arango/Plan"]);
+    /// ```
+    fn paths(model: &mut Model) -> Array {
+        model.wanted.paths().into_iter().map(Into::into).collect()
     }
 
     /// Returns whether the supervision is in maintenance mode, whose end is compared with the cluster's clock.
     ///
     /// `model.is_in_maintenance() -> boolean`
     ///
+    /// Errors: `model.not_read`.
+    ///
     /// ```rhai
     /// assert(model::read(#{ arango: #{ Supervision: #{ Maintenance: "on" } } }).is_in_maintenance());
     /// ```
-    fn is_in_maintenance(model: &mut Model) -> bool {
-        model.0.tree.maintenance(model.0.now).is_active()
+    fn is_in_maintenance(model: &mut Model) -> Result<bool> {
+        model.evaluate(|tree| tree.maintenance(model.snapshot.now).is_active())
     }
 
     /// Returns the time of the model by the cluster's clock, in Unix seconds; `()` if it is unknown.
@@ -508,7 +556,7 @@ pub mod natives {
     /// ```
     fn time(model: &mut Model) -> Dynamic {
         let since_1970 = model
-            .0
+            .snapshot
             .now
             .and_then(|now| now.duration_since(SystemTime::UNIX_EPOCH).ok());
         since_1970.map_or(Dynamic::UNIT, |time| time.as_secs_f64().into())
@@ -526,8 +574,8 @@ pub mod natives {
     /// assert::equal(state.agents.filter(|agent| agent.leading).map(|agent| agent.id), [state.leader_id]);
     /// ```
     fn agents(model: &mut Model) -> Dynamic {
-        let mut state = json!(model.0.agents);
-        state["supervision_disabled"] = json!(model.0.agents.is_supervision_disabled());
+        let mut state = json!(model.snapshot.agents);
+        state["supervision_disabled"] = json!(model.snapshot.agents.is_supervision_disabled());
         from_json(state)
     }
 
@@ -538,6 +586,7 @@ pub mod natives {
     /// Each is a map of `id`, `short_name`, `role` (`dbserver` or `coordinator`), `status` (`GOOD`, `BAD`, `FAILED`),
     /// `endpoint`, `reboot_id`, `registered`, `maintenance` (its end), `accepts_shards`, and `shards` and `logs`, the
     /// numbers `led` and `followed` according to the Plan. Unknown values are `()`.
+    /// Errors: `model.not_read`.
     ///
     /// ```rhai
     /// let health = #{ "PRMR-1": #{ ShortName: "DBServer0001", Status: "FAILED" } };
@@ -545,11 +594,12 @@ pub mod natives {
     /// let failed = servers.filter(|server| server.status == "FAILED");
     /// assert::equal(failed.map(|server| server.short_name), ["DBServer0001"]);
     /// ```
-    fn servers(model: &mut Model) -> Dynamic {
-        from_json(server_rows(&model.0.tree))
+    fn servers(model: &mut Model) -> Result<Array> {
+        model.evaluate(|tree| tree.known_servers().len())?;
+        Ok(rows::servers(&model.tree()))
     }
 
-    /// Lists all planned shards, with the servers that hold every write and those that may take over.
+    /// Lists the planned shards within the model's paths, with the servers that hold every write or may take over.
     ///
     /// `model.shards() -> array`
     ///
@@ -558,7 +608,7 @@ pub mod natives {
     /// write; `successors`, the followers that may lead all shards with the same `prototype` in `distributeShardsLike`.
     /// Its state: `job` (the id of a running one, or `()`), `locked`, `building`, `resigned`.
     /// `lags_behind_log` is true while the shard lists other servers than its replicated log has.
-    /// Errors: `deadline.script`.
+    /// Errors: `model.not_read`, `deadline.script`.
     ///
     /// ```rhai
     /// let report = #{ servers: ["A"], failoverCandidates: ["A", "C"] };
@@ -569,40 +619,27 @@ pub mod natives {
     /// assert::equal([shard.in_sync, shard.complete_copies], [["A"], ["A", "C"]]);
     /// ```
     fn shards(run: &Run, model: &mut Model) -> Result<Array> {
-        shard_rows(run, &model.0.tree)
+        model.require_some_of(paths::PLAN_COLLECTIONS, "*/*/shards/*")?;
+        rows::shards(run, &model.tree(), &model.wanted)
     }
 
-    /// Lists all planned replicated logs.
+    /// Lists the planned replicated logs within the model's paths.
     ///
     /// `model.logs() -> array`
     ///
     /// Each is a map of `database`, `id`, `term`, `leader`, `established`, `participants`, `write_concern`, `voters`
     /// (the participants that would vote in an election, and may be elected), `required_votes`, `can_elect` (an
-    /// election would succeed now), `readable` (its leader serves requests) and `problem` (why it is not ready, or
-    /// `()`).
+    /// election would succeed now), `readable` (its leader serves requests), `problem` (why it is not ready, or `()`)
+    /// and `shards` (the names of those that it replicates).
+    /// Errors: `model.not_read`.
     ///
     /// ```rhai
     /// let plan = #{ currentTerm: #{ term: 2 }, participantsConfig: #{ participants: #{ A: #{}, B: #{} } } };
     /// let logs = model::read(#{ arango: #{ Plan: #{ ReplicatedLogs: #{ shop: #{ "12": plan } } } } }).logs();
     /// assert::equal(logs.filter(|log| log.leader == ()).map(|log| log.id), ["12"]);
     /// ```
-    fn logs(model: &mut Model) -> Array {
-        let rows = model.0.tree.logs().map(|log| {
-            from_json(json!({
-                "database": log.database,
-                "id": log.id,
-                "term": log.term(),
-                "leader": log.leader(),
-                "established": log.is_established(),
-                "participants": log.participants(),
-                "write_concern": log.write_concern(),
-                "voters": log.voters(),
-                "required_votes": log.required_votes(),
-                "can_elect": log.can_elect(),
-                "readable": log.outage().is_none_or(|outage| outage.allows_reads()),
-                "problem": log.problem(),
-            }))
-        });
-        rows.collect()
+    fn logs(model: &mut Model) -> Result<Array> {
+        model.require_some_of(paths::PLAN_LOGS, "*/*")?;
+        Ok(rows::logs(&model.tree(), &model.wanted))
     }
 }

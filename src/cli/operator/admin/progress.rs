@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, ChangeSubscription};
-use agencysh_model::{Job, JobState, Tree};
+use agencysh_client::{AgencyClient, ChangeSubscription, Mirror};
+use agencysh_model::{Job, JobState, Scope, Tree};
 use agencysh_natives::NativeResult;
 
 use super::CommandContext;
@@ -24,6 +24,7 @@ pub(super) enum JobEnd {
 pub(super) struct JobWatch<'a> {
     client: &'a AgencyClient,
     changes: ChangeSubscription,
+    mirror: Mirror,
 }
 
 impl<'a> JobWatch<'a> {
@@ -31,13 +32,14 @@ impl<'a> JobWatch<'a> {
         Self {
             client,
             changes: client.subscribe(&["Target"]),
+            mirror: Mirror::default(),
         }
     }
 
     /// A tree with all jobs.
-    pub(super) fn read(&self) -> NativeResult<Tree> {
-        let paths = JobState::ALL.map(JobState::path);
-        Ok(Tree::from(self.client.read(&paths.each_ref().map(String::as_str))?))
+    pub(super) fn read(&mut self) -> NativeResult<Tree> {
+        let jobs = Scope::of(JobState::ALL.map(JobState::path));
+        Ok(self.mirror.read(self.client, &jobs)?)
     }
 
     pub(super) fn wait(&mut self) -> NativeResult<()> {

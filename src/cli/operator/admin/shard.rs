@@ -8,11 +8,11 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use agencysh_client::AgencyClient;
+use agencysh_client::{AgencyClient, Mirror};
 use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_model::repair::shard;
 use agencysh_model::words::{count, names, server_with_state};
-use agencysh_model::{Change, Comparison, Shard, Snapshot, paths};
+use agencysh_model::{Change, Comparison, Scope, Shard, Snapshot, paths};
 use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -188,7 +188,10 @@ fn run_resync(
 }
 
 fn compare(client: &AgencyClient, shard: &str) -> NativeResult<Comparison> {
-    Ok(client.compare_replicas(&[shard])?.remove(shard).unwrap_or_default())
+    Ok(client
+        .compare_replicas(&[shard], None)?
+        .remove(shard)
+        .unwrap_or_default())
 }
 
 /// Waits until a shard is in sync again, and compares its replicas. Returns false if that is not possible, or if the
@@ -202,15 +205,16 @@ fn check_replacement(
     let clock = client.control().environment();
     let began = clock.now();
     context.note("waiting for a new follower; Ctrl-C ends only the wait");
+    let mut mirror = Mirror::default();
     loop {
-        let Snapshot { tree, now, .. } = client.snapshot_of_tree()?;
+        let tree = mirror.read(client, &Scope::whole())?;
         if tree
             .find_shard(name)
             .is_none_or(|shard| shard.problem(str::to_owned).is_none())
         {
             break;
         }
-        if tree.maintenance(now).is_active() || clock.since(began) >= REPLACEMENT_TIMEOUT {
+        if tree.maintenance(client.cluster_time()?).is_active() || clock.since(began) >= REPLACEMENT_TIMEOUT {
             context.note("no new follower is in sync yet; check later with `agencysh shards --checksums`");
             return Ok(false);
         }
@@ -396,7 +400,7 @@ impl MoveQueue<'_> {
                 self.start(&batch)?;
             }
             // A job that has ended makes room for the next move, so there is no reason to wait then.
-            let has_any_ended = self.collect_ended(&watch)?;
+            let has_any_ended = self.collect_ended(&mut watch)?;
             if !has_any_ended && !self.running.is_empty() {
                 watch.wait()?;
             }
@@ -455,7 +459,7 @@ impl MoveQueue<'_> {
     }
 
     /// Counts the jobs that have ended; returns whether there are any.
-    fn collect_ended(&mut self, watch: &JobWatch<'_>) -> NativeResult<bool> {
+    fn collect_ended(&mut self, watch: &mut JobWatch<'_>) -> NativeResult<bool> {
         let jobs = watch.read()?;
         let before = self.running.len();
         for id in std::mem::take(&mut self.running) {

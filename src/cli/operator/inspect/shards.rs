@@ -117,7 +117,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
     if args.checksums {
         let shards = overview.collections.iter().flat_map(|collection| &collection.shards);
         let names: Vec<&str> = shards.map(|shard| shard.name.as_str()).collect();
-        comparisons = context.client()?.compare_replicas(&names)?;
+        comparisons = context.client()?.compare_replicas(&names, None)?;
     }
 
     let is_healthy =

@@ -79,7 +79,7 @@ impl ChangeSubscription {
         let wait = wait.min(MAX_POLL_TIMEOUT);
         let limit = wait + WATCH_GRACE;
         let Some(next) = self.next else {
-            let index = self.client.commit_index(&self.client.budget_for(limit))?;
+            let index = self.client.log_position(&self.client.budget_for(limit))?.commit_index;
             self.next = Some(index.saturating_add(1));
             return Ok(true);
         };

@@ -19,6 +19,7 @@ impl AgencyClient {
         seed: impl for<'de> DeserializeSeed<'de, Value = T>,
     ) -> Result<(T, usize)> {
         let response = finish(self.send_read(paths, &self.budget()))?;
+        self.learn_servers(paths, &response);
 
         // The result is the only element of an array.
         let result = response.body.trim_ascii().strip_prefix(b"[");

@@ -9,7 +9,8 @@
 
 use std::time::Duration;
 
-use agencysh_model::paths;
+use agencysh_model::{Tree, paths};
+use agencysh_store::{absolute_path, overlap};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -59,17 +60,10 @@ impl AgencyClient {
     }
 
     /// Learns the addresses in the response to a read of `read_paths`, because a script may send requests there.
-    pub(super) fn learn_servers(&self, read_paths: &[String], response: &Response) {
-        let includes = |list: &str| {
-            read_paths
-                .iter()
-                .any(|path| list.starts_with(path) || path.starts_with(list))
-        };
+    pub(super) fn learn_servers(&self, read_paths: &[&str], response: &Response) {
+        let includes = |list: &str| read_paths.iter().any(|path| overlap(&absolute_path(path), list));
         let has_addresses = includes(paths::REGISTERED_SERVERS) || includes(paths::HEALTH);
-        if !has_addresses
-            || self.inner.options.discovery == Discovery::Redirects
-            || response.check_value_count().is_err()
-        {
+        if !has_addresses || !self.learns_addresses() || response.check_value_count().is_err() {
             return;
         }
 
@@ -78,6 +72,23 @@ impl AgencyClient {
         };
         self.learn_addresses(&arango.current.servers, "endpoint");
         self.learn_addresses(&arango.supervision.servers, "Endpoint");
+    }
+
+    /// As [`Self::learn_servers`], for a tree that is parsed already.
+    pub(super) fn learn_servers_in(&self, root: &agencysh_store::Value) {
+        if !self.learns_addresses() {
+            return;
+        }
+        let tree = Tree::new(root.clone());
+        for (list, address_key) in [(paths::REGISTERED_SERVERS, "endpoint"), (paths::HEALTH, "Endpoint")] {
+            if let Some(servers) = tree.get(list) {
+                self.learn_addresses(&servers.into(), address_key);
+            }
+        }
+    }
+
+    fn learns_addresses(&self) -> bool {
+        self.inner.options.discovery != Discovery::Redirects && self.recorded.is_none()
     }
 
     /// Records the addresses in `servers`, which maps each id to an object with an `address_key`.

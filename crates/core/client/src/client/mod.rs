@@ -13,10 +13,10 @@
 //! * `operations`: a method for each everyday operation
 //! * `deserialize`: reads of large values into the caller's type
 //! * `watch`: poll, watch, wait
-//! * `changes`: subscription to changes
+//! * `changes`: subscription to changes; `mirror`: keeps a large value up to date from the log
 //! * `asynchronous`: the same client for asynchronous programs; `blocking`: runs its operations without a runtime
 //! * `preview`: the effect of transactions, without writing them
-//! * `snapshot`: reads the leader's tree into the model
+//! * `snapshot`: reads the leader's tree, or what a rule needs of it, into the model
 //! * `liveness`: finds dead servers before the supervision does
 //! * `replicas`: compares the checksums of the replicas of shards
 //! * `route`: what can be read through a forwarded port or a coordinator
@@ -32,6 +32,7 @@ mod discovery;
 mod endpoints;
 mod error;
 mod liveness;
+mod mirror;
 mod once;
 mod operations;
 mod options;
@@ -68,6 +69,7 @@ use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 pub use asynchronous::{AsyncAgencyClient, AsyncTransport, BoxFuture};
 pub use changes::ChangeSubscription;
 pub use error::ClientError;
+pub use mirror::Mirror;
 pub use options::{ClientAuth, ClientOptions, Discovery};
 pub use preview::Preview;
 pub use request::{AgencyRequest, is_read_only_request};

@@ -28,26 +28,24 @@ impl AgencyClient {
 
     pub(super) async fn read_with_budget(&self, paths: &[&str], budget: &RetryBudget<'_>) -> Result<Value> {
         let response = self.send_read(paths, budget).await?;
+        self.learn_servers(paths, &response);
         match response.json()? {
             Value::Array(mut trees) if trees.len() == 1 => Ok(trees.swap_remove(0)),
             _ => Err(response.rejected_or_invalid(WRONG_RESULT_COUNT)),
         }
     }
 
-    /// Gets the unparsed response to a read, from the recorded snapshot, an agent, or else a coordinator. Addresses of
-    /// servers in a live response are remembered.
+    /// Gets the unparsed response to a read, from the recorded snapshot, an agent, or else a coordinator.
     pub(super) async fn send_read(&self, paths: &[&str], budget: &RetryBudget<'_>) -> Result<Response> {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
         if let Some(recorded) = &self.recorded {
             let tree = recorded.tree.root().clone();
             return Response::of_read(self.inner.endpoints.current(), tree, &paths);
         }
-        let response = match self.post_json(super::retry::READ_PATH, &[&paths], budget).await {
+        match self.post_json(super::retry::READ_PATH, &[&paths], budget).await {
             Err(error @ ClientError::NotAnAgent { .. }) => self.read_at_coordinator(&paths, budget, error).await,
             response => response,
-        }?;
-        self.learn_servers(&paths, &response);
-        Ok(response)
+        }
     }
 
     /// The value at an absolute path.

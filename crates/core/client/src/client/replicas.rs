@@ -10,11 +10,11 @@
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
-use agencysh_model::{Comparison, ReplicaChecksum, Server, Shard};
+use agencysh_model::{Collection, Comparison, ReplicaChecksum, Scope, Server, Shard, Tree};
 use serde_json::Value as Json;
 
 use super::error::bad_argument;
-use super::{AgencyClient, AgencyRequest, ClientError, Result};
+use super::{AgencyClient, AgencyRequest, ClientError, Mirror, Result};
 use crate::connection::with_database;
 use crate::http::{Endpoint, Identity, Response};
 
@@ -59,10 +59,15 @@ struct ShardReadings {
 
 impl AgencyClient {
     /// Compares the in-sync followers of these shards with their leaders. The result has an entry for each name.
+    /// `collection` is the database and id of their collection, if they have the same; that saves a search.
     ///
     /// # Errors
     /// The agency cannot be read, or the run was stopped. Trouble with a DB-server is a [`Comparison::obstacle`].
-    pub fn compare_replicas(&self, shards: &[&str]) -> Result<BTreeMap<String, Comparison>> {
+    pub fn compare_replicas(
+        &self,
+        shards: &[&str],
+        collection: Option<(&str, &str)>,
+    ) -> Result<BTreeMap<String, Comparison>> {
         let control = self.control();
         let clock = control.environment();
         // A shard keeps this result only if no pass finds it in the tree.
@@ -70,10 +75,20 @@ impl AgencyClient {
         let mut results: BTreeMap<_, _> = shards.iter().map(|&name| (name.to_owned(), dropped.clone())).collect();
         let mut history = PassHistory::default();
         let mut retries_began = None;
+        let mut mirror = Mirror::default();
+        let mut scope = Scope::servers();
 
         loop {
             let pass_began = clock.now();
-            let is_complete = self.compare_undecided_shards(&mut results, &mut history, pass_began)?;
+            let tree = mirror.evaluate(self, &mut scope, |tree| {
+                // The pass sends requests, so it cannot be the rule itself. This looks at all that it needs.
+                for shard in planned_shards(tree, collection) {
+                    in_sync_replicas(&shard);
+                }
+                tree.clone()
+            })?;
+            let planned = planned_shards(&tree, collection);
+            let is_complete = self.compare_undecided_shards(planned, &mut results, &mut history, pass_began)?;
 
             let retries_began = *retries_began.get_or_insert_with(|| clock.now());
             let is_over = match control.operation_remaining() {
@@ -92,13 +107,13 @@ impl AgencyClient {
     /// now has a verdict.
     fn compare_undecided_shards(
         &self,
+        planned: Vec<Shard<'_>>,
         results: &mut BTreeMap<String, Comparison>,
         history: &mut PassHistory,
         pass_began: Instant,
     ) -> Result<bool> {
-        let tree = self.tree()?;
         let mut is_complete = true;
-        for shard in tree.shards() {
+        for shard in planned {
             let Some(result) = results.get_mut(shard.name) else {
                 continue;
             };
@@ -233,6 +248,18 @@ impl AgencyClient {
 /// The cause of an error. Its own message would speak of the agency, although a DB-server was asked.
 fn cause(error: &ClientError) -> String {
     std::error::Error::source(error).map_or_else(|| error.to_string(), ToString::to_string)
+}
+
+/// The shards of the collection with this database and id, or else all shards.
+fn planned_shards<'a>(tree: &'a Tree, collection: Option<(&'a str, &'a str)>) -> Vec<Shard<'a>> {
+    match collection {
+        Some((database, id)) => tree
+            .collection(database, id)
+            .iter()
+            .flat_map(Collection::shards)
+            .collect(),
+        None => tree.shards().collect(),
+    }
 }
 
 /// The leader, and then the followers that are in sync; nothing while the leader changes.

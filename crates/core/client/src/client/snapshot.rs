@@ -4,16 +4,13 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_model::{Snapshot, Tree, paths};
+use agencysh_model::{Scope, Snapshot, Tree, paths};
 use agencysh_store::{LenientParseError, Value, json};
 
 use super::retry::ApiCall;
 use super::status::HEALTH_TIMEOUT;
-use super::{AgencyClient, ClientError, Discovery, Result, WRONG_RESULT_COUNT, finish};
+use super::{AgencyClient, ClientError, Discovery, Result, RetryBudget, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
-
-/// The paths that make up the tree of a cluster.
-const CLUSTER_PATHS: [&str; 3] = [paths::ROOT, paths::LICENCE_EXPIRY, paths::REPLICATION_STATE];
 
 /// The seconds from 1970 to about the year 8000. A later time could not be written as a timestamp.
 const MAX_CLOCK_SECONDS: f64 = 2e11;
@@ -24,7 +21,41 @@ impl AgencyClient {
     /// # Errors
     /// As for [`AgencyClient::read`].
     pub fn tree(&self) -> Result<Tree> {
-        Ok(Tree::new(self.read_value(&CLUSTER_PATHS)?))
+        Ok(Tree::new(self.read_value(&paths::CLUSTER)?))
+    }
+
+    /// Returns the result of a rule for the present tree, of which only the parts that the rule looks at are read. The
+    /// rule may run several times, see [`Scope::evaluate`].
+    ///
+    /// # Errors
+    /// As for [`AgencyClient::read`].
+    pub fn evaluate<T>(&self, rule: impl FnMut(&Tree) -> T) -> Result<T> {
+        self.evaluate_from(Scope::default(), rule)
+    }
+
+    /// As [`AgencyClient::evaluate`], but reads at least `scope`.
+    ///
+    /// # Errors
+    /// As for [`AgencyClient::read`].
+    pub fn evaluate_from<T>(&self, mut scope: Scope, rule: impl FnMut(&Tree) -> T) -> Result<T> {
+        scope.evaluate(
+            |scope| self.read_value(&self.widened(scope).paths()).map(Tree::new),
+            rule,
+        )
+    }
+
+    /// Returns false if reads are known to be answered from a dump, or by a coordinator, which sends its whole tree.
+    pub fn reads_from_agents(&self) -> bool {
+        let endpoints = &self.inner.endpoints;
+        self.recorded.is_none() && !endpoints.is_coordinator(&endpoints.current())
+    }
+
+    /// Adds the whole cluster to a scope if that costs nothing, so that no further request is needed.
+    pub(super) fn widened<'a>(&self, scope: &'a mut Scope) -> &'a Scope {
+        if !self.reads_from_agents() {
+            scope.add(paths::CLUSTER);
+        }
+        scope
     }
 
     /// As [`AgencyClient::tree`], with the [time of the cluster](AgencyClient::cluster_time).
@@ -84,11 +115,19 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn read_value(&self, paths: &[&str]) -> Result<Value> {
-        let response = finish(self.send_read(paths, &self.budget()))?;
-        match self.parse_value(&response)?.as_array() {
-            Some([tree]) => Ok(tree.clone()),
-            _ => Err(response.rejected_or_invalid(WRONG_RESULT_COUNT)),
-        }
+        let (value, _) = self.read_sized_value(paths, &self.budget())?;
+        Ok(value)
+    }
+
+    /// As [`AgencyClient::read_value`], with the size of the response in bytes.
+    pub(super) fn read_sized_value(&self, paths: &[&str], budget: &RetryBudget<'_>) -> Result<(Value, usize)> {
+        let response = finish(self.send_read(paths, budget))?;
+        let results = self.parse_value(&response)?;
+        let Some([tree]) = results.as_array() else {
+            return Err(response.rejected_or_invalid(WRONG_RESULT_COUNT));
+        };
+        self.learn_servers_in(tree);
+        Ok((tree.clone(), response.body.len()))
     }
 
     /// Parses a body that may be very large, and gives up if the run is stopped meanwhile.

@@ -1,13 +1,14 @@
 //! Polls the log, watches values, waits for conditions.
 //!
 //! Each of these builds on the one before. A *poll* is a request that the agent holds until the log has entries from a
-//! given index on. A *watch* polls in a loop, and reads its value again whenever an entry may have touched its path; it
-//! never applies entries itself. `wait_until` is a watch that ends once the value meets a condition.
+//! given index on. A *watch* polls in a loop, and asks its [`Mirror`] for the value whenever an entry may have touched
+//! its path. `wait_until` is a watch that ends once the value meets a condition.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
 
 use agencysh_logging::secrets::{MASK, mask_json};
+use agencysh_model::Scope;
 use agencysh_store::{absolute_path, overlap};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -15,14 +16,13 @@ use serde_json::Value;
 
 use super::response::{parse, truncated};
 use super::retry::ApiCall;
-use super::{AgencyClient, ClientError, Result, RetryBudget, finish};
-use crate::agent_config::CONFIG_PATH;
+use super::{AgencyClient, ClientError, Mirror, Result, RetryBudget, finish};
 use crate::log;
 
 /// Maximum duration of a long poll on an agent.
 pub(super) const MAX_POLL_TIMEOUT: Duration = Duration::from_secs(60);
 /// Extra time for the response to a long poll: agents check their clock once per second.
-const POLL_GRACE: Duration = Duration::from_secs(3);
+pub(super) const POLL_GRACE: Duration = Duration::from_secs(3);
 /// Extra time for the last poll of a watch, which may end without a response.
 pub(super) const WATCH_GRACE: Duration = Duration::from_millis(20);
 
@@ -135,19 +135,23 @@ impl AgencyClient {
             Duration::ZERO
         };
         // The index is read before the value, so that no change between the two requests is missed.
-        let next = match self.commit_index(&self.watch_request_budget(&total, min_first_timeout)) {
+        let start = match self.log_position(&self.watch_request_budget(&total, min_first_timeout)) {
             Err(ClientError::NotAnAgent { .. }) => {
                 return self.watch_by_reading(&path, &total, changed);
             }
-            index => index?.saturating_add(1),
+            position => position?,
         };
 
-        let value = finish(self.get_with_budget(&path, &self.watch_request_budget(&total, min_first_timeout)))?;
+        let mut mirror = Mirror::default();
+        let budget = self.watch_request_budget(&total, min_first_timeout);
+        let tree = mirror.download(self, &Scope::of([&path]), Some(start), &budget)?;
+        let value = tree.get(&path).map(Value::from);
         if changed(value.as_ref())?.is_break() {
             return Ok(true);
         }
 
-        self.watch_by_polling(&path, &total, next, value, changed)
+        let next = start.commit_index.saturating_add(1);
+        self.watch_by_polling(&path, &total, mirror, next, value, changed)
     }
 
     /// Continues a watch from the log index `next` on. `value` is the one that `changed` has seen last, and `total` is
@@ -156,6 +160,7 @@ impl AgencyClient {
         &self,
         path: &str,
         total: &RetryBudget<'_>,
+        mut mirror: Mirror,
         mut next: u64,
         mut value: Option<Value>,
         mut changed: impl FnMut(Option<&Value>) -> Result<ControlFlow<()>, E>,
@@ -193,7 +198,8 @@ impl AgencyClient {
                 continue;
             }
 
-            let newer = match self.read_watched(path, total, || self.watch_request_budget(total, WATCH_GRACE)) {
+            let budget = || self.watch_request_budget(total, WATCH_GRACE);
+            let newer = match self.read_watched(path, total, &mut mirror, budget) {
                 Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => return Ok(false),
                 read => read?,
             };
@@ -219,7 +225,7 @@ impl AgencyClient {
             // A failure of the first read is an error. Only later reads wait for the agency to come back.
             let value = match last {
                 None => self.get(path)?,
-                Some(_) => self.read_watched(path, total, || self.budget())?,
+                Some(_) => self.read_watched(path, total, &mut Mirror::default(), || self.budget())?,
             };
             if last.as_ref() != Some(&value) && changed(value.as_ref())?.is_break() {
                 return Ok(true);
@@ -261,10 +267,13 @@ impl AgencyClient {
         &self,
         path: &str,
         total: &RetryBudget<'_>,
+        mirror: &mut Mirror,
         budget: impl Fn() -> RetryBudget<'a>,
     ) -> Result<Option<Value>> {
-        let first = finish(self.get_with_budget(path, &budget().without_retries()));
-        self.regain_contact(path, total, first, || finish(self.get_with_budget(path, &budget())))
+        let scope = Scope::of([path]);
+        let first = mirror.read_within(self, &scope, &budget().without_retries());
+        let tree = self.regain_contact(path, total, first, || mirror.read_within(self, &scope, &budget()))?;
+        Ok(tree.get(path).map(Value::from))
     }
 
     /// Returns `result`, unless it says that contact with the agency is lost. Then `retry` is called until it succeeds
@@ -274,7 +283,7 @@ impl AgencyClient {
         path: &str,
         total: &RetryBudget<'_>,
         mut result: Result<T>,
-        retry: impl Fn() -> Result<T>,
+        mut retry: impl FnMut() -> Result<T>,
     ) -> Result<T> {
         let control = self.control();
         let mut has_warned = false;
@@ -335,12 +344,6 @@ impl AgencyClient {
         };
         Err(error.into())
     }
-
-    /// A committed index; later entries can be polled.
-    pub(super) fn commit_index(&self, budget: &RetryBudget<'_>) -> Result<u64> {
-        let config = finish(self.get_json(CONFIG_PATH, budget))?;
-        Ok(config.get("commitIndex").and_then(Value::as_u64).unwrap_or(0))
-    }
 }
 
 /// The value at a path as JSON for messages, with at most 200 characters and without secrets.
@@ -364,7 +367,7 @@ pub(super) fn may_have_changed(poll: &PollResult, next: u64, path: &str) -> bool
 }
 
 /// Returns whether the poll has every entry from `first` up to its commit index.
-fn has_all_entries(poll: &PollResult, first: u64) -> bool {
+pub(super) fn has_all_entries<V>(poll: &PollResult<V>, first: u64) -> bool {
     let indices = poll.log.iter().map(|entry| entry.index);
     !poll.log.is_empty() && indices.eq(first..=poll.commit_index)
 }

@@ -75,6 +75,8 @@ pub mod natives {
     ///
     /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`. With a leading `/` it begins at the
     /// root, so that `/Plan/Version` has no value.
+    /// For a value that grows with the cluster, such as the Plan, use `agency.tree` unless you want to change it: Rhai
+    /// copies a map whenever it is passed to a function or compared.
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
     /// (11). Their context has the operation as `op`, and the absolute path as `key`.
     /// arangosh equivalent: `agencyMgr.get`, `agencyMgr.getAt`, `agencyMgr.unWrapQueriedItem`, `readAgencyValueAt`.

@@ -3,9 +3,11 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, PollResult};
+use agencysh_client::{AgencyClient, Mirror, PollResult};
 use agencysh_logging::secrets::is_secret_name;
+use agencysh_model::Scope;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::tree::{script_value, to_tree};
 use agencysh_store::absolute_path;
 
 use super::{During, call_with, to_int};
@@ -97,7 +99,8 @@ pub mod natives {
     ///
     /// `agency.wait_until(path: string, predicate: function, options?: map) -> any`
     ///
-    /// `predicate` receives the value (`()` if there is none) and returns a boolean.
+    /// `predicate` receives the value (`()` if there is none) and returns a boolean. A large value is downloaded once,
+    /// and then kept up to date from the agency's log.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll` and `get`; errors of `predicate`.
     /// arangosh equivalent: `waitFor` loops with `sleep`.
@@ -118,13 +121,16 @@ pub mod natives {
         let mut wait = Wait::new(run, &format!("a value of '{}'", absolute_path(path)), &options)?;
         wait.changes = Some(agency.subscribe(&[path]));
 
+        let scope = Scope::of([path]);
+        let mut mirror = Mirror::default();
         let value = wait.until(run, || {
-            let value = agency.get(path)?.map_or(Dynamic::UNIT, from_json);
+            let tree = mirror.read(agency, &scope)?;
+            let value = tree.node(path).value().cloned().unwrap_or_default();
             condition(run, || {
-                let verdict: Dynamic = predicate.call_within_context(ctx, (value.clone(),))?;
+                let verdict: Dynamic = predicate.call_within_context(ctx, (script_value(run, &value)?,))?;
                 match verdict.as_bool() {
-                    Ok(true) => Ok(WaitAttempt::Done(value)),
-                    Ok(false) => Ok(WaitAttempt::seen(value, is_secret_name(path))),
+                    Ok(true) => Ok(WaitAttempt::Done(script_value(run, &value)?)),
+                    Ok(false) => Ok(WaitAttempt::seen(to_tree(&value), is_secret_name(path))),
                     Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
                 }
             })

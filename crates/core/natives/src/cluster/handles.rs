@@ -87,6 +87,8 @@ pub struct Shard {
     pub collection: String,
     /// The key of its collection in the Plan.
     pub collection_id: String,
+    /// The id of its replicated log, if it has one.
+    pub log_id: Option<u64>,
 }
 
 impl fmt::Display for Shard {

@@ -378,8 +378,10 @@ pub mod natives {
     ///
     /// `cluster.shards(collection: string, database?: string, options?: map) -> array`
     ///
-    /// `database` defaults to `_system`. A `Shard` has the properties `name`, `collection`, `database` and `cluster`,
-    /// and the methods in `agencysh doc shard`, which read the agency at each call.
+    /// `database` defaults to `_system`. A `Shard` has the properties `name`, `collection`, `collection_id`,
+    /// `database`, `log_id` (`()` with replication version 1) and `cluster`, and the methods in `agencysh doc shard`,
+    /// which read the agency at each call. A coordinator is asked for the id of the collection. If none names it
+    /// promptly, all collections of the database are read.
     /// Errors: `cluster.unknown_shard` (1203) when there is no such collection; those of `agency.read`.
     ///
     /// ```rhai
@@ -426,7 +428,8 @@ pub mod natives {
     ///
     /// `cluster.shard(name: string, options?: map) -> Shard`
     ///
-    /// `collection.shard(key)` of the module `db` returns the shard of a document.
+    /// `collection.shard(key)` of the module `db` returns the shard of a document. Prefer that or `shards` on a large
+    /// cluster, since this function searches the whole tree.
     /// Errors: `cluster.unknown_shard` (1203); those of `agency.read`.
     ///
     /// ```rhai

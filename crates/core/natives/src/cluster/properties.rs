@@ -186,7 +186,7 @@ impl Handle for ServerHandle {
 
 impl Handle for Shard {
     const DECLARATION: HandleDeclaration = HandleDeclaration {
-        properties: &["cluster", "collection", "database", "name"],
+        properties: &["cluster", "collection", "collection_id", "database", "log_id", "name"],
         key_property: Some("name"),
         alternatives: &[("id", "name"), ("move", "jobs::move_shard(shard, #{ from: a, to: b })")],
         ..HandleDeclaration::new("Shard", "a shard")
@@ -208,7 +208,9 @@ impl Handle for Shard {
         Ok(Some(match name {
             "cluster" => Dynamic::from(self.cluster.clone()),
             "collection" => self.collection.clone().into(),
+            "collection_id" => self.collection_id.clone().into(),
             "database" => self.database.clone().into(),
+            "log_id" => from_json(self.log_id.into()),
             "name" => self.name.clone().into(),
             _ => return Ok(None),
         }))

@@ -9,7 +9,7 @@ use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
-use super::wait::{CheckResult, Observation, wait_for, wait_in_scope};
+use super::wait::{CheckResult, Observation, wait_for};
 use super::{Action, Role, ServerHandle, status_json};
 use crate::agency::within_timeout;
 use crate::http::{new_request, set_body};
@@ -274,12 +274,9 @@ pub mod natives {
         let goal = format!("{} to be healthy", server.name());
         let status = server.status()?;
         match status.role {
-            Role::Agent => {
-                let scope = |_: &_| vec![paths::SHORT_IDS.to_owned()];
-                wait_in_scope(run, server.cluster(), &goal, &options, scope, |seen| {
-                    seen.check_agents(Some(&status))
-                })
-            }
+            Role::Agent => wait_for(run, server.cluster(), &goal, &options, |seen| {
+                seen.check_agents(Some(&status))
+            }),
             Role::Single => Wait::new(run, &goal, &options)?.until(run, || probe_single(server)),
             Role::DbServer | Role::Coordinator => {
                 wait_for_member(run, server, &goal, &options, |seen, id| seen.check_server(id))

@@ -1,10 +1,10 @@
 //! Methods of `Shard`. They read the agency at each call.
 
 use agencysh_client::AgencyClient;
-use agencysh_model::{Shard as PlannedShard, Tree, paths};
+use agencysh_model::{Collection, Shard as PlannedShard, Tree};
 use agencysh_runtime::prelude::*;
 
-use super::wait::{CheckResult, Observation, wait_in_scope};
+use super::wait::{CheckResult, Observation, wait_for};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
 use crate::cluster_error;
@@ -23,6 +23,7 @@ pub(super) fn shard_handle(cluster: &Cluster, shard: &PlannedShard<'_>) -> Shard
         database: collection.database.to_owned(),
         collection: collection.name().unwrap_or(collection.id).to_owned(),
         collection_id: collection.id.to_owned(),
+        log_id: shard.log_id(),
     }
 }
 
@@ -33,22 +34,40 @@ pub(super) fn shards_of(
     collection: &str,
     database: Option<&str>,
 ) -> Result<Vec<Shard>> {
-    let tree = agency.tree()?;
     let database = database.unwrap_or("_system");
-    let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
-    let Some(planned) = collections.find(|planned| planned.name() == Some(collection)) else {
-        let message = format!("there is no collection '{collection}' in database '{database}'");
-        return Err(unknown_shard(message));
+    // The Plan is keyed by id, so finding a name there takes all collections of the database.
+    let likely_id = if agency.reads_from_agents() {
+        cluster
+            .probe_collection_id(database, collection)
+            .map_err(cluster_error)?
+    } else {
+        None
     };
 
-    let shards = planned.shard_names().into_iter().filter_map(|name| planned.shard(name));
-    Ok(shards.map(|shard| shard_handle(cluster, &shard)).collect())
+    let is_wanted = |planned: &Collection<'_>| planned.name() == Some(collection) && !planned.is_building();
+    let shards = agency.evaluate(|tree| {
+        let likely = likely_id.as_ref().and_then(|id| tree.collection(database, id));
+        let planned = likely
+            .filter(is_wanted)
+            .or_else(|| tree.collections_of(database).find(is_wanted))?;
+        let shards = planned.shard_names().into_iter().filter_map(|name| planned.shard(name));
+        Some(shards.map(|shard| shard_handle(cluster, &shard)).collect())
+    })?;
+    shards.ok_or_else(|| {
+        unknown_shard(format!(
+            "there is no collection '{collection}' in database '{database}'"
+        ))
+    })
 }
 
-/// Returns the shards whose replicas differ. Fails if that is unknown for any shard, as the list may be incomplete.
+/// Returns those shards of one collection whose replicas differ. Fails if that is unknown for any shard, as the list
+/// may be incomplete.
 pub(super) fn keep_diverged(agency: &AgencyClient, shards: Vec<Shard>) -> Result<Vec<Shard>> {
+    let Some(first) = shards.first() else {
+        return Ok(shards);
+    };
     let names: Vec<&str> = shards.iter().map(|shard| shard.name.as_str()).collect();
-    let comparisons = agency.compare_replicas(&names)?;
+    let comparisons = agency.compare_replicas(&names, Some((&first.database, &first.collection_id)))?;
     let (others, diverged): (Vec<_>, Vec<_>) = shards
         .into_iter()
         .partition(|shard| comparisons[&shard.name].diverged.is_empty());
@@ -73,40 +92,9 @@ fn find_planned<'a>(shard: &'a Shard, tree: &'a Tree) -> Result<PlannedShard<'a>
     planned.ok_or_else(|| unknown_shard(format!("{shard} has been dropped")))
 }
 
-/// The paths to read while waiting for a shard. Its prototype, group and log are included once `tree` names them.
-fn observed_paths(shard: &Shard, tree: &Tree) -> Vec<String> {
-    let database = &shard.database;
-    let id = &shard.collection_id;
-    let mut observed = Vec::from(paths::SERVER_STATE.map(str::to_owned));
-    observed.push(paths::PENDING_JOBS.to_owned());
-    observed.extend([paths::plan_database(database), paths::current_collection(database, id)]);
-
-    let prototype = tree
-        .collection(database, id)
-        .and_then(|collection| collection.distribute_shards_like());
-    if let Some(prototype) = prototype {
-        add_planned_paths(&mut observed, tree, database, prototype);
-    }
-    add_planned_paths(&mut observed, tree, database, id);
-
-    let logs = tree.shard_logs(database, id);
-    if let Some((_, log)) = logs.iter().find(|(name, _)| *name == shard.name) {
-        observed.extend([
-            paths::target_log(database, log),
-            paths::plan_log(database, log),
-            paths::current_log(database, log),
-        ]);
-    }
-    observed
-}
-
-/// Adds the paths in the Plan of a collection's group, if it has one, and of the collection itself.
-fn add_planned_paths(observed: &mut Vec<String>, tree: &Tree, database: &str, collection_id: &str) {
-    let planned = paths::plan_collection(database, collection_id);
-    if let Some(group) = tree.number(&format!("{planned}/groupId")) {
-        observed.push(paths::plan_group(database, group));
-    }
-    observed.push(planned);
+/// Returns the result of a rule for the present state of a shard.
+fn evaluate<T>(agency: &AgencyClient, shard: &Shard, rule: impl Fn(&PlannedShard<'_>) -> T) -> Result<T> {
+    agency.evaluate(|tree| Ok(rule(&find_planned(shard, tree)?)))?
 }
 
 /// Waits until `check` has a result for a shard. A timeout also shows the state of the replicas.
@@ -117,8 +105,7 @@ fn wait_for_shard<T>(
     options: &CallOptions,
     check: impl Fn(&Observation<'_>, &PlannedShard<'_>) -> CheckResult<T>,
 ) -> Result<T> {
-    let scope = |tree: &Tree| observed_paths(shard, tree);
-    wait_in_scope(run, &shard.cluster, goal, options, scope, |seen| {
+    wait_for(run, &shard.cluster, goal, options, |seen| {
         match find_planned(shard, &seen.tree) {
             Ok(planned) => check(seen, &planned)
                 .map(Ok)
@@ -146,13 +133,12 @@ pub mod natives {
     /// ```
     fn leader(shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = agency.tree()?;
-            let Some(id) = find_planned(shard, &tree)?.intended_leader() else {
+            let Some(id) = evaluate(agency, shard, |planned| planned.intended_leader().map(str::to_owned))? else {
                 let message = format!("{shard} has no leader now; wait_for_failover(former) returns the next one");
                 return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
             };
 
-            ServerHandle::find(&shard.cluster, id)
+            ServerHandle::find(&shard.cluster, &id)
         })
     }
 
@@ -169,13 +155,14 @@ pub mod natives {
     /// ```
     fn followers(shard: &mut Shard, options: CallOptions) -> Result<Array> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = agency.tree()?;
-            let planned = find_planned(shard, &tree)?;
-            let followers = planned
-                .intended_replicas()
-                .into_iter()
-                .filter(|id| Some(*id) != planned.intended_leader());
-            let servers = followers.map(|id| ServerHandle::find(&shard.cluster, id).map(Dynamic::from));
+            let followers = evaluate(agency, shard, |planned| {
+                let mut ids = planned.intended_replicas();
+                ids.retain(|id| Some(*id) != planned.intended_leader());
+                Vec::from_iter(ids.into_iter().map(str::to_owned))
+            })?;
+            let servers = followers
+                .iter()
+                .map(|id| ServerHandle::find(&shard.cluster, id).map(Dynamic::from));
             servers.collect()
         })
     }

@@ -5,13 +5,14 @@
 //! server's answer to the coordinator takes their place.
 //!
 //! Each poll builds an `Observation` and passes it to a check. An `Err` from that check is not a failure: it says what
-//! is still missing, and is shown if the wait times out.
+//! is still missing, and is shown if the wait times out. The observation has the parts of the tree that the check looks
+//! at, so a check may run several times in one poll; see [`Scope`].
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, ClientError};
-use agencysh_model::{Job, LivenessReport, Role as MemberRole, Shard, Tree, paths};
+use agencysh_client::{AgencyClient, ClientError, Mirror};
+use agencysh_model::{Job, LivenessReport, Role as MemberRole, Scope, Shard, Tree, paths};
 use agencysh_runtime::prelude::*;
 use serde_json::json;
 
@@ -74,61 +75,10 @@ impl SignsOfLife {
     }
 }
 
-/// How far the agency's leader has got. The tree cannot change while this stays the same.
-#[derive(PartialEq)]
-struct LeaderPosition {
-    term: u64,
-    commit_index: u64,
-}
-
-impl LeaderPosition {
-    /// Reads an agent's configuration. Returns `None` for a follower, which may lag behind.
-    fn from_config(config: &serde_json::Value) -> Option<Self> {
-        if config["leaderId"] != config["configuration"]["id"] {
-            return None;
-        }
-        Some(Self {
-            term: config["term"].as_u64()?,
-            commit_index: config["commitIndex"].as_u64()?,
-        })
-    }
-}
-
-/// The tree from the last poll. It can be many megabytes large, and does not change during a grace period.
-#[derive(Default)]
-struct CachedTree {
-    tree: Tree,
-    /// Term and commit index of the leader before the tree was read.
-    position: Option<LeaderPosition>,
-}
-
-impl CachedTree {
-    /// Reads the paths of `scope`, unless the leader has committed nothing since the last call.
-    fn read(&mut self, agency: &AgencyClient, scope: impl Fn(&Tree) -> Vec<String>) -> Result<Tree, ClientError> {
-        let position = match agency.config(None) {
-            Err(ClientError::NotAnAgent { .. }) => None,
-            config => LeaderPosition::from_config(&config?),
-        };
-        if position.is_none() || position != self.position {
-            // An entry may refer to other entries, which then need another read.
-            loop {
-                let wanted = scope(&self.tree);
-                let paths: Vec<&str> = wanted.iter().map(String::as_str).collect();
-                self.tree = Tree::new(agency.read_value(&paths)?);
-                if scope(&self.tree) == wanted {
-                    break;
-                }
-            }
-            self.position = position;
-        }
-        Ok(self.tree.clone())
-    }
-}
-
 /// The state of the cluster at one poll of a wait.
 pub(crate) struct Observation<'a> {
     pub(super) tree: Tree,
-    servers: Vec<Server>,
+    servers: &'a [Server],
     signs: &'a SignsOfLife,
     /// The time since the wait began.
     elapsed: Duration,
@@ -145,7 +95,7 @@ impl Observation<'_> {
         let ids = self.tree.known_servers().into_iter().map(|server| server.id.to_owned());
         self.tree.with_liveness(LivenessReport {
             unverified: ids.filter(|id| !self.signs.alive.contains(id)).collect(),
-            ..liveness_of(&self.servers)
+            ..liveness_of(self.servers)
         })
     }
 
@@ -310,23 +260,11 @@ pub(super) fn wait_for<T>(
     options: &CallOptions,
     check: impl Fn(&Observation<'_>) -> CheckResult<T>,
 ) -> Result<T> {
-    wait_in_scope(run, cluster, goal, options, |_| vec![paths::ROOT.to_owned()], check)
-}
-
-/// As [`wait_for`], but `check` sees only the paths that `scope` returns, given what has been read so far.
-pub(super) fn wait_in_scope<T>(
-    run: &Run,
-    cluster: &Cluster,
-    goal: &str,
-    options: &CallOptions,
-    scope: impl Fn(&Tree) -> Vec<String>,
-    check: impl Fn(&Observation<'_>) -> CheckResult<T>,
-) -> Result<T> {
     observe_until(
         run,
         cluster,
         Wait::new(run, goal, options)?,
-        scope,
+        Scope::servers(),
         |seen| match check(seen) {
             Ok(result) => Ok(WaitAttempt::Done(result)),
             Err(missing) => Ok(WaitAttempt::NotYet(missing.into())),
@@ -334,30 +272,35 @@ pub(super) fn wait_in_scope<T>(
     )
 }
 
-/// Makes each attempt of a wait with a new observation of the paths of `scope`.
+/// Makes each attempt of a wait with a new observation, which includes at least `scope`.
 pub(crate) fn observe_until<T>(
     run: &Run,
     cluster: &Cluster,
     wait: Wait,
-    scope: impl Fn(&Tree) -> Vec<String>,
+    mut scope: Scope,
     attempt: impl Fn(&Observation<'_>) -> Result<WaitAttempt<T>>,
 ) -> Result<T> {
     let agency = cluster.agency().map_err(cluster_error)?.with_timeout(READ_TIMEOUT);
     let clock = run.control.environment();
     let start = clock.now();
     let mut signs = SignsOfLife::default();
-    let mut cache = CachedTree::default();
+    let mut mirror = Mirror::default();
+    let mut latest = Tree::default();
 
     wait.until(run, || {
         // Read the heartbeats first, so that the tree is at least as recent as they are.
-        signs.update(&agency, &cache.tree)?;
-        attempt(&Observation {
-            tree: cache.read(&agency, &scope)?,
-            // Attached servers are not asked. Their heartbeats say more, and a suspended one would delay each poll.
-            servers: cluster.servers().map_err(cluster_error)?,
-            signs: &signs,
-            elapsed: clock.since(start),
-            agency: &agency,
-        })
+        signs.update(&agency, &latest)?;
+        // Attached servers are not asked. Their heartbeats say more, and a suspended one would delay each poll.
+        let servers = cluster.servers().map_err(cluster_error)?;
+        mirror.evaluate(&agency, &mut scope, |tree| {
+            latest = tree.clone();
+            attempt(&Observation {
+                tree: tree.clone(),
+                servers: &servers,
+                signs: &signs,
+                elapsed: clock.since(start),
+                agency: &agency,
+            })
+        })?
     })
 }

@@ -12,6 +12,7 @@ use agencysh_logging::secrets::MASK;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{masked, missing_key};
 
 use crate::caught_error::CaughtError;
@@ -83,7 +84,7 @@ impl WaitObstacle {
 
     fn reason(&self) -> Dynamic {
         match self {
-            Self::Seen(value) => value.clone(),
+            Self::Seen(value) => expand_trees(value.clone()),
             Self::MissingKey(error) | Self::Error(error) => error.message().into(),
         }
     }

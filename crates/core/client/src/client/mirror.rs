@@ -1,0 +1,247 @@
+//! Reads the same paths again and again, without downloading a large value each time.
+//!
+//! A small value is simply read. A large one is kept, and brought up to date with the entries of the agency's log, as
+//! ArangoDB's servers do with their own copies (agency-protocol.md §8.4). Each time, the leader is asked for its commit
+//! index, so the copy is as recent as a read would be. After an election, and whenever else the log cannot be applied
+//! with certainty, the value is read again.
+//!
+//! The response to a read does not say at which index it was made, only that this lies between the commit indexes
+//! before and after it. The copy may or may not include the entries in between. It does no harm to set or delete a
+//! value twice, so these entries are applied if they do nothing else. The whole tree comes from a poll, which has an
+//! exact index.
+
+use std::time::Duration;
+
+use agencysh_model::{Scope, Tree, paths};
+use agencysh_store::{Object, Store, Value, overlap};
+
+use super::watch::{POLL_GRACE, has_all_entries};
+use super::{AgencyClient, ClientError, PollResult, Result, RetryBudget, finish};
+use crate::agent_config::{CONFIG_PATH, own_id};
+
+/// Up to this size of its JSON, reading a value costs less than following the writes of all other clients.
+const MAX_SMALL_BYTES: usize = 32 << 10;
+
+/// A copy that is further behind than this many entries is read again. A watch may have skipped them all.
+const MAX_LAG: u64 = 10_000;
+
+/// How far an agent has got.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LogPosition {
+    term: u64,
+    pub(super) commit_index: u64,
+    /// A follower may lag behind.
+    is_of_leader: bool,
+}
+
+impl AgencyClient {
+    /// Asks the likely leader for its position.
+    pub(super) fn log_position(&self, budget: &RetryBudget<'_>) -> Result<LogPosition> {
+        let config = finish(self.get_json(CONFIG_PATH, budget))?;
+        Ok(LogPosition {
+            term: config["term"].as_u64().unwrap_or(0),
+            commit_index: config["commitIndex"].as_u64().unwrap_or(0),
+            is_of_leader: own_id(&config).is_some_and(|id| config["leaderId"] == *id),
+        })
+    }
+}
+
+/// Reads a part of one agency repeatedly, for a wait.
+#[derive(Debug, Default)]
+pub struct Mirror {
+    /// The scope of the last read.
+    scope: Scope,
+    is_small: bool,
+    copy: Option<LocalCopy>,
+}
+
+impl Mirror {
+    /// Returns the tree with the present values of a scope, as [`AgencyClient::read_value`] would.
+    ///
+    /// # Errors
+    /// As for [`AgencyClient::read`].
+    pub fn read(&mut self, client: &AgencyClient, scope: &Scope) -> Result<Tree> {
+        self.read_within(client, scope, &client.budget())
+    }
+
+    /// As [`AgencyClient::evaluate_from`]. The scope keeps what the rule has needed, for the next call.
+    ///
+    /// # Errors
+    /// As for [`AgencyClient::read`].
+    pub fn evaluate<T>(&mut self, client: &AgencyClient, scope: &mut Scope, rule: impl FnMut(&Tree) -> T) -> Result<T> {
+        scope.evaluate(|scope| self.read(client, client.widened(scope)), rule)
+    }
+
+    pub(super) fn read_within(
+        &mut self,
+        client: &AgencyClient,
+        scope: &Scope,
+        budget: &RetryBudget<'_>,
+    ) -> Result<Tree> {
+        let is_same = self.scope == *scope;
+        if is_same && self.copy.is_some() {
+            // Unlike the request for its position, a read is refused or redirected by an agent that no longer leads.
+            client.read_sized_value(&[paths::CLUSTER_ID], budget)?;
+        }
+        let position = if (is_same && self.is_small) || !client.reads_from_agents() {
+            None
+        } else {
+            if_offered(client.log_position(budget))?
+        };
+
+        if is_same
+            && let Some(position) = position
+            && let Some(copy) = &mut self.copy
+            && copy.catch_up(client, scope, position, budget)?
+        {
+            return Ok(Tree::new(copy.root.clone()));
+        }
+        self.download(client, scope, position, budget)
+    }
+
+    /// Reads a scope in full, and keeps a copy if it is large. `before` is a position from before this call.
+    pub(super) fn download(
+        &mut self,
+        client: &AgencyClient,
+        scope: &Scope,
+        before: Option<LogPosition>,
+        budget: &RetryBudget<'_>,
+    ) -> Result<Tree> {
+        *self = Self {
+            scope: scope.clone(),
+            ..Self::default()
+        };
+
+        if let Some(before) = before
+            && scope.covers(paths::ROOT)
+            && let Some(poll) = poll_now(client, 0, budget)?
+            && let Some(snapshot) = poll.snapshot
+        {
+            let root = select(client, snapshot, scope);
+            self.copy = Some(LocalCopy {
+                root: root.clone(),
+                term: before.term,
+                min_index: poll.commit_index,
+                max_index: poll.commit_index,
+            });
+            return Ok(Tree::new(root));
+        }
+
+        let (root, bytes) = client.read_sized_value(&scope.paths(), budget)?;
+        self.is_small = bytes <= MAX_SMALL_BYTES;
+        // The value is good even if the second position cannot be had.
+        if !self.is_small
+            && let Some(before) = before
+            && let Ok(after) = client.log_position(budget)
+            && after.is_of_leader
+            && after.term == before.term
+        {
+            self.copy = Some(LocalCopy {
+                root: root.clone(),
+                term: after.term,
+                min_index: before.commit_index,
+                max_index: after.commit_index,
+            });
+        }
+        Ok(Tree::new(root))
+    }
+}
+
+/// The values of a scope at some log index from `min_index` to `max_index`.
+#[derive(Debug)]
+struct LocalCopy {
+    root: Value,
+    term: u64,
+    min_index: u64,
+    max_index: u64,
+}
+
+impl LocalCopy {
+    /// Brings the copy to `position` or beyond. Returns false if that is not possible.
+    fn catch_up(
+        &mut self,
+        client: &AgencyClient,
+        scope: &Scope,
+        position: LogPosition,
+        budget: &RetryBudget<'_>,
+    ) -> Result<bool> {
+        if !position.is_of_leader || position.term != self.term || position.commit_index < self.max_index {
+            return Ok(false);
+        }
+        if position.commit_index == self.min_index {
+            return Ok(true);
+        }
+        if position.commit_index.saturating_sub(self.min_index) > MAX_LAG {
+            return Ok(false);
+        }
+
+        let Some(poll) = poll_now(client, self.min_index.saturating_add(1), budget)? else {
+            return Ok(false);
+        };
+        // After a compaction, the agent sends its whole tree instead of the entries.
+        let Some(root) = poll.snapshot.clone().or_else(|| self.after(&poll, scope)) else {
+            return Ok(false);
+        };
+        if poll.commit_index < position.commit_index {
+            return Ok(false);
+        }
+
+        if !root.ptr_eq(&self.root) {
+            self.root = select(client, root, scope);
+        }
+        self.min_index = poll.commit_index;
+        self.max_index = poll.commit_index;
+        Ok(true)
+    }
+
+    /// Returns the tree after the entries of a poll; `None` if that is uncertain.
+    fn after(&self, poll: &PollResult<Value>, scope: &Scope) -> Option<Value> {
+        if !has_all_entries(poll, self.min_index.saturating_add(1)) {
+            return None;
+        }
+
+        let paths = scope.paths();
+        let mut store = Store::from_value(self.root.clone());
+        for entry in &poll.log {
+            let mut relevant = Object::new();
+            for (changed, operation) in entry.operations.as_object()?.iter() {
+                if !paths.iter().any(|path| overlap(path, changed)) {
+                    continue;
+                }
+                if entry.index <= self.max_index && !is_idempotent(operation) {
+                    return None;
+                }
+                relevant.insert(changed.clone(), operation.clone());
+            }
+            store.apply(&relevant).ok()?;
+        }
+        Some(store.root().clone())
+    }
+}
+
+fn is_idempotent(operation: &Value) -> bool {
+    let operator = operation.get("op");
+    operator.is_none_or(|name| matches!(name.as_str(), Some("set" | "delete")))
+}
+
+/// Returns what a read of a scope would return for this tree, and learns the addresses in it as a read does.
+fn select(client: &AgencyClient, root: Value, scope: &Scope) -> Value {
+    let selected = Store::from_value(root).read(&scope.paths());
+    client.learn_servers_in(&selected);
+    selected
+}
+
+/// Polls for entries that are committed already.
+fn poll_now(client: &AgencyClient, index: u64, budget: &RetryBudget<'_>) -> Result<Option<PollResult<Value>>> {
+    // The response may be the whole tree, so it gets more time than that to a long poll.
+    let slack = POLL_GRACE.max(client.timeout());
+    if_offered(finish(client.poll_within(budget, index, Duration::ZERO, slack)))
+}
+
+/// Turns a refusal into `None`. A coordinator has no log, and a proxy or a token may allow nothing but reads.
+fn if_offered<T>(result: Result<T>) -> Result<Option<T>> {
+    match result {
+        Err(error) if error.is_temporary() || matches!(error, ClientError::Stopped(_)) => Err(error),
+        result => Ok(result.ok()),
+    }
+}

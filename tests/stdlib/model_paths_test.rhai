@@ -1,0 +1,35 @@
+//! A model of some paths does not take the others for missing.
+
+fn cluster() { #{ agents: 1, dbservers: 2, coordinators: 1 } }
+
+fn test_a_row_has_the_right_value_or_lacks_the_key() {
+    let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
+    let path = `Plan/Collections/_system/${shard.collection_id}`;
+    let whole = model::read(shard.cluster).shards().find(|row| row.name == shard.name);
+
+    let completed = whole.filter(|key, value| key !in ["successors", "locked"]);
+    assert::equal(model::read(shard.cluster, [path]).shards(), [completed]);
+
+    let bare = model::read(agency::current(), [path]).shards()[0];
+    assert::equal(bare.planned, whole.planned);
+    assert("in_sync" !in bare);
+    assert::equal(bare.job, "not read");
+    assert::throws(|| model::read(shard.cluster, [`${path}/name`]).shards(), "model.not_read");
+    assert("shards" !in model::read(shard.cluster, [path]).servers()[0]);
+}
+
+fn test_a_question_about_another_part_is_an_error() {
+    let version = model::read(agency::current(), ["Plan/Version"]);
+    assert::throws(|| version.get("Plan"), "model.not_read");
+    assert::throws(|| version.is_in_maintenance(), "model.not_read");
+    assert::throws(|| version.servers(), "model.not_read");
+    assert::throws(|| version.shards(), "model.not_read");
+    assert::throws(|| version.logs(), "model.not_read");
+}
+
+fn test_doctor_finds_nothing_in_what_was_not_read() {
+    for path in ["Plan", "Current", "Plan/Collections"] {
+        let findings = doctor::findings(model::read(cluster::current(), [path]));
+        assert::equal(findings.map(|finding| finding.id), ["tree-incomplete"], path);
+    }
+}
