@@ -169,7 +169,7 @@ private fn check_logs() {
 /// Lists the Targets of the logs that do not belong to a shard.
 fn targets() {
     let all = agency::current().get("Target/ReplicatedLogs/shop") ?? #{};
-    all.values().filter(|target| target.properties.implementation.type == "black-hole")
+    all.values().filter(|target| target.properties?.implementation?.type == "black-hole")
 }
 
 fn queued_jobs() { agency::current().get("Target/ToDo").values() }
@@ -188,6 +188,29 @@ fn increments(count) {
     let batch = [];
     batch.pad(count, [#{ "Test/own/count": #{ op: "increment" } }]);
     batch
+}
+
+/// Adds a large collection, group and log to each database, and large jobs that have ended. The servers ignore them.
+fn add_ballast(databases, bytes) {
+    let entry = #{ name: "ballast", shards: #{}, remark: "x".repeat(bytes) };
+    state::update(ballast_paths(databases).map(|path| [path, entry]).to_map());
+}
+
+/// Fails if a server has removed some of the ballast, which a call would then not have met.
+fn remove_ballast(databases) {
+    let paths = ballast_paths(databases);
+    let preconditions = paths.map(|path| [path, #{ oldEmpty: false }]).to_map();
+    state::update(paths.map(|path| [path, #{ op: "delete" }]).to_map(), #{ preconditions: preconditions });
+}
+
+private fn ballast_paths(databases) {
+    let lists = ["Target/Finished", "Target/Failed"];
+    for database in databases.filter(|name| agency::current().exists(`Plan/Databases/${name}`)) {
+        lists += ["Collections", "CollectionGroups", "ReplicatedLogs"].map(|kind| `Plan/${kind}/${database}`);
+        lists += ["Collections", "ReplicatedLogs"].map(|kind| `Current/${kind}/${database}`);
+        lists.push(`Target/ReplicatedLogs/${database}`);
+    }
+    lists.map(|list| `${list}/999999999`)
 }
 
 fn drop_database() {

@@ -1,5 +1,6 @@
 //! Stands between a client and the simulated network, lists its requests, and hands one of them to the test.
 
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -47,7 +48,11 @@ pub(crate) struct ListedRequest {
 pub(crate) struct Gate {
     network: Arc<dyn SimulatedNetwork>,
     call: Mutex<Option<ObservedCall>>,
+    responses: Mutex<ResponseSizes>,
 }
+
+/// The bytes of the responses, by the path and the body of their request.
+type ResponseSizes = HashMap<(String, Vec<u8>), Vec<usize>>;
 
 struct ObservedCall {
     requests: Vec<ListedRequest>,
@@ -59,6 +64,7 @@ impl Gate {
         Self {
             network,
             call: Mutex::default(),
+            responses: Mutex::default(),
         }
     }
 
@@ -72,8 +78,14 @@ impl Gate {
             requests: Vec::new(),
             interception,
         });
+        self.take_responses();
         let result = call();
         (result, self.call.lock().unwrap().take().unwrap().requests)
+    }
+
+    /// Returns the sizes of the responses since the start of the last call, except for an intercepted one.
+    pub(crate) fn take_responses(&self) -> ResponseSizes {
+        std::mem::take(&mut self.responses.lock().unwrap())
     }
 
     /// Lists a request, and returns the interception if it is for this one.
@@ -104,7 +116,15 @@ impl Gate {
 impl SimulatedNetwork for Gate {
     fn send(&self, request: http::Request<Vec<u8>>, timeout: Duration, control: &RunControl) -> Reply {
         let Some(interception) = self.list(&request) else {
-            return self.network.send(request, timeout, control);
+            let key = (request.uri().path().to_owned(), request.body().clone());
+            let response = self.network.send(request, timeout, control)?;
+            self.responses
+                .lock()
+                .unwrap()
+                .entry(key)
+                .or_default()
+                .push(response.body().len());
+            return Ok(response);
         };
 
         let exchange = Exchange {

@@ -13,6 +13,7 @@ mod runner;
 mod table;
 mod world;
 
+mod cheap;
 mod checked;
 mod once;
 mod ready;

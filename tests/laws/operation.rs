@@ -6,7 +6,7 @@ pub(crate) type Code = &'static str;
 /// The namespaces whose functions are methods. The fixture has a variable of the same name for each.
 const RECEIVERS: [&str; 6] = ["agency", "cluster", "job", "log", "server", "shard"];
 
-/// What the fixture prepares for an operation.
+/// The state that the fixture prepares for an operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) enum Subject {
     /// Keys and a lock, in an agency without other servers.
@@ -28,6 +28,9 @@ pub(crate) enum Exemption {
     SameCall,
     Ready,
     Slips,
+    Cheap,
+    /// The part of the law *a small question is cheap* in which the database of the subject grows.
+    SameDatabase,
 }
 
 #[derive(Clone, Default)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::operation::Exemption::{Elections, Once, Ready, SameCall, Slips};
+use crate::operation::Exemption::{Cheap, Elections, Once, Ready, SameCall, SameDatabase, Slips};
 use crate::operation::{Code, Operation, Subject, row};
 use crate::slips::ANY_VALUE;
 
@@ -24,6 +24,8 @@ const RAW: &str = "a raw request reports the first answer";
 const PROTOCOL: &str = "the protocol's own calls send what they are given";
 const OWN_CONDITION: &str = "it waits for the caller's condition";
 const ONE_OWNER: &str = "the processes of a cluster have one owner";
+const WHOLE: &str = "its subject is the whole cluster";
+const ALL_REPLICAS: &str = "only a search finds the shards and logs of a server";
 
 const COUNT_PATH: Code = r#""Test/own/count""#;
 const LIST_PATH: Code = r#""Test/own/list""#;
@@ -65,7 +67,7 @@ fn reads_of_keys() -> Vec<Operation> {
         row("agency::exists", &[COUNT_PATH]).compare_result(),
         row("agency::inquire", &[r#""id""#]),
         row("agency::preview", &[INCREMENT]),
-        row("agency::poll", &["0"]),
+        row("agency::poll", &["0"]).exempt(Cheap, WHOLE),
         row("agency::watch", &[COUNT_PATH, "|value| true"]),
         row("agency::wait_until", &[COUNT_PATH, "|value| true"]).exempt(Ready, OWN_CONDITION),
     ]
@@ -144,6 +146,7 @@ fn transactions() -> Vec<Operation> {
             .exempt(Elections, "the transient store is lost with its leader")
             .exempt(Slips, PROTOCOL),
         row("agency::request", &[r#""GET""#, r#""/_api/agency/stores""#])
+            .exempt(Cheap, WHOLE)
             .exempt(Once, RAW)
             .exempt(Slips, PROTOCOL),
         row("state::update", &[change])
@@ -193,7 +196,7 @@ fn agents() -> Vec<Operation> {
     vec![
         row("agency::config", &[]),
         row("agency::config", &["follower"]),
-        row("agency::state", &[]),
+        row("agency::state", &[]).exempt(Cheap, WHOLE),
         row("agency::leader", &[]),
         row("agency::agents", &[]),
         row("agency::health", &[]),
@@ -214,7 +217,7 @@ fn agents() -> Vec<Operation> {
 fn reads_of_logs() -> Vec<Operation> {
     let participants = &["log.leader()", "server"];
     vec![
-        row("logs::all", &[]),
+        row("logs::all", &[]).exempt(SameDatabase, "it lists the logs of its database"),
         row("logs::get", &["log.id"]),
         row("log::read", &[]),
         row("log::term", &[]),
@@ -227,7 +230,9 @@ fn reads_of_logs() -> Vec<Operation> {
         row("log::wait_until", &["|state| true"]).exempt(Ready, OWN_CONDITION),
         row("log::wait_until_ready", &[]).ready_for("log.append(1)", participants),
         row("log::wait_for_failover", &["spare"]).ready_for("log.append(1)", participants),
-        row("cluster::wait_until_healthy", &[]).ready_for("log.append(1)", &["log.leader()"]),
+        row("cluster::wait_until_healthy", &[])
+            .exempt(Cheap, WHOLE)
+            .ready_for("log.append(1)", &["log.leader()"]),
     ]
 }
 
@@ -291,7 +296,7 @@ fn shards() -> Vec<Operation> {
     let replicas = &["shard.leader()", "shard.followers()[0]"];
     let classic_replicas = &["classic.leader()", "classic.followers()[0]"];
     vec![
-        row("cluster::shard", &["shard.name"]),
+        row("cluster::shard", &["shard.name"]).exempt(Cheap, "only a search finds a shard by its name alone"),
         row("cluster::shards", orders),
         row("cluster::diverged_shards", orders),
         row("shard::leader", &[]),
@@ -313,7 +318,7 @@ fn jobs() -> Vec<Operation> {
     let queued = "fixture::queued_jobs().len()";
     let [remove_spare, clean_out_spare] = RETIRE_SPARE;
     vec![
-        row("jobs::all", &[]),
+        row("jobs::all", &[]).exempt(Cheap, "it lists the finished jobs"),
         row("jobs::get", &["job.id"]),
         row("job::read", &[]),
         row("job::state", &[]),
@@ -326,14 +331,22 @@ fn jobs() -> Vec<Operation> {
             .before("servers::set_maintenance(false); job.wait_until_finished()")
             .exempt(Ready, "it reports the end of a job, which may have been long ago"),
         row("jobs::move_shard", &["shard"])
+            .exempt(
+                SameDatabase,
+                "only a search finds the shards that are distributed like it",
+            )
             .option("to", "spare")
             .effect(queued)
             .rival(clean_out_spare)
             .rival("fixture::drop_database()"),
         row("jobs::resign_leadership", &["spare"])
+            .exempt(Cheap, ALL_REPLICAS)
             .effect(queued)
             .rival(remove_spare),
-        row("jobs::clean_out", &["spare"]).effect(queued).rival(remove_spare),
+        row("jobs::clean_out", &["spare"])
+            .exempt(Cheap, ALL_REPLICAS)
+            .effect(queued)
+            .rival(remove_spare),
     ]
 }
 
@@ -375,6 +388,7 @@ fn servers() -> Vec<Operation> {
             .effect("coordinator.reboot_id()")
             .ready_for(use_coordinator, &["coordinator"]),
         row("server::remove", &[])
+            .exempt(Cheap, ALL_REPLICAS)
             .on("newest")
             .before("let added = cluster.add_dbserver(); added.kill(); added.wait_until_failed()")
             .effect(r#"-agency.get("Plan/DBServers").len()"#),
@@ -385,11 +399,14 @@ fn procedures() -> Vec<Operation> {
     let use_all = "for server in cluster.servers() { fixture::use_server(server) }";
     let use_result = "for server in [result].flat() { fixture::use_server(server) }";
     vec![
-        row("cluster::wait_until_healthy", &[]).ready_for(use_all, &["server", "coordinator", "cluster.leader()"]),
+        row("cluster::wait_until_healthy", &[])
+            .exempt(Cheap, WHOLE)
+            .ready_for(use_all, &["server", "coordinator", "cluster.leader()"]),
         row("servers::set_maintenance", &["true"])
             .effect(r#"agency.exists("Supervision/Maintenance")"#)
             .rival("servers::set_maintenance(false)"),
         row("servers::rolling_restart", &[])
+            .exempt(Cheap, WHOLE)
             .option("roles", r#"["dbserver"]"#)
             .effect("server.reboot_id()")
             .rival("servers::set_maintenance(true)")
@@ -397,6 +414,7 @@ fn procedures() -> Vec<Operation> {
             .deadlines(&[3.0, 4.0, 5.0, 8.0, 10.0])
             .exempt(SameCall, ONE_OWNER),
         row("servers::rolling_restart", &[])
+            .exempt(Cheap, WHOLE)
             .option("roles", r#"["agent", "coordinator"]"#)
             .effect("coordinator.reboot_id()")
             .deadlines(&[3.0, 5.0, 8.0])

@@ -56,7 +56,7 @@ impl Client {
         drop(self.value(code));
     }
 
-    fn find_handles(&mut self, subject: Subject) {
+    pub(crate) fn find_handles(&mut self, subject: Subject) {
         self.variables = self.value(&format!("fixture::handles(\"{subject:?}\")")).cast();
     }
 }
@@ -77,11 +77,20 @@ pub(crate) struct World {
     pub(crate) needs_reset: bool,
     /// Counts the calls that have ended before the request that was to be intercepted, as a wait may.
     pub(crate) missed: usize,
-    gate: Arc<Gate>,
+    pub(crate) gate: Arc<Gate>,
 }
 
 impl World {
     pub(crate) fn start(subject: Subject, agents: usize, seed: u64) -> Self {
+        Self::start_with(subject, agents, seed, |_| ())
+    }
+
+    pub(crate) fn start_with(
+        subject: Subject,
+        agents: usize,
+        seed: u64,
+        configure: impl FnOnce(&mut EmulatorSettings),
+    ) -> Self {
         let mut options = match subject {
             Subject::Keys => LaunchOptions::simulated(3, 0, 0),
             Subject::Servers => LaunchOptions::simulated(agents, 2, 1),
@@ -89,10 +98,11 @@ impl World {
         };
         // With this, agents work in chunks of 25 transactions instead of 250.
         options.wait_for_sync = true;
-        let settings = EmulatorSettings {
+        let mut settings = EmulatorSettings {
             ready_poll_interval: Duration::from_millis(100),
             ..EmulatorSettings::default()
         };
+        configure(&mut settings);
         let cluster = Cluster::launch_with(options.with_seed(seed), settings).unwrap();
 
         let gate = Arc::new(Gate::new(Arc::clone(simulation::network(cluster.control()).unwrap())));
