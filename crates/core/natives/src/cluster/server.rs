@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use crate::cluster::activity::{Activity, ClusterChange};
 use crate::cluster_error;
-use agencysh_model::paths;
+use agencysh_model::{Scope, paths};
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
-use super::wait::{CheckResult, Observation, wait_for};
+use super::wait::{CheckResult, Observation, wait_for, wait_from};
 use super::{Action, Role, ServerHandle, status_json};
 use crate::agency::within_timeout;
 use crate::http::{new_request, set_body};
@@ -54,7 +54,8 @@ fn wait_for_member(
     check: impl Fn(&Observation<'_>, &str) -> CheckResult,
 ) -> Result<()> {
     let id = supervised_id(server)?;
-    wait_for(run, server.cluster(), goal, options, |seen| {
+    let own_entries = Scope::of([paths::health(&id), paths::removed_server(&id), paths::short_id(&id)]);
+    wait_from(run, server.cluster(), goal, options, own_entries, |seen| {
         // An `Err` here would mean "not yet". To end the wait with an error, that error is made the wait's result.
         let known = seen.tree.server(&id);
         if known.entry(paths::REMOVED_SERVERS).exists() && known.reboot_id().is_none() {

@@ -260,11 +260,23 @@ pub(super) fn wait_for<T>(
     options: &CallOptions,
     check: impl Fn(&Observation<'_>) -> CheckResult<T>,
 ) -> Result<T> {
+    wait_from(run, cluster, goal, options, Scope::servers(), check)
+}
+
+/// As [`wait_for`], but begins with `scope` instead of the state of all servers.
+pub(super) fn wait_from<T>(
+    run: &Run,
+    cluster: &Cluster,
+    goal: &str,
+    options: &CallOptions,
+    scope: Scope,
+    check: impl Fn(&Observation<'_>) -> CheckResult<T>,
+) -> Result<T> {
     observe_until(
         run,
         cluster,
         Wait::new(run, goal, options)?,
-        Scope::servers(),
+        scope,
         |seen| match check(seen) {
             Ok(result) => Ok(WaitAttempt::Done(result)),
             Err(missing) => Ok(WaitAttempt::NotYet(missing.into())),
