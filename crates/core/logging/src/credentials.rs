@@ -60,14 +60,30 @@ impl Credentials {
         lock(&self.0).insert(credential.to_owned());
     }
 
-    pub(crate) fn replace_in(&self, mut text: String, replacement: &str) -> String {
-        // In reverse order, a credential is replaced before any other that is a prefix of it.
-        for credential in lock(&self.0).iter().rev() {
-            if text.contains(credential) {
-                text = text.replace(credential, replacement);
-            }
+    /// Credentials may overlap or contain each other, so all of them are found before any is replaced.
+    pub(crate) fn replace_in(&self, text: String, replacement: &str) -> String {
+        let mut found = Vec::new();
+        for credential in lock(&self.0).iter() {
+            found.extend(
+                text.match_indices(credential)
+                    .map(|(start, _)| (start, start + credential.len())),
+            );
         }
-        text
+        if found.is_empty() {
+            return text;
+        }
+        found.sort_unstable();
+
+        let mut masked = String::new();
+        let mut done = 0;
+        for (start, end) in found {
+            if start >= done {
+                masked += &text[done..start];
+                masked += replacement;
+            }
+            done = done.max(end);
+        }
+        masked + &text[done..]
     }
 }
 
@@ -88,5 +104,22 @@ impl Drop for EnteredCredentials {
                 entered.remove(index);
             }
         });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_part_of_credentials_that_overlap_is_left() {
+        let credentials = Credentials::default();
+        for credential in ["staging", "K7-staging", "staging-Zx"] {
+            credentials.insert(credential);
+        }
+        assert_eq!(
+            credentials.replace_in("a K7-staging-Zx, staging.".to_owned(), "*"),
+            "a *, *."
+        );
     }
 }
