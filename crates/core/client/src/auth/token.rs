@@ -5,7 +5,7 @@
 //! verified here. `TokenSource` caches a superuser token, so that a client need not sign one for each request.
 
 use std::sync::Mutex;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use agencysh_os::lock;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
@@ -195,8 +195,8 @@ fn unix_now() -> Duration {
 pub struct TokenSource {
     secret: JwtSecret,
     server_id: String,
-    /// The last token, with the time at which it expires.
-    current: Mutex<Option<(String, Instant)>>,
+    /// The last token, with the time at which it expires. A monotonic clock would stand still while the machine sleeps.
+    current: Mutex<Option<(String, SystemTime)>>,
 }
 
 impl TokenSource {
@@ -214,6 +214,11 @@ impl TokenSource {
         &self.secret
     }
 
+    /// A token without an end, for a process that cannot sign a new one.
+    pub(crate) fn lasting_token(&self) -> Result<String, TokenError> {
+        sign(&self.secret, &self.server_id, None)
+    }
+
     /// A token that is valid for at least ten minutes.
     ///
     /// # Errors
@@ -221,13 +226,15 @@ impl TokenSource {
     pub fn token(&self) -> Result<String, TokenError> {
         let mut current = lock(&self.current);
         if let Some((token, end)) = current.as_ref()
-            && end.saturating_duration_since(Instant::now()) > RENEW_BEFORE
+            && end
+                .duration_since(SystemTime::now())
+                .is_ok_and(|left| left > RENEW_BEFORE)
         {
             return Ok(token.clone());
         }
 
         let token = sign(&self.secret, &self.server_id, Some(TOKEN_LIFETIME))?;
-        *current = Some((token.clone(), Instant::now() + TOKEN_LIFETIME));
+        *current = Some((token.clone(), SystemTime::now() + TOKEN_LIFETIME));
         Ok(token)
     }
 }
@@ -329,9 +336,18 @@ mod tests {
     }
 
     #[test]
+    fn the_token_for_a_child_process_does_not_expire() {
+        let passed = serde_json::to_string(&crate::ClientAuth::secret(secret("k"))).unwrap();
+        let crate::ClientAuth::Token(token) = serde_json::from_str(&passed).unwrap() else {
+            panic!("{passed} is not a token");
+        };
+        assert_eq!(remaining_lifetime(&token), None);
+    }
+
+    #[test]
     fn a_token_near_its_end_is_replaced() {
         let source = TokenSource::new(JwtSecret::new(b"k").unwrap(), "me");
-        let end = Instant::now() + Duration::from_secs(60);
+        let end = SystemTime::now() + Duration::from_secs(60);
         *source.current.lock().unwrap() = Some(("old".to_owned(), end));
         assert_ne!(source.token().unwrap(), "old");
     }

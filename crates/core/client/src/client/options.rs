@@ -77,7 +77,9 @@ impl ClientAuth {
                 Some(_) => "the token is malformed",
                 None => "the token is signed with another secret, or is not a superuser's",
             },
-            Self::Basic { .. } => "wrong user name or password; agents have no users",
+            Self::Basic { .. } => {
+                "wrong user name or password, or no access to the database _system; agents have no users"
+            }
         }
     }
 
@@ -96,9 +98,13 @@ impl ClientAuth {
     }
 }
 
-/// A secret is serialized as a token that it has signed.
+/// A secret is serialized as a token that it has signed, and that does not expire.
 impl Serialize for ClientAuth {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if let Self::Signed(source) = self {
+            let token = source.lasting_token().map_err(serde::ser::Error::custom)?;
+            return Some(Auth::Bearer(token)).serialize(serializer);
+        }
         self.header().map_err(serde::ser::Error::custom)?.serialize(serializer)
     }
 }
