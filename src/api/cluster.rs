@@ -89,12 +89,14 @@ impl Cluster {
         Ok(Self::new(agencysh_cluster::Cluster::launch(options.0)?))
     }
 
-    /// Controls servers that the program has started, by calling `harness`.
+    /// Controls servers that the program has started, by calling `harness`. Pass `()` if there are no actions.
     ///
     /// `servers` is an object with the lists `agents`, `dbservers` and `coordinators`. They consist of endpoints, or of
     /// objects with `endpoint` and `name`; the default names are `agent1`, `dbserver1` and so on. In their place,
-    /// `single` is the endpoint of a single server, whose name is `single1`. The object may also have one of
-    /// `jwt_secret`, `jwt_secret_file` and `jwt_token`, and `ca_file`, `client_cert`, `client_key` and `insecure`.
+    /// `single` is the endpoint of a single server, whose name is `single1`. The object may also have the settings of
+    /// [`HostBuilder::from_json`](crate::HostBuilder::from_json) that concern a connection, such as `endpoints`,
+    /// `jwt_secret`, `username` and `proxy`. One agent or coordinator is enough: the servers that have registered by
+    /// now are found, but `harness` is called only for the listed ones.
     ///
     /// Returns when the agency has a leader, and each server is ready, or has joined the cluster earlier and is down
     /// now. `start_timeout` limits that wait, and the wait after each restart. `examples/own_servers.rs` is a complete
@@ -107,11 +109,7 @@ impl Cluster {
         harness: impl ServerControl + 'static,
         start_timeout: Duration,
     ) -> Result<Self, HostError> {
-        Ok(Self::new(agencysh_cluster::Cluster::attach(
-            servers,
-            harness,
-            start_timeout,
-        )?))
+        Ok(Self::new(crate::host::attach(servers, harness, start_timeout)?))
     }
 
     /// Returns a client of its agency, with an interrupt handle of its own.

@@ -108,8 +108,8 @@ impl RunningServers {
         self
     }
 
-    /// Reaches all servers of the cluster through a proxy, which also resolves their names. `url` is `http://HOST:PORT`
-    /// or `socks5://HOST:PORT`, optionally with `USER:PASSWORD@` before the host.
+    /// Reaches the cluster and all other running servers through a proxy, which also resolves their names. `url` is
+    /// `http://HOST:PORT` or `socks5://HOST:PORT`, optionally with `USER:PASSWORD@` before the host.
     ///
     /// # Errors
     /// The URL has another form.

@@ -428,7 +428,7 @@ fn pin_scripts(options: &GlobalOptions, steps: &[ScriptAction]) {
 }
 
 /// Runs a command. Without one, starts the REPL on a terminal, and otherwise runs stdin as a script: as JavaScript if
-/// an option is spelled as in arangosh.
+/// the command line was written for arangosh.
 fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     let Cli { options, repl } = cli;
     let options = match command.as_ref().and_then(paused_failures) {
@@ -440,7 +440,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         Some(command) => run_command(&options, name, command),
         None if output::is_interactive() => repl::run(&options, &repl),
         None if options.profile.is_arangosh() => repl::run_piped(&options, &repl),
-        None if options.connection.has_arangosh_options => run::run_javascript_from_stdin(&options),
+        None if options.connection.arangosh.decisive_option().is_some() => run::run_javascript_from_stdin(&options),
         None => run::run_stdin(&options, &[]),
     };
     code_or_report(&options, result)

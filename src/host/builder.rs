@@ -145,6 +145,13 @@ impl HostBuilder {
         self
     }
 
+    /// Sets the route to all servers that the run has not started.
+    #[cfg(feature = "cli")]
+    pub(crate) fn route(mut self, route: agencysh_client::http::Routing) -> Self {
+        self.target_settings.route = route;
+        self
+    }
+
     /// Permissions of scripts.
     pub fn permissions(mut self, permissions: crate::Permissions) -> Self {
         self.context.permissions = Some(permissions.0);

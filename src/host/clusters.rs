@@ -52,7 +52,8 @@ impl ClusterLauncher for SharedTargetSettings {
             options.backend = BackendKind::Simulated;
         }
 
-        restrict_launch(run, &mut options)?;
+        let has_chosen_backend = true;
+        restrict_launch(run, &mut options, has_chosen_backend)?;
         #[expect(clippy::disallowed_methods, reason = "`restrict_launch` comes first")]
         let cluster = self
             .create_cluster(options, EmulatorSettings::default(), &run.control)
@@ -174,7 +175,12 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
 }
 
 /// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
-pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) -> NativeResult<()> {
+/// The backend needs no permission if the user has chosen it.
+pub(super) fn restrict_launch(
+    run: &NativeContext,
+    options: &mut LaunchOptions,
+    has_chosen_backend: bool,
+) -> NativeResult<()> {
     // There is no `..` here, so a new option forces a decision on whether it needs a permission.
     let LaunchOptions {
         backend,
@@ -211,7 +217,8 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
     // The servers read and write these paths, and follow any link in them.
     let has_paths = jwt_secret_file.is_some() || root.is_some();
     let has_command = arangod.is_some() || program.is_some() || !arguments.is_empty();
-    if backend.is_in_process() && !has_command && !has_paths {
+    let asks_for_processes = has_chosen_backend && !backend.is_in_process();
+    if !asks_for_processes && !has_command && !has_paths {
         return Ok(());
     }
     run.require(Permission::Processes)?;

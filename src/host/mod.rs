@@ -39,6 +39,7 @@ mod script_stack;
 mod session;
 mod settings;
 mod target;
+pub mod target_choice;
 mod target_settings;
 #[cfg(feature = "testing")]
 pub(crate) mod testing;
@@ -81,7 +82,7 @@ pub(crate) use script::ScriptKind;
 pub use script_stack::on_caller_stack;
 #[cfg(feature = "cli")]
 pub(crate) use session::ReplSession;
-pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings};
+pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, attach};
 pub use target::{Frontend, Target};
 pub use variables::{set_variable, variable};
 

@@ -4,16 +4,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{Endpoint, Routing};
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions};
-use agencysh_cluster::{Cluster, ClusterError};
+use agencysh_cluster::{BackendKind, Cluster, ClusterError};
 #[cfg(feature = "emulator")]
 use agencysh_cluster::{EmulatorSettings, LaunchOptions};
 use agencysh_control::{Environment, RunControl};
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::target::TargetSettings;
-use agencysh_natives::{NativeContextBuilder, cluster_error};
+use agencysh_natives::{NativeContextBuilder, NativeError, cluster_error};
+use agencysh_store::ErrorCode;
 
 use super::HostError;
 #[cfg(feature = "emulator")]
@@ -26,6 +27,8 @@ pub enum Target {
     /// No agency.
     #[default]
     None,
+    /// No agency, although one seems to be meant. Its first use is an error with this message.
+    Missing(String),
     /// A cluster with any backend, started on first use and stopped with the host.
     #[cfg(feature = "emulator")]
     Launched(Box<LaunchOptions>),
@@ -100,17 +103,12 @@ impl Target {
     /// Makes the current host mask the credentials of this target.
     pub(super) fn register_secrets(&self) {
         match self {
-            Self::None => {}
+            Self::None | Self::Missing(_) => {}
             #[cfg(feature = "emulator")]
             Self::Launched(options) => {
                 agencysh_logging::secrets::register(options.jwt_secret.as_deref().unwrap_or_default())
             }
-            Self::Running { agency, .. } => {
-                agency.access.auth.register_secret();
-                if let Some(proxy) = agency.access.routing.proxy() {
-                    proxy.register_secret();
-                }
-            }
+            Self::Running { agency, .. } => agency.access.auth.register_secret(),
             Self::Shared(cluster) => {
                 // An error is reported when a script uses the cluster.
                 if let Ok(access) = cluster.backend().access() {
@@ -137,7 +135,7 @@ impl Target {
                 agency.access.record_given(std::slice::from_ref(endpoint));
             }
         }
-        let context = context.extension(Arc::new(self.client_settings(&settings)));
+        let context = context.extension(Arc::new(self.client_settings(&settings)?));
         #[cfg(feature = "emulator")]
         let context = self.register_attached_clusters(context, &settings);
 
@@ -145,6 +143,19 @@ impl Target {
             Self::None => {
                 let arango = ArangoTarget::none(settings.connection_settings());
                 context.extension(Arc::new(arango))
+            }
+            Self::Missing(message) => {
+                let arango = ArangoTarget::missing(message.clone(), settings.connection_settings());
+                let fail = move |_: &_| {
+                    Err(NativeError::arango(
+                        "agency.no_target",
+                        ErrorCode::SimpleClientCouldNotConnect,
+                        message.clone(),
+                    ))
+                };
+                context
+                    .extension(Arc::new(arango))
+                    .extension(Arc::new(AgencyTarget::lazy(Arc::new(fail))))
             }
             Self::Running { agency, frontend, .. } => register_running(context, &settings, *agency, frontend),
             #[cfg(feature = "emulator")]
@@ -166,13 +177,38 @@ impl Target {
     }
 
     /// The client options of running servers. Other targets have the defaults, with the TLS options of the host.
-    fn client_settings(&self, settings: &SharedTargetSettings) -> TargetSettings {
+    fn client_settings(&self, settings: &SharedTargetSettings) -> Result<TargetSettings, HostError> {
+        let route = self.route(&settings.route)?;
+        if let Some(proxy) = route.proxy() {
+            proxy.register_secret();
+        }
+
         if let Self::Running { agency, topology, .. } = self {
-            return TargetSettings::new((**agency).clone(), topology.clone());
+            return Ok(TargetSettings::new((**agency).clone(), topology.clone(), route));
         }
         let mut options = ClientOptions::default();
         options.access.tls = settings.tls.clone();
-        TargetSettings::new(options, None)
+        Ok(TargetSettings::new(options, None, route))
+    }
+
+    /// The route of a run: that `of_host`, or else the one that was given together with the servers.
+    fn route(&self, of_host: &Routing) -> Result<Routing, HostError> {
+        let own = match self {
+            Self::Running {
+                frontend: Frontend::Inherited(_),
+                ..
+            } => return Ok(of_host.clone()),
+            Self::Running { agency, .. } => agency.access.routing.clone(),
+            Self::Shared(cluster) if cluster.backend().kind() == BackendKind::Attached => {
+                cluster.backend().access()?.routing
+            }
+            _ => return Ok(of_host.clone()),
+        };
+        if of_host.is_custom() && *of_host != own {
+            let message = "the target would not use `proxy` and `connect_to`: give them where you name its servers";
+            return Err(HostError::new("usage.options", message));
+        }
+        Ok(own)
     }
 
     /// Adds `Clusters` for a target that is not a cluster itself. For the others, `register_cluster` does that.
@@ -188,7 +224,7 @@ impl Target {
                 agency,
                 ..
             } => clusters::attached_clusters(topology, agency, settings, &context.control),
-            Self::None | Self::Running { .. } => settings.clusters_of_run(None),
+            Self::None | Self::Missing(_) | Self::Running { .. } => settings.clusters_of_run(None),
             Self::Launched(_) | Self::Shared(_) => return context,
         };
         context.extension(Arc::new(clusters))
@@ -279,8 +315,11 @@ fn register_cluster(
 /// The connection to the [frontend](Cluster::frontend).
 fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
     cluster.backend().start_deferred_members(cluster.control())?;
-    let endpoint = Endpoint::parse(&cluster.frontend()?.url)?;
+    let server = cluster.frontend()?;
+    let endpoint = Endpoint::parse(&server.url)?;
     Ok(ConnectionOptions {
+        // The roles of attached servers are only what somebody has written down.
+        may_be_agent: !server.role.is_frontend() || cluster.backend().kind() == BackendKind::Attached,
         access: cluster.backend().access()?,
         ..ConnectionOptions::new(endpoint)
     })

@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
-use agencysh_client::http::{AllowedHosts, TlsOptions};
+use agencysh_client::http::{AllowedHosts, Routing, TlsOptions};
 use agencysh_cluster::Cluster;
 use agencysh_logging::queue::LogQueue;
 use agencysh_natives::cluster::Clusters;
@@ -25,6 +25,8 @@ pub(super) struct SharedTargetSettings {
     pub(super) connection: SharedConnectionSettings,
     /// TLS options of the scripts' clients, unless the target is running agents, which have their own options.
     pub(super) tls: TlsOptions,
+    /// The route of the run. If it is not set here, it is that of the target.
+    pub(super) route: Routing,
     /// Servers besides the target that scripts may connect to; `None` means all.
     pub(super) hosts: Option<Arc<AllowedHosts>>,
     /// Receives the Raft trace from agents in this process.

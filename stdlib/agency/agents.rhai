@@ -38,6 +38,13 @@ fn wait_until_ready(options) {
 
     // With a single attempt, this only puts the steps under one timeout.
     wait::retry(|| {
+        let cluster = wait::retry(|| operation::cluster_in(options));
+        if !reaches_agents(cluster) {
+            // A wait for an agent then uses the coordinator's report.
+            cluster.leader().wait_until_healthy(#{ timeout: options.timeout });
+            wait::poll(|| cluster.agency().health().healthy, #{ label: "all agents", timeout: options.timeout });
+            return cluster.leader();
+        }
         wait_for_common_leader(options, ()).wait_until_healthy(#{ timeout: options.timeout });
         wait_for_common_leader(options, ())
     }, #{ label: "the agents to agree on a leader", attempts: 1, timeout: options.timeout })
@@ -139,6 +146,16 @@ private fn wait_for_common_leader(options, absent) {
     }, #{ label: "the agents to agree on a leader", timeout: options.timeout });
 
     leader
+}
+
+/// Returns false if the agency is read through a coordinator, as it is with only a password.
+private fn reaches_agents(cluster) {
+    try {
+        cluster.agency().config(#{ timeout: global::PROBE_TIMEOUT_SECONDS });
+    } catch (error) {
+        return errors::normalize(error).kind != "agency.not_an_agent";
+    }
+    true
 }
 
 private fn expect_alive(agent) {

@@ -43,6 +43,7 @@ export const QUERY_OPTIONS = REQUEST_OPTIONS + #{
 ///
 /// `support::send(method: string, path: string, body: any, parts: map, limit: map) -> any`
 fn send(method, path, body, parts, limit) {
+    parts.avoid_agents = true;
     if limit.timeout == () {
         return arango::request(method, path, take(body), take(parts));
     }
@@ -153,7 +154,7 @@ fn first_batch(scope, text, bind_vars, given) {
 /// Requests the next batch of a cursor.
 ///
 /// `support::next_batch(database: string | (), id: string) -> map`
-fn next_batch(database, id) { arango::request("POST", `/_api/cursor/${id}`, (), #{ database: database }) }
+fn next_batch(database, id) { send("POST", `/_api/cursor/${id}`, (), #{ database: database }, #{}) }
 
 /// Like `first_batch`, but returns all rows; the timeout covers all batches.
 ///

@@ -60,7 +60,9 @@ impl Harness {
         let servers = json!({
             "agents": [url("agent1")], "dbservers": [url("dbserver1")], "coordinators": [url("coordinator1")],
         });
-        Cluster::attach(&servers, self.clone(), TIMEOUT).unwrap()
+        agencysh::Cluster::attach(&servers, self.clone(), TIMEOUT)
+            .unwrap()
+            .into()
     }
 
     fn host(&self) -> Host {
@@ -181,7 +183,7 @@ fn a_read_only_host_cannot_act() {
 #[test]
 fn attaching_names_the_server_that_is_down() {
     let servers = json!({ "agents": [{ "name": "north", "endpoint": "tcp://127.0.0.1:1" }] });
-    let error = Cluster::attach(&servers, Harness::new(ALL), Duration::ZERO).unwrap_err();
+    let error = agencysh::Cluster::attach(&servers, Harness::new(ALL), Duration::ZERO).unwrap_err();
     assert!(error.to_string().contains("north does not respond"), "{error}");
 }
 
@@ -280,7 +282,7 @@ fn a_failover_and_a_rolling_restart_pass_if_the_owner_restarts_servers_by_itself
         .map(|server| server.url)
         .collect();
     let description = json!({ "agents": urls[..1], "dbservers": urls[1..4], "coordinators": urls[4..] });
-    let cluster = Cluster::attach(&description, RestartingOwner(servers), TIMEOUT).unwrap();
+    let cluster = agencysh::Cluster::attach(&description, RestartingOwner(servers), TIMEOUT).unwrap();
 
     let code = r#"
         let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];

@@ -72,7 +72,7 @@ fn a_single_server_runs_the_tests_of_a_harness_with_a_secret_or_a_token() {
         ),
         (
             json!({"single": endpoint, "jwt_secret": SECRET, "jwt_token": token}),
-            "only one of",
+            "cannot be used with",
         ),
         (
             json!({"single": endpoint, "agents": [endpoint]}),
@@ -104,4 +104,42 @@ fn servers_may_be_down_unless_they_have_never_started() {
 
     servers["dbservers"][1] = "tcp://127.0.0.1:1".into();
     assert_eq!(attach(&own, &servers, 1).unwrap_err().kind(), "cluster.not_ready");
+}
+
+#[test]
+fn any_way_into_a_cluster_gives_the_same_servers_and_waits() {
+    let own = launch(
+        json!({"agents": 1, "dbservers": 1, "coordinators": 1, "jwt_secret": SECRET,
+        "program": env!("CARGO_BIN_EXE_agencysh"), "dump_agency_on_shutdown": false}),
+    );
+    let [agents, coordinators] = [Role::Agent, Role::Coordinator].map(|role| endpoints(&own, role));
+    let script = "
+        let cluster = cluster::current();
+        cluster.wait_until_healthy();
+        let orders = db::create(`orders`);
+        orders.shards()[0].wait_until_in_sync();
+        orders.drop();
+        assert(agents::wait_until_ready() == cluster.leader() && agency::current().health().healthy);
+        cluster.servers().map(|server| server.name).join(` `)";
+    let with_password = json!({"endpoints": coordinators, "username": "root", "password": ""});
+
+    let mut builders = vec![agencysh::HostBuilder::from_json(&with_password).unwrap()];
+    for description in [
+        json!({"agents": agents, "jwt_secret": SECRET}),
+        json!({"coordinators": coordinators, "jwt_secret": SECRET, "timeout": 60}),
+        json!({"agents": agents, "coordinators": coordinators, "username": "root"}),
+        with_password,
+    ] {
+        builders.push(Host::builder().target(Cluster::attach(&description, (), Duration::from_secs(60)).unwrap()));
+    }
+    for builder in builders {
+        let names: String = builder.build().unwrap().eval_as(script).unwrap();
+        assert_eq!(names, "agent1 dbserver1 coordinator1");
+    }
+
+    let controlled = attach(&own, &json!({"agents": agents, "jwt_secret": SECRET}), 60).unwrap();
+    assert_eq!(
+        controlled.act("dbserver1", &Action::Suspend).unwrap_err().kind(),
+        "cluster.not_ours"
+    );
 }

@@ -112,7 +112,7 @@ fn reads_and_writes_succeed_while_the_first_agent_is_stopped_or_suspended() {
 fn a_request_to_one_agent_returns_its_redirect() {
     let leader = MockServer::start(leader_response);
     let follower = follower_of(&leader);
-    let client = client(&[&leader.url]);
+    let client = client(&[&leader.url, &follower.url]);
     let request = AgencyRequest {
         method: "GET",
         target: "/_api/agency/state",

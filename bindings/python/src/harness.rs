@@ -64,8 +64,12 @@ impl SharedServers {
             values::json(servers).map_err(|error| error.into_error("servers"))?
         };
 
-        let attached = signals::run_detached(py, move || Cluster::attach(&servers, Actions(actions), start_timeout))?;
+        let attached = signals::run_detached(py, move || {
+            agencysh::Cluster::attach(&servers, Actions(actions), start_timeout)
+        })?;
         let attached = attached.ok_or_else(|| errors::from_host(py, &agencysh::Stop::Interrupted.into()))?;
-        attached.map(Self).map_err(|error| errors::from_host(py, &error.into()))
+        attached
+            .map(|cluster| Self(cluster.into()))
+            .map_err(|error| errors::from_host(py, &error))
     }
 }

@@ -21,6 +21,7 @@ use super::config_file::ConfigFiles;
 use super::profile::{Profile, VERSION_OPTIONS};
 use super::tokens::{ArgToken, long_names, words};
 use crate::cli::{CommandResult, UsageError};
+use crate::host::target_choice::ArangoshUsage;
 
 /// An option of arangosh.
 #[derive(Clone, Copy)]
@@ -184,10 +185,6 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
 
 /// Maps an option in a configuration file to the other agencysh options that override it.
 const OVERRIDES: &[(&str, &[&str])] = &[
-    (
-        "server.endpoint",
-        &["--topology", "--embedded", "--simulated", "--processes"],
-    ),
     ("server.username", &["--jwt-secret-file", "--jwt-token"]),
     (
         "server.password",
@@ -227,8 +224,7 @@ pub(crate) struct RewrittenArgs {
     pub(crate) steps: Vec<ScriptAction>,
     /// Arguments of these scripts.
     pub(crate) script_args: Vec<String>,
-    /// Whether any option has arangosh's spelling, or the program has its name and no command.
-    pub(crate) has_arangosh_options: bool,
+    pub(crate) arangosh: ArangoshUsage,
     /// The values of [`ARANGOSH_OPTIONS`] by name, except for the scripts. Booleans are `true` or `false`.
     settings: BTreeMap<&'static str, Vec<String>>,
     /// The subset of `args` that comes from configuration files.
@@ -346,6 +342,11 @@ impl RewrittenArgs {
         self.configured.iter().any(|token| token.names(option))
     }
 
+    /// Returns whether the endpoint comes from a configuration file.
+    pub(crate) fn has_configured_endpoint(&self) -> bool {
+        self.configured.iter().any(|token| token.option == ENDPOINT)
+    }
+
     /// Lets the last value of an option count, as in arangosh, if only arangosh's spelling repeats it.
     pub(crate) fn allow_repetition(&self, option: clap::Arg) -> clap::Arg {
         // Only arangosh's names contain dots.
@@ -391,7 +392,7 @@ impl RewrittenArgs {
                 return Ok(());
             }
         }
-        self.has_arangosh_options = true;
+        self.arangosh.options.push(token.option);
         Ok(())
     }
 
@@ -431,7 +432,7 @@ impl RewrittenArgs {
             if !token.option.contains('.') || token.declared_in(program).is_none() {
                 continue;
             }
-            self.has_arangosh_options = true;
+            self.arangosh.options.push(token.option.clone());
 
             // The expansion would corrupt a value that is not UTF-8.
             if token.words.iter().all(|word| word.to_str().is_some()) {
@@ -480,8 +481,8 @@ impl RewrittenArgs {
         }
         self.tail = tokens.split_off(end);
 
-        // After one of our commands, such a setting must not bring arangosh's default endpoint with it.
-        let had_arangosh_options = self.has_arangosh_options;
+        // After one of our commands, such a setting does not show that the line was written for arangosh.
+        let earlier_options = self.arangosh.options.len();
         let loads_scripts = SCRIPT_COMMANDS.iter().any(|name| tokens[0].is(name));
         for token in tokens {
             if loads_scripts && is_javascript_setting(&token) {
@@ -490,7 +491,7 @@ impl RewrittenArgs {
                 self.args.push(token);
             }
         }
-        self.has_arangosh_options = had_arangosh_options;
+        self.arangosh.options.truncate(earlier_options);
         Ok(())
     }
 
@@ -512,6 +513,10 @@ impl RewrittenArgs {
         }
         self.check_steps(typed)?;
 
+        // Under arangosh's name, they include defaults that nobody has asked for.
+        if !self.profile.is_arangosh() {
+            self.arangosh.options.extend(from_files.arangosh.options);
+        }
         self.configured.clone_from(&from_files.args);
         self.settings.extend(from_files.settings);
         self.prepend_options(from_files.args);
@@ -589,9 +594,9 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
         result.add_command(rest.into(), command, &mut config)?;
     }
     result.prepend_options(result.translated_settings()?);
-    result.has_arangosh_options |= !has_command && profile.is_arangosh();
 
     result.expand_aliases(command, &config);
+    result.arangosh.replaces_arangosh = profile.is_arangosh() && (!has_command || !result.arangosh.options.is_empty());
 
     let from_files = configured_options(&config, defaults, &result, command)?;
     result.add_configured(from_files, has_command, tokens)?;
@@ -703,6 +708,7 @@ fn configured_options(
         .iter()
         .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
     for (name, value) in defaults.chain(config.read(&known)?) {
+        result.arangosh.options.push(format!("--{name}"));
         let is_replaced = typed.settings.contains_key(name.as_str()) || is_overridden(&name, &typed.args, command);
         if is_replaced {
             continue;
@@ -750,6 +756,7 @@ fn parse_bool(text: &str) -> Option<bool> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::host::target_choice::{RunKind, Servers, TargetChoice};
 
     fn rewritten(line: &str) -> RewrittenArgs {
         rewrite(&crate::cli::args::tokens::of_line(line), &crate::cli::full_command()).unwrap()
@@ -896,21 +903,76 @@ mod tests {
         }
     }
 
+    /// Returns the servers of a run that gets one option, with the first value that this accepts.
+    fn choice_with(name: &str) -> Option<TargetChoice> {
+        let values = [
+            "",
+            "=1",
+            "=false",
+            "=json",
+            "=auto",
+            "=5",
+            "=300",
+            "=1073741824",
+            "=client.js",
+        ];
+        values.into_iter().find_map(|value| {
+            let program = crate::cli::base_command();
+            let tokens = super::super::tokens::tokenize(vec!["a".into(), format!("--{name}{value}").into()], &program);
+            let rewritten = rewrite(&tokens, &program).ok()?;
+            let matches = program.try_get_matches_from(words(&rewritten.args)).ok()?;
+            let mut cli = <crate::cli::Cli as clap::FromArgMatches>::from_arg_matches(&matches).ok()?;
+            cli.options.complete(&matches, &rewritten);
+            // This kind of run ignores the variables of the machine.
+            Some(cli.options.connection.choose(RunKind::Test, &[]).unwrap())
+        })
+    }
+
+    #[test]
+    fn only_the_options_that_name_servers_change_the_target() {
+        let program = crate::cli::base_command();
+        let ours = program.get_arguments().flat_map(long_names);
+        let supported = ARANGOSH_OPTIONS
+            .iter()
+            .filter(|(_, option)| !matches!(option, Refused(_)));
+
+        let mut naming = Vec::new();
+        for name in ours.chain(supported.map(|(name, _)| *name)) {
+            // These start no run by themselves.
+            if [TEST_FILTER, "help", "version"].contains(&name) {
+                continue;
+            }
+            let choice = choice_with(name).unwrap_or_else(|| panic!("no value suits --{name}"));
+            if choice.setting.is_some() {
+                naming.push(name);
+            } else if name.starts_with("server.") || name.starts_with("javascript.") {
+                assert!(matches!(choice.servers, Servers::Missing(_)), "{name}");
+            } else {
+                assert!(matches!(choice.servers, Servers::Started(_)), "{name}");
+            }
+        }
+        naming.sort_unstable();
+        assert_eq!(
+            naming.join(" "),
+            "arangod embedded endpoint inherit-target processes server.endpoint simulated topology"
+        );
+    }
+
     #[test]
     fn options_of_arangosh_are_noticed_except_among_the_arguments_of_a_script() {
         for (line, expected) in [
-            ("a --quiet", true),
-            ("a -c none x.rhai", true),
+            ("a --quiet", false),
+            ("a -c none x.rhai", false),
             ("a --javascript.execute x.rhai", true),
             ("a --server.password=x x.rhai", true),
             ("a run --server.database d x.rhai", true),
-            ("a eval 1 --ssl.cafile x", true),
+            ("a eval 1 --ssl.cafile x", false),
             ("a --database d --ca-file=x.pem x.rhai", false),
             ("a test x.js --javascript.startup-directory js", false),
             ("a x.rhai --server.database d", false),
             ("a x.rhai first --server.database d", false),
         ] {
-            assert_eq!(rewritten(line).has_arangosh_options, expected, "{line}");
+            assert_eq!(rewritten(line).arangosh.decisive_option().is_some(), expected, "{line}");
         }
     }
 

@@ -1,18 +1,16 @@
 //! Options that select the servers and the credentials for them.
 //!
-//! The selected servers are the *target*. They either run already (`--endpoint`, `--topology`), or are our *own*, which
-//! this process starts (`--embedded`, `--simulated`, `--processes`, `--arangod`). An option takes precedence over
-//! `AGENCYSH_ENDPOINT`, and that over `AGENCYSH_TOPOLOGY`. These two variables are read here and not by clap, so the
-//! fields `endpoint` and `topology` only hold what an option has given.
+//! The options and variables that name servers are collected as settings, from which [`choose_target`] picks the
+//! *target*. This module then adds the credentials, or the numbers of servers to start.
 //!
 //! The seed is here too, because scripts share it with a simulated target.
 
-use std::io::{BufRead, BufReader, IsTerminal, Write};
+use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, Once, OnceLock};
 use std::time::Duration;
 
-use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::http::{Endpoint, Routing, TlsOptions};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
 use agencysh_logging::secrets::mask_endpoint;
@@ -21,25 +19,20 @@ use agencysh_natives::with_causes;
 use agencysh_runtime::lock;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args};
-use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 
+use super::argv::RewrittenArgs;
+use super::cluster_size::{ClusterSize, DEFAULT_AGENTS, DEFAULT_SIZE, parse_servers, servers_json};
+use super::password::read_password;
 use super::seconds::parse_seconds;
 use super::secrets::without_credentials;
 use crate::cli::{CommandResult, UsageError, output};
+use crate::host::target_choice::{
+    ArangoshUsage, RunKind, Servers, SettingOrigin, TargetChoice, TargetSetting, choose_target,
+};
 use crate::host::{Frontend, HostSettings, SettingsError, Target};
 
-/// The server that arangosh connects to without `--server.endpoint`.
-const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
-
-/// Size of the agency unless an option says otherwise.
-const DEFAULT_AGENTS: usize = 3;
-
-/// The servers of a run unless an option gives their numbers.
-const DEFAULT_SIZE: ClusterSize = ClusterSize {
-    agents: DEFAULT_AGENTS,
-    dbservers: 3,
-    coordinators: 1,
-};
+const ENDPOINT_VARIABLE: &str = "AGENCYSH_ENDPOINT";
+const TOPOLOGY_VARIABLE: &str = "AGENCYSH_TOPOLOGY";
 
 /// Heading of these options in the help.
 pub(crate) const HELP_HEADING: &str = "Connection";
@@ -116,17 +109,14 @@ pub(crate) struct ConnectionArgs {
     /// Accept any certificate
     #[arg(long, env = "AGENCYSH_INSECURE")]
     insecure: bool,
-    /// Reach all servers of the target through this proxy: http://HOST:PORT or socks5://HOST:PORT, optionally with
-    /// USER:PASSWORD@ before the host
+    /// Reach all servers that the run has not started through this proxy: http://HOST:PORT or socks5://HOST:PORT,
+    /// optionally with USER:PASSWORD@ before the host
     #[arg(long, value_name = "URL", env = "AGENCYSH_PROXY", hide_env_values = true)]
     proxy: Option<String>,
     /// Connect to a server at a different address, given as HOST:PORT:TO_HOST:TO_PORT; TLS still checks HOST;
     /// repeatable
     #[arg(long, value_name = "MAPPING", env = "AGENCYSH_CONNECT_TO", value_delimiter = ',')]
     connect_to: Vec<String>,
-    /// --proxy or --connect-to, if it is on the command line
-    #[arg(skip)]
-    routing_option: Option<&'static str>,
     /// Take the target from the script that has started this process
     #[arg(long, hide = true)]
     inherit_target: bool,
@@ -146,9 +136,11 @@ pub(crate) struct ConnectionArgs {
     #[arg(long, value_name = "SECONDS", env = "AGENCYSH_TIMEOUT", value_parser = parse_seconds)]
     #[arg(alias = "server.request-timeout", allow_negative_numbers = true)]
     pub(crate) timeout: Option<Duration>,
-    /// Whether the command line was written for arangosh, and so expects its default endpoint
+    /// The options and variables that name servers
     #[arg(skip)]
-    pub(crate) has_arangosh_options: bool,
+    settings: Vec<TargetSetting>,
+    #[arg(skip)]
+    pub(crate) arangosh: ArangoshUsage,
     /// Whether a terminal is asked for root's password if there are no credentials
     #[arg(skip)]
     pub(crate) asks_for_root: bool,
@@ -157,8 +149,72 @@ pub(crate) struct ConnectionArgs {
 }
 
 impl ConnectionArgs {
-    /// Drops the values of environment variables that contradict an option on the command line, and records a
-    /// routing option for `reject_routing`.
+    /// Collects the settings that name servers.
+    pub(crate) fn collect_settings(&mut self, rewritten: &RewrittenArgs) {
+        let mut settings = Vec::new();
+        let mut add = |name: &str, origin, servers| {
+            let name = name.to_owned();
+            settings.push(TargetSetting { name, origin, servers });
+        };
+
+        if self.inherit_target {
+            add("--inherit-target", SettingOrigin::Parent, Servers::Shared);
+        }
+        if !self.endpoint.is_empty() {
+            let origin = if rewritten.has_configured_endpoint() {
+                SettingOrigin::ArangoshFile
+            } else {
+                SettingOrigin::Argument
+            };
+            add("--endpoint", origin, Servers::Endpoints(self.endpoint.clone()));
+        }
+        if let Some(file) = &self.topology {
+            add("--topology", SettingOrigin::Argument, Servers::Topology(file.clone()));
+        }
+        for (name, is_given, backend) in [
+            ("--arangod", self.arangod.is_some(), BackendKind::Processes),
+            ("--embedded", self.embedded.is_some(), BackendKind::Embedded),
+            ("--simulated", self.simulated.is_some(), BackendKind::Simulated),
+            ("--processes", self.processes.is_some(), BackendKind::Processes),
+        ] {
+            if is_given {
+                add(name, SettingOrigin::Argument, Servers::Started(backend));
+            }
+        }
+
+        // clap does not read these two, because it could not tell their precedence.
+        if let Some(text) = std::env::var_os(ENDPOINT_VARIABLE) {
+            let endpoints = text.to_string_lossy().split(',').map(str::to_owned).collect();
+            add(
+                ENDPOINT_VARIABLE,
+                SettingOrigin::Variable,
+                Servers::Endpoints(endpoints),
+            );
+        }
+        if let Some(file) = std::env::var_os(TOPOLOGY_VARIABLE) {
+            add(
+                TOPOLOGY_VARIABLE,
+                SettingOrigin::Variable,
+                Servers::Topology(file.into()),
+            );
+        }
+
+        self.settings = settings;
+        self.arangosh = rewritten.arangosh.clone();
+    }
+
+    /// Chooses the servers of a run. `further` are the settings that only its command has.
+    pub(crate) fn choose(&self, kind: RunKind, further: &[TargetSetting]) -> CommandResult<TargetChoice> {
+        choose_target(kind, &[further, &self.settings].concat(), &self.arangosh).map_err(UsageError::of)
+    }
+
+    /// The servers that do not depend on the kind of the run. A conflict is reported when the target is made.
+    fn named_servers(&self) -> Servers {
+        self.choose(RunKind::Command, &[])
+            .map_or(Servers::None, |choice| choice.servers)
+    }
+
+    /// Drops the values of environment variables that contradict an option on the command line.
     pub(crate) fn prefer_command_line(&mut self, matches: &ArgMatches) {
         let is_given = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
         let has_token = is_given("jwt_secret_file") || is_given("jwt_token");
@@ -183,27 +239,19 @@ impl ConnectionArgs {
         if is_given("ca_file") && !is_given("insecure") {
             self.insecure = false;
         }
-
-        if is_given("proxy") {
-            self.routing_option = Some("--proxy");
-        } else if is_given("connect_to") {
-            self.routing_option = Some("--connect-to");
-        } else {
-            // An empty variable counts as unset.
-            self.proxy.take_if(|url| url.is_empty());
-            self.connect_to.retain(|mapping| !mapping.is_empty());
-        }
     }
 
-    /// Fails if the command line has a route, for a run without running servers that it could lead to.
-    pub(crate) fn reject_routing(&self) -> CommandResult<()> {
-        match self.routing_option {
-            Some(option) => Err(UsageError::Needs(
-                option,
-                "running servers: --endpoint URL or --topology FILE",
-            )),
-            None => Ok(()),
+    /// The route of the run.
+    pub(crate) fn route(&self) -> CommandResult<Routing> {
+        if self.inherit_target {
+            return Ok(parent_target()?.route);
         }
+        let settings = HostSettings {
+            proxy: self.proxy.clone(),
+            connect_to: self.connect_to.clone(),
+            ..HostSettings::default()
+        };
+        settings.routing().map_err(|error| blame_option(error, "--proxy"))
     }
 
     /// Accepts any certificate, unless an option or the topology names a CA.
@@ -212,9 +260,7 @@ impl ConnectionArgs {
             return;
         }
 
-        if let Some(file) = self.topology_file()
-            && self.endpoints().is_none()
-        {
+        if let Servers::Topology(file) = self.named_servers() {
             // An unreadable topology is reported when the target is selected.
             let Ok(topology) = Topology::read(&file) else { return };
             if topology.ca_file.is_some() {
@@ -224,41 +270,31 @@ impl ConnectionArgs {
         self.insecure = true;
     }
 
-    /// The topology file, from the command line or the environment.
-    fn topology_file(&self) -> Option<PathBuf> {
-        self.topology
-            .clone()
-            .or_else(|| variable("AGENCYSH_TOPOLOGY").map(PathBuf::from))
-    }
-
     /// The topology file for the `cluster` command, which ignores endpoints. Says on stderr if a variable selected it.
     pub(crate) fn announced_topology_file(&self) -> Option<PathBuf> {
-        let file = self.topology_file()?;
-        if self.topology.is_none() {
-            announce(&format!("AGENCYSH_TOPOLOGY={}", file.display()));
+        let mut settings = self.settings.clone();
+        settings.retain(|setting| matches!(setting.servers, Servers::Topology(_)));
+        let choice = choose_target(RunKind::Command, &settings, &self.arangosh).ok()?;
+        if let Some(assignment) = variable_of(&choice) {
+            announce(&assignment);
         }
-        Some(file)
+        match choice.servers {
+            Servers::Topology(file) => Some(file),
+            _ => None,
+        }
     }
 
-    /// Returns whether an option selects the servers, in which case environment variables do not select them.
-    pub(crate) fn is_explicit(&self) -> bool {
-        !self.endpoint.is_empty() || self.topology.is_some() || self.backend().is_some() || self.arangod.is_some()
-    }
-
-    /// Returns whether an option or a variable selects the servers.
+    /// Returns whether an option, a variable or the name of the program selects the servers.
     pub(crate) fn has_target(&self) -> bool {
-        self.is_explicit() || self.endpoints().is_some() || self.topology_file().is_some()
+        self.arangosh.replaces_arangosh
+            || self
+                .choose(RunKind::Command, &[])
+                .is_ok_and(|choice| choice.setting.is_some())
     }
 
     /// The variable that selects the servers, as `NAME=VALUE`.
     pub(crate) fn target_variable(&self) -> Option<String> {
-        if self.is_explicit() {
-            return None;
-        }
-        ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"].into_iter().find_map(|name| {
-            let shown = without_credentials(&variable(name)?, name == "AGENCYSH_ENDPOINT");
-            Some(format!("{name}={shown}"))
-        })
+        variable_of(&self.choose(RunKind::Command, &[]).ok()?)
     }
 
     /// Says once on stderr that the environment has selected the target, since an `export` is easily forgotten.
@@ -310,31 +346,21 @@ impl ConnectionArgs {
         Arc::clone(&self.used_seed)
     }
 
-    /// The backend selected by --processes, --embedded or --simulated.
-    pub(crate) fn backend(&self) -> Option<BackendKind> {
-        self.own_servers().map(|(backend, _)| backend)
-    }
-
-    /// The backend and size from --processes, --embedded or --simulated. `target_of_options` reports a conflict.
-    fn own_servers(&self) -> Option<(BackendKind, ClusterSize)> {
-        match (self.processes, self.embedded, self.simulated) {
-            (Some(size), _, _) => Some((BackendKind::Processes, size)),
-            (_, Some(size), _) => Some((BackendKind::Embedded, size)),
-            (_, _, Some(size)) => Some((BackendKind::Simulated, size)),
-            (None, None, None) => None,
-        }
+    /// The value of --processes, --embedded or --simulated, which exclude each other.
+    fn given_size(&self) -> Option<ClusterSize> {
+        self.processes.or(self.embedded).or(self.simulated)
     }
 
     /// The cluster size given to --processes, --embedded or --simulated; `None` if it is the default.
     pub(crate) fn cluster_size(&self) -> Option<ClusterSize> {
-        let (_, size) = self.own_servers()?;
+        let size = self.given_size()?;
         let is_default = size.agents == DEFAULT_AGENTS && !size.has_members();
         if is_default { None } else { Some(size) }
     }
 
     /// Says how to get servers that support the features that the emulator lacks.
     pub(crate) fn advice_for_unsupported(&self) -> String {
-        let Some((backend, size)) = self.own_servers() else {
+        let (Servers::Started(backend), Some(size)) = (self.named_servers(), self.given_size()) else {
             let condition = if self.has_target() {
                 " in place of the target"
             } else {
@@ -356,26 +382,15 @@ impl ConnectionArgs {
         format!("for real servers, use --processes={agents},{dbservers},{coordinators} --arangod PROGRAM instead")
     }
 
-    /// Running servers selected by options or environment; `None` if servers have to be started.
-    pub(crate) fn existing_target(&self) -> CommandResult<Option<Target>> {
-        if self.arangod.is_some() {
-            if self.topology.is_some() {
-                return Err(UsageError::Conflict("--arangod", "--topology"));
-            }
-            if !self.endpoint.is_empty() {
-                return Err(UsageError::Conflict("--arangod", "--endpoint"));
-            }
-            return Ok(None);
-        }
-
-        let target = self.selected_target()?;
-        Ok(target.filter(|target| !matches!(target, Target::Launched(_))))
-    }
-
     /// Members of `env::options()` that describe the connection; no secrets.
     pub(crate) fn to_json(&self) -> serde_json::Value {
+        // An option may have overridden the endpoint of a configuration file.
+        let endpoints = match self.named_servers() {
+            Servers::Started(_) | Servers::Topology(_) => &[],
+            _ => &self.endpoint[..],
+        };
         serde_json::json!({
-            "endpoint": self.endpoint.iter().map(|url| mask_endpoint(url)).collect::<Vec<_>>(),
+            "endpoint": endpoints.iter().map(|url| mask_endpoint(url)).collect::<Vec<_>>(),
             "topology": self.topology,
             "embedded": self.embedded.map(servers_json),
             "simulated": self.simulated.map(servers_json),
@@ -390,80 +405,51 @@ impl ConnectionArgs {
         })
     }
 
-    /// The endpoints, with the option or variable that contains them.
-    fn endpoints(&self) -> Option<(&'static str, Vec<String>)> {
-        if !self.endpoint.is_empty() {
-            return Some(("--endpoint", self.endpoint.clone()));
-        }
-        if let Some(endpoints) = variable("AGENCYSH_ENDPOINT")
-            && self.topology.is_none()
-        {
-            return Some(("AGENCYSH_ENDPOINT", endpoints.split(',').map(str::to_owned).collect()));
-        }
-
-        // A health check written for arangosh must not pass against an agency of our own.
-        if self.has_arangosh_options && self.topology_file().is_none() {
-            return Some(("--server.endpoint", vec![ARANGOSH_ENDPOINT.to_owned()]));
-        }
-        None
+    /// The target of a script.
+    pub(crate) fn target(&self) -> CommandResult<Target> {
+        self.target_of(self.choose(RunKind::Script, &[])?)
     }
 
-    /// The servers that options or environment select.
-    pub(crate) fn selected_target(&self) -> CommandResult<Option<Target>> {
-        if self.inherit_target {
-            return inherited_target().map(Some);
-        }
-
-        let target = self.target_of_options()?;
-        if !matches!(target, Some(Target::Running { .. })) {
-            self.reject_routing()?;
-        }
-        Ok(target)
-    }
-
-    /// Selects the target by the precedence that the module describes. Fails if several options select one.
-    fn target_of_options(&self) -> CommandResult<Option<Target>> {
-        let selections = [
-            ("--endpoint", !self.endpoint.is_empty()),
-            ("--topology", self.topology.is_some()),
-            ("--embedded", self.embedded.is_some()),
-            ("--simulated", self.simulated.is_some()),
-            ("--processes", self.processes.is_some()),
-        ];
-        HostSettings::at_most_one(selections).map_err(UsageError::of)?;
-
-        if let Some(size) = self.processes {
-            return self.processes_target(size).map(Some);
-        }
-        if self.arangod.is_some() {
-            if let Some((option, _)) = selections.into_iter().find(|(_, is_given)| *is_given) {
-                return Err(UsageError::Conflict("--arangod", option));
+    /// Completes the chosen servers with the other options. This reads the files that they name.
+    pub(crate) fn target_of(&self, choice: TargetChoice) -> CommandResult<Target> {
+        let option = choice
+            .setting
+            .as_ref()
+            .map_or("--server.endpoint", |setting| &setting.name);
+        let size = self.given_size().unwrap_or(DEFAULT_SIZE);
+        match choice.servers {
+            Servers::Endpoints(endpoints) => {
+                let settings = self.client_settings(self.asks_for_root)?;
+                settings
+                    .target_of_endpoints(&endpoints)
+                    .map_err(|error| blame_option(error, option))
             }
-            return self.processes_target(DEFAULT_SIZE).map(Some);
+            Servers::Topology(file) => {
+                // The file names the secret, so nobody is asked for root's password.
+                let settings = self.client_settings(false)?;
+                settings
+                    .target_of_topology(&file)
+                    .map_err(|error| blame_option(error, option))
+            }
+            // By default, a script that uses only the agency starts only the agents.
+            Servers::Started(backend) if choice.setting.is_none() => Ok(Target::from(LaunchOptions {
+                defer_members: true,
+                ..LaunchOptions::new(backend, size.agents, size.dbservers, size.coordinators)
+            })),
+            Servers::Started(BackendKind::Embedded) => embedded_target(size),
+            Servers::Started(BackendKind::Simulated) => self.simulated_target(size),
+            Servers::Started(_) => self.processes_target(size),
+            Servers::Shared => {
+                let parent = parent_target()?;
+                Ok(Target::Running {
+                    agency: Box::new(parent.agency),
+                    frontend: Frontend::Inherited(Box::new(parent.connection)),
+                    topology: parent.topology,
+                })
+            }
+            Servers::None => Ok(Target::None),
+            Servers::Missing(message) => Ok(Target::Missing(message)),
         }
-        if let Some(size) = self.simulated {
-            return self.simulated_target(size).map(Some);
-        }
-        if let Some(servers) = self.embedded {
-            return embedded_target(servers).map(Some);
-        }
-        if let Some((option, endpoints)) = self.endpoints() {
-            return self.endpoints_target(option, &endpoints).map(Some);
-        }
-        let Some(file) = self.topology_file() else {
-            return Ok(None);
-        };
-
-        let option = if self.topology.is_some() {
-            "--topology"
-        } else {
-            "AGENCYSH_TOPOLOGY"
-        };
-        let servers = HostSettings {
-            topology: Some(file),
-            ..HostSettings::default()
-        };
-        self.running_target(option, servers).map(Some)
     }
 
     fn processes_target(&self, size: ClusterSize) -> CommandResult<Target> {
@@ -495,16 +481,6 @@ impl ConnectionArgs {
         Ok(Target::Launched(Box::new(options)))
     }
 
-    /// The selected servers. The default is an embedded cluster. If a script uses only the agency, only the agents of
-    /// that cluster are started.
-    pub(crate) fn target(&self) -> CommandResult<Target> {
-        let default = LaunchOptions {
-            defer_members: true,
-            ..LaunchOptions::embedded(DEFAULT_SIZE.agents, DEFAULT_SIZE.dbservers, DEFAULT_SIZE.coordinators)
-        };
-        Ok(self.selected_target()?.unwrap_or_else(|| default.into()))
-    }
-
     pub(crate) fn target_summary(&self) -> CommandResult<TargetSummary> {
         let mut summary = TargetSummary {
             user: self.username.clone(),
@@ -530,8 +506,9 @@ impl ConnectionArgs {
                 summary.exists = true;
             }
             Target::Running { .. } => {
-                let given = self.endpoints().and_then(|(_, all)| all.into_iter().next());
-                summary.endpoint = given.map(|endpoint| mask_endpoint(endpoint.trim()));
+                if let Servers::Endpoints(given) = self.named_servers() {
+                    summary.endpoint = given.first().map(|endpoint| mask_endpoint(endpoint));
+                }
                 summary.exists = true;
             }
             _ => {}
@@ -554,34 +531,21 @@ impl ConnectionArgs {
 
     /// The agents at one endpoint, with the credentials of the command line.
     pub(crate) fn target_from_url(&self, url: &str) -> CommandResult<Target> {
-        self.endpoints_target(":target", &[url.to_owned()])
+        let setting = TargetSetting::argument(":target", Servers::Endpoints(vec![url.to_owned()]));
+        self.target_of(choose_target(RunKind::Script, &[setting], &self.arangosh).map_err(UsageError::of)?)
     }
 
-    /// The servers at `endpoints`, or no servers for the endpoint `none`. Errors name `option` as their source.
-    fn endpoints_target(&self, option: &str, endpoints: &[String]) -> CommandResult<Target> {
-        if endpoints.iter().all(|endpoint| endpoint == "none") {
-            return Ok(Target::None);
-        }
-        if endpoints.iter().any(|endpoint| endpoint == "none") {
-            let problem = "'none' selects no agent: it cannot be combined with other endpoints";
-            return Err(UsageError::option(option, problem));
-        }
-
-        let endpoints = endpoints.iter().map(|text| text.trim().to_owned()).collect();
-        let servers = HostSettings {
-            endpoints: Some(endpoints),
-            ..HostSettings::default()
-        };
-        self.running_target(option, servers)
-    }
-
-    /// The servers that `option` names, with the credentials and timeouts of the command line.
-    fn running_target(&self, option: &str, servers: HostSettings) -> CommandResult<Target> {
+    /// The credentials, trust settings, route and timeouts for running servers.
+    fn client_settings(&self, asks_for_root: bool) -> CommandResult<HostSettings> {
         self.reject_conflicting_credentials()?;
-        let username = self.username_for(&servers);
+        let username = self.user(asks_for_root);
         let password = self.obtain_password(username.as_deref())?;
 
-        let settings = HostSettings {
+        if password.is_some() && username.is_none() {
+            return Err(UsageError::Needs("--server.password", "--username"));
+        }
+
+        Ok(HostSettings {
             username,
             password,
             jwt_token: self.jwt_token.clone(),
@@ -595,10 +559,8 @@ impl ConnectionArgs {
             discovery: Some(!self.no_discovery),
             proxy: self.proxy.clone(),
             connect_to: self.connect_to.clone(),
-            ..servers
-        };
-
-        settings.target().map_err(|error| blame_option(error, option))
+            ..HostSettings::default()
+        })
     }
 
     fn reject_conflicting_credentials(&self) -> CommandResult<()> {
@@ -616,9 +578,9 @@ impl ConnectionArgs {
     }
 
     /// Returns the user to log in as. Like arangosh, this assumes root if there is a password but no user name.
-    fn username_for(&self, servers: &HostSettings) -> Option<String> {
+    fn user(&self, asks_for_root: bool) -> Option<String> {
         let has_token = self.jwt_secret_file.is_some() || self.jwt_token.is_some();
-        let may_ask = self.asks_for_root && servers.topology.is_none() && std::io::stdin().is_terminal();
+        let may_ask = asks_for_root && std::io::stdin().is_terminal();
         let assumes_root = !has_token && (self.password.is_some() || may_ask);
         match &self.username {
             None if assumes_root => Some("root".to_owned()),
@@ -674,15 +636,20 @@ pub(crate) struct TargetSummary {
 }
 
 /// The target that `process::start_script` has passed to this process.
-fn inherited_target() -> CommandResult<Target> {
-    let text = variable(ParentTarget::VARIABLE).unwrap_or_default();
-    let parent: ParentTarget = serde_json::from_str(&text)
-        .map_err(|_| UsageError::Needs("--inherit-target", "a parent with the same version of agencysh"))?;
-    Ok(Target::Running {
-        agency: Box::new(parent.agency),
-        frontend: Frontend::Inherited(Box::new(parent.connection)),
-        topology: parent.topology,
-    })
+fn parent_target() -> CommandResult<ParentTarget> {
+    let text = std::env::var(ParentTarget::VARIABLE).unwrap_or_default();
+    serde_json::from_str(&text)
+        .map_err(|_| UsageError::Needs("--inherit-target", "a parent with the same version of agencysh"))
+}
+
+/// The variable that has named the chosen servers, as `NAME=VALUE`.
+fn variable_of(choice: &TargetChoice) -> Option<String> {
+    let setting = choice
+        .setting
+        .as_ref()
+        .filter(|setting| setting.origin == SettingOrigin::Variable)?;
+    let shown = without_credentials(&std::env::var(&setting.name).ok()?, setting.name == ENDPOINT_VARIABLE);
+    Some(format!("{}={shown}", setting.name))
 }
 
 /// Tells the user that an environment variable has selected the servers.
@@ -690,121 +657,11 @@ pub(crate) fn announce(assignment: &str) {
     output::eprintln(&format!("note: using {assignment}"));
 }
 
-/// Asks for the password of a user; `None` without a terminal.
-fn read_password(user: &str) -> Option<String> {
-    let terminal = std::fs::File::options().read(true).write(true).open("/dev/tty").ok()?;
-    if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
-        return None;
-    }
-
-    let settings = tcgetattr(&terminal).ok()?;
-    let mut hidden = settings.clone();
-    hidden.local_flags.remove(LocalFlags::ECHO);
-    hidden.local_flags.insert(LocalFlags::ECHONL);
-
-    // The password can still be entered if the prompt cannot be written.
-    let _ = write!(&terminal, "password of {user}: ");
-    tcsetattr(&terminal, SetArg::TCSAFLUSH, &hidden).ok()?;
-    let mut line = String::new();
-    let read = BufReader::new(&terminal).read_line(&mut line);
-
-    // Restore the echo even if reading has failed.
-    let restored = tcsetattr(&terminal, SetArg::TCSAFLUSH, &settings);
-    if read.is_err() || restored.is_err() {
-        return None;
-    }
-    Some(line.trim_end_matches(['\r', '\n']).to_owned())
-}
-
-/// The value of an environment variable; an empty one counts as unset.
-fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok().filter(|value| !value.is_empty())
-}
-
 /// Larger agencies elect no leader in reasonable time.
 const MAX_AGENTS: usize = 99;
 
 /// Maximum number of DB-servers and of coordinators in this process.
 const MAX_MEMBERS: usize = 50;
-
-const SIZE_SYNTAX: &str = "AGENTS,DBSERVERS,COORDINATORS or agents=A,dbservers=D,coordinators=C";
-
-/// Number of servers by role.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ClusterSize {
-    pub(crate) agents: usize,
-    pub(crate) dbservers: usize,
-    pub(crate) coordinators: usize,
-}
-
-impl ClusterSize {
-    /// Returns whether there are servers besides the agents.
-    fn has_members(self) -> bool {
-        self.dbservers + self.coordinators > 0
-    }
-}
-
-/// Why a string is not a valid [`ClusterSize`].
-#[derive(Debug, thiserror::Error)]
-enum ClusterSizeError {
-    #[error("'{0}' is not valid: expected {SIZE_SYNTAX}")]
-    UnknownRole(String),
-    #[error("'{0}' is given twice")]
-    RepeatedRole(String),
-    #[error("'{0}' is not a number")]
-    NotANumber(String),
-}
-
-/// Parses `3`, `3,3,1` or `agents=3,dbservers=3,coordinators=1`; each number is optional.
-fn parse_servers(text: &str) -> Result<ClusterSize, ClusterSizeError> {
-    let roles = ["agents", "dbservers", "coordinators"];
-    let mut servers = ClusterSize {
-        agents: DEFAULT_AGENTS,
-        dbservers: 0,
-        coordinators: 0,
-    };
-
-    let mut seen = Vec::new();
-    for (index, part) in text.split(',').enumerate() {
-        // A number without a name has the role of its position.
-        let (role, number) = match (part.split_once('='), roles.get(index)) {
-            (Some((role, number)), _) => (role.trim(), number),
-            (None, Some(role)) => (*role, part),
-            (None, None) => return Err(ClusterSizeError::UnknownRole(part.to_owned())),
-        };
-        let count = match role {
-            "agents" => &mut servers.agents,
-            "dbservers" => &mut servers.dbservers,
-            "coordinators" => &mut servers.coordinators,
-            _ => return Err(ClusterSizeError::UnknownRole(part.to_owned())),
-        };
-        if seen.contains(&role) {
-            return Err(ClusterSizeError::RepeatedRole(role.to_owned()));
-        }
-
-        *count = number
-            .trim()
-            .parse()
-            .map_err(|_| ClusterSizeError::NotANumber(number.to_owned()))?;
-        seen.push(role);
-    }
-
-    Ok(servers)
-}
-
-/// The value in `env::options()`; a number when there are only agents.
-fn servers_json(servers: ClusterSize) -> serde_json::Value {
-    let ClusterSize {
-        agents,
-        dbservers,
-        coordinators,
-    } = servers;
-    if servers.has_members() {
-        format!("agents={agents},dbservers={dbservers},coordinators={coordinators}").into()
-    } else {
-        agents.into()
-    }
-}
 
 /// Servers in this process.
 fn embedded_target(servers: ClusterSize) -> CommandResult<Target> {
@@ -823,41 +680,4 @@ fn embedded_target(servers: ClusterSize) -> CommandResult<Target> {
     }
 
     Ok(LaunchOptions::embedded(agents, dbservers, coordinators).into())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn server_counts_are_given_in_order_or_by_role() {
-        for (text, numbers) in [
-            ("1", [1, 0, 0]),
-            ("3,3,1", [3, 3, 1]),
-            ("5, 2", [5, 2, 0]),
-            ("agents=3,dbservers=3,coordinators=1", [3, 3, 1]),
-            ("dbservers=2", [3, 2, 0]),
-            ("coordinators=1,agents=1", [1, 0, 1]),
-        ] {
-            let servers = parse_servers(text).unwrap();
-            assert_eq!(
-                [servers.agents, servers.dbservers, servers.coordinators],
-                numbers,
-                "{text}"
-            );
-        }
-
-        for text in [
-            "",
-            "x",
-            "1,2,3,4",
-            "agent=1",
-            "agents=1,agents=1",
-            "1,agents=3",
-            "-1",
-            "=1",
-        ] {
-            assert!(parse_servers(text).is_err(), "{text}");
-        }
-    }
 }

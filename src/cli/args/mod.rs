@@ -5,10 +5,12 @@
 //! each command takes.
 
 pub(super) mod argv;
+mod cluster_size;
 pub(super) mod config_file;
 pub(super) mod connection;
 pub(super) mod option_checks;
 pub(super) mod options;
+mod password;
 pub(super) mod profile;
 pub(super) mod project;
 pub(super) mod restrictions;

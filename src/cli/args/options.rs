@@ -25,6 +25,7 @@ use crate::cli::output::report::Reporter;
 use crate::cli::output::{self, LogOutput, OutputFormat};
 use crate::cli::{CommandResult, UsageError};
 use crate::host::debugging::Debugging;
+use crate::host::target_choice::RunKind;
 use crate::host::{Host, HostBuilder, Permissions, Target};
 
 #[derive(Debug, Args)]
@@ -117,7 +118,7 @@ impl GlobalOptions {
         (self.compresses_responses, self.compression_threshold) = rewritten.compression();
         self.javascript_files = rewritten.javascript_files();
 
-        self.connection.has_arangosh_options = rewritten.has_arangosh_options;
+        self.connection.collect_settings(rewritten);
         self.connection.register_secrets();
         self.connection.prefer_command_line(matches);
 
@@ -196,17 +197,21 @@ impl GlobalOptions {
 
     /// A host for a command that needs an explicitly selected agency.
     pub(crate) fn command_host(&self, command: &str) -> CommandResult<Host> {
-        match self.connection.selected_target()? {
-            Some(target) if !matches!(target, Target::None) => {
-                // Announce the variable only on first use, because the command may read a dump instead.
-                let variable = self.connection.target_variable();
-                let on_start = move || variable.iter().for_each(|assignment| announce(assignment));
-                build(self.builder_for_data(target)?.on_start(on_start))
-            }
-            _ => Err(UsageError::NoAgency {
-                command: command.to_owned(),
-            }),
+        let target = self
+            .connection
+            .target_of(self.connection.choose(RunKind::Command, &[])?)?;
+        if let Target::Missing(message) = target {
+            return Err(UsageError::Other(message));
         }
+        if matches!(target, Target::None) {
+            let command = command.to_owned();
+            return Err(UsageError::NoAgency { command });
+        }
+
+        // Announce the variable only on first use, because the command may read a dump instead.
+        let variable = self.connection.target_variable();
+        let on_start = move || variable.iter().for_each(|assignment| announce(assignment));
+        build(self.builder_for_data(target)?.on_start(on_start))
     }
 
     /// A host without an agency.
@@ -270,6 +275,7 @@ impl GlobalOptions {
             .options(self.to_json())
             .force_json(self.connection.force_json)
             .compression(self.compresses_responses, self.compression_threshold)
+            .route(self.connection.route()?)
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);

@@ -26,6 +26,7 @@ use crate::cli::operator::inspect::SourceOptions;
 use crate::cli::output::{self, option_hints};
 use crate::cli::repl::show::print_handles;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt};
+use crate::host::target_choice::{RunKind, Servers};
 use crate::host::testing::LaunchOverrides;
 use crate::host::{
     Host, HostBuilder, HostError, ReplSession, RunResult, Script, ScriptKind, ScriptOutcome, Target, read_script_from,
@@ -135,9 +136,10 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
 
     let is_suite = is_ported_suite(file);
     let is_for_arangosh = is_suite || options.is_javascript(file);
-    if let Some(target) = options.connection.selected_target()? {
+    let choice = options.connection.choose(RunKind::Script, &[])?;
+    if choice.setting.is_some() || !matches!(choice.servers, Servers::Started(_)) {
         if is_suite {
-            return Ok(builder.target(with_empty_agency(target)));
+            return Ok(builder.target(with_empty_agency(options.connection.target_of(choice)?)));
         }
         return Ok(builder);
     }
@@ -147,7 +149,7 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
 
     // The script gets the cluster that `test` would start.
     let requirements = ClusterRequirements::by_default(project.cluster, is_for_arangosh);
-    let target = LaunchOverrides::default().target(&requirements, &builder.restrictions(), None);
+    let target = LaunchOverrides::script_target(&requirements, &builder.restrictions());
     let target = target.map_err(|error| {
         UsageError::option(
             "[cluster] of agencysh.toml",
@@ -209,7 +211,10 @@ pub(crate) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
 fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
     let scripts = [file.to_owned()];
     let watch = FileWatch::new(&scripts);
-    let starts_servers = options.connection.existing_target()?.is_none();
+    let starts_servers = matches!(
+        options.connection.choose(RunKind::Script, &[])?.servers,
+        Servers::Started(_)
+    );
 
     let mut cluster: Option<Cluster> = None;
     loop {

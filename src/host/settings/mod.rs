@@ -1,5 +1,6 @@
 //! Configuration of a host as JSON, for programs in other languages.
 
+mod attach;
 mod restrictions;
 
 use std::collections::BTreeMap;
@@ -19,9 +20,11 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 use serde_path_to_error::Segment;
 
+use super::target_choice::{ArangoshUsage, RunKind, Servers, TargetSetting, choose_target};
 use super::target_settings::SharedTargetSettings;
 use super::{Frontend, HostBuilder, HostError, Limits, SettingsError, Target};
 
+pub(crate) use attach::attach;
 pub(crate) use restrictions::{AllowList, GrantedPermissions};
 
 impl HostBuilder {
@@ -74,7 +77,7 @@ pub(crate) struct HostSettings {
     pub(crate) client_key: Option<PathBuf>,
     /// True if certificates are not verified.
     pub(crate) insecure: bool,
-    /// URL of a proxy through which all servers of the cluster are reached.
+    /// URL of a proxy through which all servers are reached, except for those that the host has started.
     pub(crate) proxy: Option<String>,
     /// Mappings of addresses, as for curl's `--connect-to`.
     pub(crate) connect_to: Vec<String>,
@@ -145,6 +148,7 @@ impl HostSettings {
             timeout: positive_seconds("deadline", self.deadline)?,
             target_settings: SharedTargetSettings {
                 operation_timeout: positive_seconds("timeout", self.timeout)?,
+                route: self.routing()?,
                 database: self.database,
                 ..SharedTargetSettings::default()
             },
@@ -176,34 +180,45 @@ impl HostSettings {
 
     /// Returns the target that `launch`, `endpoints` or `topology` describes. No server is started or contacted.
     pub(crate) fn target(&self) -> Result<Target, SettingsError> {
-        Self::at_most_one([
-            ("launch", self.launch.is_some()),
-            ("endpoints", self.endpoints.is_some()),
-            ("topology", self.topology.is_some()),
-        ])?;
-        self.check_needs()?;
-
         #[cfg(not(feature = "emulator"))]
         if self.launch.is_some() {
             let message = "launch: agencysh was built without the feature emulator";
             return Err(SettingsError::Invalid(message.to_owned()));
         }
-        #[cfg(feature = "emulator")]
-        if let Some(launch) = &self.launch {
-            return Ok(LaunchOptions::from_map(launch)?.into());
-        }
 
-        if let Some(endpoints) = &self.endpoints {
-            return self.target_of_endpoints(endpoints);
+        let mut settings = Vec::new();
+        #[cfg(feature = "emulator")]
+        let launch = self.launch.as_ref().map(LaunchOptions::from_map).transpose()?;
+        #[cfg(feature = "emulator")]
+        if let Some(launch) = &launch {
+            settings.push(TargetSetting::argument("launch", Servers::Started(launch.backend)));
         }
-        match &self.topology {
-            Some(file) => self.target_of_topology(file),
-            None => Ok(Target::None),
+        if let Some(endpoints) = &self.endpoints {
+            settings.push(TargetSetting::argument(
+                "endpoints",
+                Servers::Endpoints(endpoints.clone()),
+            ));
+        }
+        if let Some(file) = &self.topology {
+            settings.push(TargetSetting::argument("topology", Servers::Topology(file.clone())));
+        }
+        let choice = choose_target(RunKind::Library, &settings, &ArangoshUsage::default())
+            .map_err(|conflict| SettingsError::Invalid(conflict.to_string()))?;
+        self.check_needs()?;
+
+        match choice.servers {
+            Servers::Endpoints(endpoints) => self.target_of_endpoints(&endpoints),
+            Servers::Topology(file) => self.target_of_topology(&file),
+            #[cfg(feature = "emulator")]
+            Servers::Started(_) => Ok(launch.unwrap_or_default().into()),
+            // Unlike a host without a target, this one does not start servers for its tests.
+            Servers::None if choice.setting.is_some() => Ok(Target::Missing("the endpoint is `none`".to_owned())),
+            _ => Ok(Target::None),
         }
     }
 
     /// The running agents at these endpoints, with the `coordinator` for `arango` if one is set.
-    fn target_of_endpoints(&self, endpoints: &[String]) -> Result<Target, SettingsError> {
+    pub(crate) fn target_of_endpoints(&self, endpoints: &[String]) -> Result<Target, SettingsError> {
         let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| endpoint("endpoints", text)).collect();
         let agency = Box::new(self.client(endpoints?, None, None)?);
         let coordinator = self.coordinator.as_deref();
@@ -216,7 +231,7 @@ impl HostSettings {
     }
 
     /// The running servers of a topology file, with its first coordinator for `arango` if it has one.
-    fn target_of_topology(&self, file: &Path) -> Result<Target, SettingsError> {
+    pub(crate) fn target_of_topology(&self, file: &Path) -> Result<Target, SettingsError> {
         let topology = read_topology(file).map_err(|source| SettingsError::Topology {
             path: file.to_owned(),
             source,
@@ -244,8 +259,6 @@ impl HostSettings {
             ("client_cert", self.client_cert.is_some()),
             ("client_key", self.client_key.is_some()),
             ("insecure", self.insecure),
-            ("proxy", self.proxy.is_some()),
-            ("connect_to", !self.connect_to.is_empty()),
             ("connect_timeout", self.connect_timeout.is_some()),
             ("discovery", self.discovery.is_some()),
         ]);
@@ -319,7 +332,7 @@ impl HostSettings {
         })
     }
 
-    fn routing(&self) -> Result<Routing, SettingsError> {
+    pub(crate) fn routing(&self) -> Result<Routing, SettingsError> {
         let proxy = self
             .proxy
             .as_deref()

@@ -56,43 +56,28 @@ impl LaunchOverrides {
     }
 
     /// The servers for a test file.
-    ///
-    /// A file that needs a real network gets embedded servers instead of simulated ones.
     pub(super) fn test_target(&self, request: RequestedServers<'_>, run: &NativeContext) -> NativeResult<Target> {
-        let mut target = self.target(request.requirements, run, Some(request.seed))?;
-        if let Target::Launched(options) = &mut target
-            && options.backend == BackendKind::Simulated
-            && request.needs_network
-        {
-            options.backend = BackendKind::Embedded;
-            options.seed = None;
-        }
-        Ok(target)
-    }
-
-    /// Without a `seed`, the default backend is `embedded`, as for scripts that are not tests.
-    pub(crate) fn target(
-        &self,
-        requirements: &ClusterRequirements,
-        run: &NativeContext,
-        seed: Option<u64>,
-    ) -> NativeResult<Target> {
-        let mut options = self.options(requirements, run)?;
+        let mut options = self.options(request.requirements, run, BackendKind::Simulated, request.needs_network)?;
         if options.backend == BackendKind::Simulated {
-            options.seed = options.seed.or(seed);
-            if seed.is_none() && !requirements.has_backend() {
-                options.backend = BackendKind::Embedded;
-            }
+            options.seed = options.seed.or(Some(request.seed));
         }
 
         let idle = self.idle_clusters.as_ref().and_then(|idle| idle.take(&options));
         Ok(idle.map_or_else(|| Target::Launched(Box::new(options)), Target::Shared))
     }
 
+    /// The servers for a script that is not a test, but has the requirements of one.
+    #[cfg(feature = "cli")]
+    pub(crate) fn script_target(requirements: &ClusterRequirements, run: &NativeContext) -> NativeResult<Target> {
+        Ok(Self::default()
+            .options(requirements, run, BackendKind::Embedded, false)?
+            .into())
+    }
+
     /// Keeps the cluster for other files with the same requirements, if all its servers are running.
     pub(super) fn keep_cluster(&self, requirements: &ClusterRequirements, host: &Host) {
         if let Some(idle) = &self.idle_clusters
-            && let Ok(options) = self.options(requirements, &host.context)
+            && let Ok(options) = self.options(requirements, &host.context, BackendKind::Simulated, false)
             // A crash would end the script of the first host.
             && options.on_crash == OnCrash::Report
             && let Ok(crate::Cluster(cluster)) = host.cluster()
@@ -106,7 +91,13 @@ impl LaunchOverrides {
     ///
     /// That takes two sets of options. `chosen` has the file's choices, without the programs that are overridden, and
     /// is checked against the permissions. `options` adds the overrides, and is the result.
-    fn options(&self, requirements: &ClusterRequirements, run: &NativeContext) -> NativeResult<LaunchOptions> {
+    fn options(
+        &self,
+        requirements: &ClusterRequirements,
+        run: &NativeContext,
+        default: BackendKind,
+        needs_network: bool,
+    ) -> NativeResult<LaunchOptions> {
         // A single server counts as no agents, no DB-servers and no coordinators.
         if self.single
             && let Some(reason) = requirements.unmet_by([0, 0, 0])
@@ -121,19 +112,19 @@ impl LaunchOverrides {
         if self.program.is_some() {
             chosen.program = None;
         }
+
+        // The user's backend comes first, then the file's, then processes if its options need them, then the default.
         if !requirements.has_backend() && chosen.unsupported_in_process().is_none() {
-            chosen.backend = BackendKind::Simulated;
+            chosen.backend = default;
+        }
+        let mut backend = self.backend.unwrap_or(chosen.backend);
+        if backend == BackendKind::Simulated && needs_network {
+            backend = BackendKind::Embedded;
+            chosen.seed = None;
         }
 
-        let needs_processes =
-            (self.arangod.is_some() || !self.server_options.is_empty()) && !requirements.has_backend();
-        let backend = if needs_processes {
-            BackendKind::Processes
-        } else {
-            chosen.backend
-        };
         let mut options = LaunchOptions {
-            backend: self.backend.unwrap_or(backend),
+            backend,
             arangod: self.arangod.clone().or(chosen.arangod.clone()),
             program: self.program.clone().or(chosen.program.clone()),
             single: self.single,
@@ -144,11 +135,7 @@ impl LaunchOverrides {
             .check()
             .map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;
 
-        // The backend of the overrides is not the file's choice, so it needs no permission.
-        if self.backend.is_some() {
-            chosen.backend = BackendKind::Embedded;
-        }
-        restrict_launch(run, &mut chosen)?;
+        restrict_launch(run, &mut chosen, self.backend.is_none())?;
         options.hidden_variables = chosen.hidden_variables;
         Ok(options)
     }

@@ -165,7 +165,8 @@ private fn fail_point_request(server, method, path, options) {
     if response.code in [404, 405, 501] {
         throw errors::of_kind("cluster.unsupported", `${server.name} does not support failure points`, context);
     }
-    if response.code != 200 {
+    // A web page comes from a gateway, for example for signing in.
+    if response.code != 200 || "html" in (response.headers["content-type"] ?? "") {
         let message = `${method} ${path} failed on ${server.name} with status ${response.code}`;
         throw errors::of_kind("cluster.refused", message, context);
     }

@@ -103,24 +103,23 @@ fn code_is_javascript_where_arangosh_would_have_run_it() {
 }
 
 #[test]
-fn options_of_arangosh_select_its_default_endpoint() {
-    let code = "print(arango::endpoint())";
-    for (args, endpoint) in [
-        (
-            &["--javascript.execute-string", "print('http+' + arango.getEndpoint())"][..],
-            "8529",
-        ),
-        (&["--server.password", "word", "-e", code], "8529"),
-        (&["eval", "--server.database", "shop", code], "8529"),
-        (&["--quiet", "--endpoint", "tcp://127.0.0.1:1", "-e", code], "1"),
+fn options_of_arangosh_assume_no_endpoint() {
+    let code = "db::collections()";
+    for args in [
+        &["--javascript.execute-string", "db._collections()"][..],
+        &["--server.password", "word", "-e", code],
+        &["eval", "--server.database", "shop", code],
     ] {
-        let result = agencysh(args);
-        assert_eq!(
-            result.stdout,
-            format!("http+tcp://127.0.0.1:{endpoint}\n"),
-            "{result:?}"
-        );
+        assert_contains(&agencysh(args).stderr, "needs an endpoint");
     }
+    let named = agencysh(&[
+        "--quiet",
+        "--endpoint",
+        "tcp://127.0.0.1",
+        "-e",
+        "print(arango::endpoint())",
+    ]);
+    assert_eq!(named.stdout, "http+tcp://127.0.0.1:8529\n");
 }
 
 #[test]

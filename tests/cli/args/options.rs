@@ -74,7 +74,7 @@ fn an_option_without_an_effect_is_refused() {
         ("shards --server.database shop", "--database has no effect"),
         ("--prompt x get a", "--prompt has no effect"),
         ("test --json", "use --report"),
-        ("test --embedded --backend simulated", "another backend"),
+        ("test --embedded --backend simulated", "cannot be used with --embedded"),
         ("dump --no-net", "cannot enforce --no-net"),
         ("--endpoint h:1 status --endpoint h:2", "before and after"),
         ("shard --endpoint h:1 move s1 a b --endpoint h:2", "before and after"),

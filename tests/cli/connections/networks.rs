@@ -86,7 +86,12 @@ fn a_stranger_at_a_learnt_address_gets_nothing_but_the_question_for_its_id() {
         let stranger = stranger();
         let folder = Folder::new();
         let run = |arguments: &[&str]| {
-            let mappings = format!("{}::,::{}", address_of(&given.url), address_of(&stranger.url));
+            let mappings = format!(
+                "{}::,{}::,::{}",
+                address_of(&given.url),
+                address_of(&redirector.url),
+                address_of(&stranger.url)
+            );
             let mut command = program();
             command.current_dir(folder.path()).env("REDIRECTOR", &redirector.url);
             output_of(
@@ -176,20 +181,18 @@ fn a_learnt_server_that_refuses_the_question_gets_nothing_else() {
 }
 
 #[test]
-fn a_proxy_carries_all_requests_to_the_target_and_no_others() {
+fn a_proxy_carries_the_requests_of_a_script_and_of_its_child() {
     let cluster = embedded(1, 1, 1);
-    let hook = MockServer::start(|_| json(200, "{}"));
     let folder = Folder::new();
     folder.file(
         "child.rhai",
         "cluster::current().find(`coordinator1`).request(`GET`, `/_api/version`);",
     );
-    // The script has the DB-server's address from elsewhere, and only the child uses the coordinator.
+    // Only the child uses the coordinator.
     let script = format!(
-        "http::get(`{}/_api/version`); http::get(`{}`);
+        "cluster::current().servers(); http::get(`{}/_api/version`);
          process::status(process::start_script(`child.rhai`).pid, #{{ wait: true }}).exit",
         cluster.find("dbserver1").unwrap().url,
-        hook.url
     );
     let name = address_of(&cluster.find("agent1").unwrap().url).replace("127.0.0.1", "agent.invalid");
 
@@ -248,7 +251,6 @@ fn an_error_of_the_proxy_names_it_and_nothing_goes_around_it() {
     }
     assert_exit(&get(&closed_port(), &server.url), 3, "cannot be reached");
     assert_exit(&get("ftp://gate", &server.url), 2, "--proxy");
-    assert_exit(&agencysh(&["--proxy=gate:1", "eval", "1"]), 2, "running servers");
     assert!(server.requests().is_empty());
 }
 
@@ -265,7 +267,7 @@ fn the_proxy_variables_are_for_other_servers_outside_this_machine() {
     );
     let mut command = program();
     command
-        .env("http_proxy", proxy.url("http"))
+        .env("http_proxy", proxy.url("socks5"))
         .env("no_proxy", "other.invalid");
     assert_prints(&output_of(command.args(["--endpoint", &target, "eval", &script])), "");
     assert_eq!(proxy.tunnels(), [address_of(&remote)]);

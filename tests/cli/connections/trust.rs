@@ -386,7 +386,8 @@ fn the_paths_in_a_snapshot_obey_the_file_system_root() {
     let folder = Folder::new();
     for member in ["arangods[0].logFile", "rootDir", "caFile"] {
         let code = format!(
-            "let snapshot = cluster::current().snapshot(); snapshot.{member} = `/etc/passwd`; cluster::adopt(snapshot)"
+            "let snapshot = cluster::launch(#{{ backend: `embedded`, agents: 1 }}).snapshot();
+             snapshot.{member} = `/etc/passwd`; cluster::adopt(snapshot)"
         );
         let result = agencysh(&[
             "--embedded=1",

@@ -407,6 +407,6 @@ fn a_run_says_once_what_the_emulator_does_not_support() {
     assert_eq!(output.stdout, "200\n");
 
     let create = |servers| agencysh(&[servers, "eval", "db::create(`orders`).name"]);
-    assert_contains(&create("--simulated").stderr, "no coordinator: use --simulated=3,3,1");
+    assert_contains(&create("--simulated").stderr, "--embedded=3,3,1 starts one");
     assert_eq!(create("--simulated=3,3,1").stdout, "orders\n");
 }

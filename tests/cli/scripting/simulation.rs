@@ -63,7 +63,7 @@ fn invalid_options_are_usage_errors() {
         (&["test", "--seeds", "0"], "invalid value '0'"),
         (
             &["test", "--backend", "simulated", "--arangod", "x"],
-            "needs --backend processes",
+            "cannot be used with --arangod",
         ),
     ] {
         let result = agencysh(args);

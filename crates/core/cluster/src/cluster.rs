@@ -191,13 +191,13 @@ impl Cluster {
         let urls = self.agent_urls()?;
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
         let access = self.backend.access()?;
-        let defaults = ClientOptions::default();
+        let defaults = self.backend.client_options().unwrap_or_default();
         let timeout = self.operation_timeout.unwrap_or(defaults.timeout);
         // In-process agents are all known in advance, so there are none to discover.
         let discovery = if self.backend.kind().is_in_process() {
             Discovery::Redirects
         } else {
-            Discovery::Full
+            defaults.discovery
         };
         let options = ClientOptions {
             endpoints,

@@ -592,6 +592,14 @@ impl Backend for InProcess {
         matches!(*lock(&self.phase), ClusterPhase::Running(_))
     }
 
+    fn known_urls(&self) -> Vec<String> {
+        match &*lock(&self.phase) {
+            ClusterPhase::Running(running) => running.servers().into_iter().map(|server| server.url).collect(),
+            ClusterPhase::Ended(servers) => servers.iter().map(|server| server.url.clone()).collect(),
+            ClusterPhase::New => Vec::new(),
+        }
+    }
+
     fn is_shut_down(&self) -> bool {
         matches!(*lock(&self.phase), ClusterPhase::Ended(_))
     }

@@ -38,7 +38,7 @@ pub mod version_cache;
 pub mod writer;
 
 pub use agencysh_client::ServerAccess;
-pub use attached::{Attachment, ServerControl};
+pub use attached::{Attachment, ServerControl, listed_servers};
 pub use backend::{Backend, BackendKind, Capabilities, program_from_environment};
 pub use cluster::Cluster;
 pub use crash_analysis::{IncidentKind, IncidentMonitor, ServerIncident};

@@ -111,8 +111,9 @@ impl Cluster {
             HttpError::Unreachable { source, .. } if source.kind() == ErrorKind::ConnectionRefused => {
                 // A learnt or mapped address may not lead to the machine of the server at all.
                 let access = self.backend().access()?;
-                let is_learnt =
-                    self.backend().given_agency().is_some() && !access.known.is_given(&Endpoint::parse(&server.url)?);
+                let finds_servers =
+                    self.backend().given_agency().is_some() || self.backend().client_options().is_some();
+                let is_learnt = finds_servers && !access.known.is_given(&Endpoint::parse(&server.url)?);
                 if is_learnt || access.routing.is_custom() {
                     State::Unreachable
                 } else {

@@ -1,14 +1,17 @@
 //! `net`: free ports, connection tests, IP addresses.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use std::os::unix::net::UnixListener;
 use std::time::{Duration, Instant};
 
+use agencysh_client::ClientError;
+use agencysh_client::http::{Endpoint, HttpClient, HttpError, HttpOptions};
 use agencysh_os::detached::run_detached;
 use agencysh_runtime::argument::{as_integer, integer_in_range, seconds, string, wrong_type};
 use agencysh_runtime::prelude::*;
 
 use super::random;
+use crate::target::TargetAccess;
 
 /// Default timeout of `can_connect`.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -96,14 +99,27 @@ fn can_bind(address: SocketAddr) -> bool {
     socket.and_then(|socket| socket.bind(address)).is_ok()
 }
 
-/// Tries a TCP connection; an unspecified address such as `0.0.0.0` stands for this machine.
-fn accepts_connection(address: SocketAddr, timeout: Duration) -> bool {
-    let address = match address.ip() {
-        IpAddr::V4(ip) if ip.is_unspecified() => (Ipv4Addr::LOCALHOST, address.port()).into(),
-        IpAddr::V6(ip) if ip.is_unspecified() => (Ipv6Addr::LOCALHOST, address.port()).into(),
-        _ => address,
+/// Tries a TCP connection by the route of the run; an unspecified address such as `0.0.0.0` stands for this machine.
+fn accepts_connection(run: &Run, host: &str, port: &str, timeout: Duration) -> Result<bool> {
+    let host = match host {
+        "0.0.0.0" => "127.0.0.1",
+        "[::]" => "[::1]",
+        other => other,
     };
-    TcpStream::connect_timeout(&address, timeout).is_ok()
+    let Ok(endpoint) = Endpoint::parse(&format!("tcp://{host}:{port}")) else {
+        return Ok(false);
+    };
+
+    let options = HttpOptions {
+        timeout,
+        routing: TargetAccess::of(run)?.access_to(&[endpoint.url()]).routing,
+        ..HttpOptions::default()
+    };
+    match HttpClient::new(options).and_then(|client| client.try_connect(&endpoint, &run.control)) {
+        Err(HttpError::Stopped(stop)) if stop.ends_run() => Err(stop.into()),
+        Err(refusal @ HttpError::Proxy { .. }) => Err(ClientError::Http(refusal).into()),
+        result => Ok(result.is_ok()),
+    }
 }
 
 fn excluded_port(port: &Dynamic) -> Result<INT> {
@@ -202,7 +218,7 @@ pub(super) mod natives {
     /// `net::can_connect(address: string | integer, timeout?: integer | float) -> boolean`
     ///
     /// `address` as for `net::port_free`; `timeout` in seconds (5), capped by the deadline. False for an
-    /// unknown host name.
+    /// unknown host name. The proxy and the mapped addresses of the run apply.
     /// Errors: `net.bad_address` and `argument.invalid` (number 10); `deadline.script` (36); `permission.network` (11).
     ///
     /// ```rhai
@@ -220,16 +236,7 @@ pub(super) mod natives {
         let (host, port) = name.rsplit_once(':').unwrap_or((&name, ""));
         run.check_connect(host, port.parse().unwrap_or_default())?;
 
-        let timeout = run.control.clamp(timeout.unwrap_or(CONNECT_TIMEOUT));
-        if timeout.is_zero() {
-            return Ok(false);
-        }
-
-        let connected = run_with_timeout(run, timeout, move || {
-            name.to_socket_addrs()
-                .is_ok_and(|mut addresses| addresses.any(|address| accepts_connection(address, timeout)))
-        })?;
-        Ok(connected.unwrap_or(false))
+        accepts_connection(run, host, port, timeout.unwrap_or(CONNECT_TIMEOUT))
     }
 
     /// Returns the version of an IP address, 4 or 6.

@@ -1,9 +1,9 @@
-//! The credentials, trust settings and route of the run's target, from which every client of a script is made.
+//! Decides which credentials, trust settings and route a client of a script gets.
 //!
 //! The *target* is the deployment that the run works on. It consists of the servers that the user has named or the run
-//! has started, and of those that they report. Its settings must not reach any other server, so `TargetAccess` sorts
-//! URLs into three classes. A server of the target gets all settings. A reported server without TLS, in a target with
-//! TLS, gets the route but no credentials. Any other server gets neither.
+//! has started, and of those that they report. Only these get its credentials and trust settings, except for a reported
+//! server without TLS in a target with TLS. The route belongs to the run, and leads to every server but those that the
+//! run has started.
 
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, Routing, TlsOptions};
 use agencysh_client::{ClientOptions, ServerAccess};
-use agencysh_cluster::Cluster;
+use agencysh_cluster::{BackendKind, Cluster};
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
@@ -27,6 +27,7 @@ const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Debug, Default)]
 pub struct TargetSettings {
     options: Mutex<ClientOptions>,
+    pub(crate) route: Routing,
     topology: Mutex<Option<PathBuf>>,
     /// The addresses for which [`TargetAccess::for_urls`] has listed the servers of the target.
     looked_up: Mutex<HashSet<Endpoint>>,
@@ -34,8 +35,11 @@ pub struct TargetSettings {
 
 impl TargetSettings {
     /// The endpoints of `options` are the servers that the user has named; there are none if the run starts its own.
-    pub fn new(options: ClientOptions, topology: Option<PathBuf>) -> Self {
-        let settings = Self::default();
+    pub fn new(options: ClientOptions, topology: Option<PathBuf>, route: Routing) -> Self {
+        let settings = Self {
+            route,
+            ..Self::default()
+        };
         settings.replace(options);
         *lock(&settings.topology) = topology;
         settings
@@ -62,6 +66,9 @@ pub struct TargetAccess {
     own: ServerAccess,
     /// The trust settings for other servers.
     others: TlsOptions,
+    route: Routing,
+    /// The servers that the run has started, to which `route` does not apply.
+    started: Vec<Endpoint>,
     agency: Arc<AgencyTarget>,
     control: RunControl,
 }
@@ -72,7 +79,8 @@ impl TargetAccess {
     /// # Errors
     /// The secret of servers that the run has started cannot be read.
     pub fn of(run: &Run) -> Result<Self> {
-        let access = lock(&run.extension::<TargetSettings>().options).access.clone();
+        let settings = run.extension::<TargetSettings>();
+        let access = lock(&settings.options).access.clone();
         let servers = access.known.given();
         let is_named = !servers.is_empty();
 
@@ -82,7 +90,12 @@ impl TargetAccess {
         } else {
             access.tls.clone()
         };
+        let mut clusters = run.extension::<Clusters>().started_clusters();
+        clusters.retain(|cluster| cluster.backend().kind() != BackendKind::Attached);
+        let started = clusters.iter().flat_map(|cluster| cluster.backend().known_urls());
         let mut target = Self {
+            route: settings.route.clone(),
+            started: started.flat_map(|url| Endpoint::parse(&url)).collect(),
             servers,
             own: access,
             others,
@@ -107,15 +120,14 @@ impl TargetAccess {
 
     /// Like [`Self::of`], for a client of these URLs.
     ///
-    /// A script may have an address of the target from elsewhere. If the target's route or CA file would make a
+    /// A script may have an address of the target from elsewhere. If the target's CA file would make a
     /// difference, it is therefore asked for its servers before an address counts as somebody else's. A failure to
     /// list them is no error, because a script must be able to report that its cluster is down.
     ///
     /// # Errors
-    /// As [`Self::of`]. Also fails if only some of the URLs need the route of the target.
+    /// As [`Self::of`].
     pub fn for_urls(run: &Run, urls: &[impl AsRef<str>]) -> Result<Self> {
         let mut target = Self::of(run)?;
-        let has_route = target.own.routing.is_custom();
         let has_own_ca = target.own.tls.ca_file != target.others.ca_file;
         let settings = run.extension::<TargetSettings>();
 
@@ -123,7 +135,7 @@ impl TargetAccess {
             let Ok((address, _)) = Endpoint::split_url(url.as_ref()) else {
                 continue;
             };
-            let matters = has_route || (has_own_ca && address.is_tls());
+            let matters = has_own_ca && address.is_tls();
             if !matters || target.contains(&[url]) {
                 continue;
             }
@@ -137,12 +149,6 @@ impl TargetAccess {
                 lock(&settings.looked_up).insert(address);
             }
         }
-
-        let own = urls.iter().filter(|url| target.is_in_its_network(url.as_ref())).count();
-        ensure!(
-            !has_route || own == 0 || own == urls.len(),
-            "only some of these endpoints belong to the target, whose proxy and mapped addresses are not for others"
-        );
         Ok(target)
     }
 
@@ -186,6 +192,15 @@ impl TargetAccess {
         self.contains(&[url]) || self.own.known.learnt().iter().any(|server| server.serves(url))
     }
 
+    fn is_started(&self, url: &str) -> bool {
+        self.started.iter().any(|server| server.serves(url))
+    }
+
+    /// Returns whether a URL leads to a server of the target, or to one that the run has started.
+    pub(crate) fn is_known(&self, url: &str) -> bool {
+        self.is_in_its_network(url) || self.is_started(url)
+    }
+
     /// Returns the defaults of a client of these URLs. It has credentials only if they all belong to the target.
     pub fn access_to(&self, urls: &[impl AsRef<str>]) -> ServerAccess {
         if self.contains(urls) {
@@ -194,11 +209,13 @@ impl TargetAccess {
 
         let mut access = ServerAccess {
             tls: self.others.clone(),
-            routing: Routing::Environment,
+            routing: self.route.clone(),
             ..ServerAccess::default()
         };
+        if urls.iter().all(|url| self.is_started(url.as_ref())) {
+            access.routing = Routing::default();
+        }
         if urls.iter().any(|url| self.is_in_its_network(url.as_ref())) {
-            access.routing = self.own.routing.clone();
             access.known = self.own.known.fork();
         }
         access

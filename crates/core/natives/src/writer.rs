@@ -12,7 +12,7 @@ use agencysh_runtime::random::current_seed;
 use serde_json::json;
 
 use crate::FailureNotes;
-use crate::arango::ArangoTarget;
+use crate::arango::data_server;
 use crate::cluster::Clusters;
 use crate::handle::{Handle, HandleDeclaration};
 
@@ -90,7 +90,7 @@ pub mod natives {
             "operations must include 'insert', because a writer changes only its own documents"
         );
 
-        let connection = run.extension::<ArangoTarget>().current(&run.control)?;
+        let connection = data_server::connection(run)?;
         let options = WriterOptions {
             other_servers: &other_coordinators(run, &connection),
             database,

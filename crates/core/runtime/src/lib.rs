@@ -100,8 +100,8 @@ pub use options::{CallOptions, check_keys};
 pub use overrides::bounded_functions::too_large;
 pub use overrides::sorting::merge_sort;
 pub use permissions::{
-    FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory, check_variable, resolve,
-    resolve_no_follow, temp_directory,
+    Destination, FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory, check_variable,
+    resolve, resolve_no_follow, temp_directory,
 };
 pub use printing::{compact, masked, pretty};
 pub use suggestion::{did_you_mean, nearest};

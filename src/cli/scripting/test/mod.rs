@@ -26,6 +26,7 @@ use crate::cli::args::project::ProjectSettings;
 use crate::cli::args::secrets;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::HostBuilder;
+use crate::host::target_choice::{RunKind, Servers};
 use crate::host::testing::{
     FileResult, FileSettings, Observer, Selection, StopReason, TestEvent, TestRun, TestRunner, TestTarget,
 };
@@ -296,10 +297,8 @@ fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) ->
 /// The exit code of a run that failed only because running servers were unreachable or rejected the credentials.
 fn connection_exit_code(options: &GlobalOptions, run: &TestRun) -> Option<ExitCode> {
     // If the test started its own servers, a lost connection is an ordinary test failure.
-    if !matches!(
-        options.connection.existing_target(),
-        Ok(Some(crate::host::Target::Running { .. }))
-    ) {
+    let choice = options.connection.choose(RunKind::Test, &[]).ok()?;
+    if !matches!(choice.servers, Servers::Endpoints(_) | Servers::Topology(_)) {
         return None;
     }
 

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use agencysh_cluster::{BackendKind, ServerOption};
 use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 
 use super::last_failed::{self, LastFailed};
 use super::paths::TestPaths;
@@ -16,6 +17,7 @@ use super::report::ReportOption;
 use crate::cli::args::options::GlobalOptions;
 use crate::cli::args::seconds::parse_seconds;
 use crate::cli::{CommandResult, UsageError};
+use crate::host::target_choice::{RunKind, Servers, TargetSetting};
 use crate::host::testing::{
     CheckNameError, FileTags, Glob, IdleClusters, LaunchOverrides, Selection, TestSettings, TestShard, TestTarget,
     validate_isolation_check,
@@ -29,8 +31,8 @@ pub(crate) struct TestArgs {
     /// Files, directories, and single tests as FILE::TEST [default: the working directory]
     pub(super) paths: Vec<PathBuf>,
     /// Where the servers run: simulated, embedded or processes [default: as in the file, or simulated]
-    #[arg(long, value_enum, value_name = "BACKEND", hide_possible_values = true)]
-    backend: Option<BackendChoice>,
+    #[arg(long, value_name = "BACKEND", value_parser = backend_parser(), hide_possible_values = true)]
+    backend: Option<BackendKind>,
     /// Start the --arangod binary as a single server
     #[arg(long)]
     single: bool,
@@ -123,80 +125,47 @@ impl TestArgs {
             return Err(UsageError::Conflict("--single", "numbers of servers"));
         }
 
-        if !connection.is_explicit() {
-            // Tests write and remove keys, so running servers must be selected explicitly, never by default.
-            if connection.has_arangosh_options && self.backend.is_none() {
-                let remedy = "--server.endpoint URL, or --embedded for servers of their own";
-                return Err(UsageError::Other(format!(
-                    "with options of arangosh, tests need {remedy}"
-                )));
-            }
-            if let Some(assignment) = connection.target_variable() {
-                let remedy = "--endpoint or --topology runs them on running servers";
-                crate::cli::output::eprintln(&format!("note: tests ignore {assignment}; {remedy}"));
-            }
-        } else if let Some(target) = connection.existing_target()? {
-            if !self.server_option.is_empty() {
-                return Err(UsageError::Conflict("--server-option", "an existing target"));
-            }
-            return match self.backend {
-                None => Ok(TestTarget::Existing(target)),
-                Some(_) => Err(UsageError::Conflict("--backend", "an existing target")),
-            };
-        }
-
-        connection.reject_routing()?;
-        Ok(TestTarget::Launched(self.launch_overrides(options)?))
-    }
-
-    /// The command-line settings for the servers that are started for each file.
-    fn launch_overrides(&self, options: &GlobalOptions) -> CommandResult<LaunchOverrides> {
-        let idle_clusters = if self.watch {
-            Some(IdleClusters::default())
-        } else {
-            None
-        };
-        Ok(LaunchOverrides {
-            backend: self.selected_backend(options)?,
-            arangod: options.connection.arangod.clone(),
-            single: self.single,
-            server_options: self.server_option.clone(),
-            idle_clusters,
-            program: None,
-        })
-    }
-
-    /// The backend that the options name or imply, if any. Fails if they contradict each other.
-    fn selected_backend(&self, options: &GlobalOptions) -> CommandResult<Option<BackendKind>> {
-        let connection = &options.connection;
-        let backend = match self.backend {
-            Some(BackendChoice::Simulated) => Some(BackendKind::Simulated),
-            Some(BackendChoice::Embedded) => Some(BackendKind::Embedded),
-            Some(BackendChoice::Processes) => Some(BackendKind::Processes),
-            None => connection.backend(),
-        };
-        if connection.backend().is_some_and(|other| Some(other) != backend) {
-            return Err(UsageError::Conflict(
-                "--backend",
-                "an option that selects another backend",
+        let mut own = Vec::new();
+        if !self.server_option.is_empty() {
+            own.push(TargetSetting::argument(
+                "--server-option",
+                Servers::Started(BackendKind::Processes),
             ));
         }
-
-        // These options only apply to server processes. They imply that backend, and conflict with the others.
-        let process_option = if connection.arangod.is_some() {
-            "--arangod"
-        } else if !self.server_option.is_empty() {
-            "--server-option"
-        } else {
-            return Ok(backend);
-        };
-        if backend.is_some_and(BackendKind::is_in_process) {
-            return Err(match self.backend {
-                Some(_) => UsageError::Needs(process_option, "--backend processes"),
-                None => UsageError::Conflict(process_option, "--simulated or --embedded"),
-            });
+        if let Some(backend) = self.backend {
+            own.push(TargetSetting::argument(
+                &format!("--backend {backend}"),
+                Servers::Started(backend),
+            ));
         }
-        Ok(backend.or(Some(BackendKind::Processes)))
+        let choice = connection.choose(RunKind::Test, &own)?;
+        let backend = match choice.servers {
+            Servers::Started(backend) => backend,
+            Servers::Missing(message) => return Err(UsageError::Other(message)),
+            _ => return Ok(TestTarget::Existing(connection.target_of(choice)?)),
+        };
+        if connection.cluster_size().is_some() {
+            // This rejects impossible numbers now, instead of skipping each file.
+            connection.target()?;
+        }
+
+        if let Some(assignment) = connection.target_variable() {
+            let remedy = "--endpoint or --topology runs them on running servers";
+            crate::cli::output::eprintln(&format!("note: tests ignore {assignment}; {remedy}"));
+        }
+        Ok(TestTarget::Launched(LaunchOverrides {
+            // A file may choose another backend than the default.
+            backend: choice.setting.map(|_| backend),
+            arangod: connection.arangod.clone(),
+            single: self.single,
+            server_options: self.server_option.clone(),
+            idle_clusters: if self.watch {
+                Some(IdleClusters::default())
+            } else {
+                None
+            },
+            program: None,
+        }))
     }
 
     /// The tests and files for `--failed`; `None` without that option.
@@ -278,14 +247,9 @@ impl TestArgs {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum BackendChoice {
-    /// In this process, in virtual time
-    Simulated,
-    /// In this process
-    Embedded,
-    /// As child processes
-    Processes,
+fn backend_parser() -> impl TypedValueParser<Value = BackendKind> {
+    PossibleValuesParser::new(["simulated", "embedded", "processes"])
+        .try_map(|name| serde_json::from_value(name.into()))
 }
 
 fn parse_check(name: &str) -> Result<String, CheckNameError> {

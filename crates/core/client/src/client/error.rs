@@ -184,7 +184,7 @@ impl ClientError {
     }
 
     /// Returns whether another attempt may succeed.
-    pub(super) fn is_temporary(&self) -> bool {
+    pub fn is_temporary(&self) -> bool {
         crate::is_temporary(self.kind(), self.status())
     }
 

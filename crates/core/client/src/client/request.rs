@@ -7,7 +7,7 @@ use percent_encoding::percent_decode_str;
 
 use super::error::bad_argument;
 use super::retry::ApiCall;
-use super::{AgencyClient, ClientError, Result, finish};
+use super::{AgencyClient, Agent, ClientError, Result, finish};
 use crate::http::{Endpoint, Identity, Response};
 
 /// An HTTP request to the agency.
@@ -44,16 +44,19 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn send_to_agent(&self, agent: &str, request: &AgencyRequest<'_>) -> Result<Response> {
-        if agent.contains("://") {
-            return self.send_once_to(
-                &Endpoint::parse(agent).map_err(bad_argument)?,
-                Identity::AnyAgent,
-                request,
-            );
-        }
         // An invalid request is reported before the agent is looked up.
         self.api_call(request)?;
-        self.send_once_to(&self.agent_endpoint(agent)?, Identity::Agent(agent.to_owned()), request)
+        if !agent.contains("://") {
+            return self.send_once_to(&self.agent_endpoint(agent)?, Identity::Agent(agent.to_owned()), request);
+        }
+
+        // Any other server would get the credentials with the question for its id.
+        let endpoint = Endpoint::parse(agent).map_err(bad_argument)?;
+        let is_at_endpoint = |member: &Agent| self.pool_endpoint(member).is_ok_and(|own| own == endpoint);
+        if !self.inner.endpoints.contains(&endpoint) && !self.agents()?.iter().any(is_at_endpoint) {
+            return Err(ClientError::UnknownAgent { id: endpoint.url() });
+        }
+        self.send_once_to(&endpoint, Identity::AnyAgent, request)
     }
 
     /// Makes a single attempt, which may take the whole timeout, and returns the response whatever its status.

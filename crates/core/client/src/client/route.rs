@@ -91,6 +91,21 @@ impl Contact {
     }
 }
 
+/// The agents at those given endpoints that the pool does not list.
+pub(super) struct GivenAgents {
+    contacts: Vec<Contact>,
+    /// One of these endpoints that has not responded.
+    silent: Option<Endpoint>,
+    /// True if the addresses in the pool do not work from here.
+    are_forwarded: bool,
+}
+
+impl GivenAgents {
+    pub(super) fn contact(&self, agent: &Agent) -> Option<&Contact> {
+        self.contacts.iter().find(|contact| contact.id() == Some(&agent.id))
+    }
+}
+
 impl AgencyClient {
     /// The first endpoint that responds as a member of the agency. The response of an agent that has not joined, or of
     /// another kind of server, counts only if no member responds.
@@ -109,7 +124,8 @@ impl AgencyClient {
             return first;
         }
 
-        let others = self.contacts_except(&self.inner.endpoints.current())?;
+        let asked = self.inner.endpoints.current();
+        let others = self.contacts_at(|endpoint| *endpoint != asked)?;
         let Some(member) = others.into_iter().find(|contact| has_complete_pool(&contact.config)) else {
             return first;
         };
@@ -117,43 +133,78 @@ impl AgencyClient {
         Ok(member)
     }
 
-    /// The agents that respond at the other given endpoints.
-    fn contacts_except(&self, asked: &Endpoint) -> Result<Vec<Contact>> {
-        let remaining = self
-            .inner
-            .options
-            .endpoints
-            .iter()
-            .filter(|endpoint| *endpoint != asked);
+    /// The agents that respond at those given endpoints that `is_wanted` accepts.
+    fn contacts_at(&self, is_wanted: impl Fn(&Endpoint) -> bool) -> Result<Vec<Contact>> {
+        let wanted = Vec::from_iter(
+            self.inner
+                .options
+                .endpoints
+                .iter()
+                .filter(|endpoint| is_wanted(endpoint)),
+        );
         let environment = self.control().environment();
-        let results = environment.map_concurrently(remaining, |endpoint| self.contact(endpoint, HEALTH_TIMEOUT));
+        let results = environment.map_concurrently(wanted, |endpoint| self.contact(endpoint, HEALTH_TIMEOUT));
         self.control().check()?;
         Ok(results.into_iter().flatten().collect())
     }
 
-    /// The agents at the given endpoints if those are forwarded ports; none if the pool's addresses can be used.
-    pub(super) fn forwarded_contacts(&self, first: &Contact) -> Result<Vec<Contact>> {
+    /// Finds out which agents the user has given at other addresses than those in the pool.
+    pub(super) fn given_agents(&self, first: &Contact) -> Result<GivenAgents> {
         let members = self.agents_in(&first.config)?;
-        let Some(member) = members.iter().find(|agent| Some(&*agent.id) == first.id()) else {
-            return Ok(Vec::new());
+        let pool = Vec::from_iter(members.iter().flat_map(|agent| self.pool_endpoint(agent)));
+        let are_forwarded = self.is_forwarded(first, &members)?;
+        let given = &self.inner.options.endpoints;
+        // A single endpoint beside a pool that works may be a load balancer, which is the address of no one agent.
+        let is_wanted = |endpoint: &Endpoint| are_forwarded || (given.len() > 1 && !pool.contains(endpoint));
+
+        let mut contacts = self.contacts_at(|endpoint| is_wanted(endpoint) && *endpoint != first.endpoint)?;
+        if is_wanted(&first.endpoint) {
+            contacts.insert(0, first.clone());
+        }
+        let is_silent =
+            |endpoint: &&Endpoint| is_wanted(endpoint) && contacts.iter().all(|contact| contact.endpoint != **endpoint);
+        let silent: Vec<&Endpoint> = given.iter().filter(is_silent).collect();
+        // With fewer addresses, one of the agents that have not responded was never asked.
+        let has_all = contacts.len() + silent.len() >= members.len();
+        Ok(GivenAgents {
+            silent: silent.first().filter(|_| has_all).map(|&endpoint| endpoint.clone()),
+            contacts,
+            are_forwarded,
+        })
+    }
+
+    /// Returns whether an agent has responded at a forwarded port, and cannot be reached at its address in the pool.
+    fn is_forwarded(&self, contact: &Contact, members: &[Agent]) -> Result<bool> {
+        let member = members.iter().find(|agent| Some(&*agent.id) == contact.id());
+        let Some(Ok(address)) = member.map(|member| self.pool_endpoint(member)) else {
+            return Ok(false);
         };
-        let Ok(address) = self.pool_endpoint(member) else {
-            return Ok(Vec::new());
-        };
-        if address == first.endpoint {
-            return Ok(Vec::new());
+        if address == contact.endpoint {
+            return Ok(false);
         }
 
         // On this machine, an internal address may belong to another agency.
         match self.contact(&address, POOL_PROBE_TIMEOUT) {
-            Ok(contact) if contact.id() == first.id() => return Ok(Vec::new()),
-            Err(error @ ClientError::Stopped(_)) => return Err(error),
-            _ => {}
+            Ok(other) => Ok(other.id() != contact.id()),
+            Err(error @ ClientError::Stopped(_)) => Err(error),
+            Err(_) => Ok(true),
         }
+    }
 
-        let mut contacts = vec![first.clone()];
-        contacts.extend(self.contacts_except(&first.endpoint)?);
-        Ok(contacts)
+    /// Returns the address at which to ask an agent: the one that was given for it, or else the one in the pool.
+    ///
+    /// # Errors
+    /// The address is invalid, or the client is not permitted to connect to it.
+    pub(super) fn address_of(&self, agent: &Agent, given: &GivenAgents) -> Result<Endpoint> {
+        if let Some(contact) = given.contact(agent) {
+            return Ok(contact.endpoint.clone());
+        }
+        let address = self.pool_endpoint(agent)?;
+        match self.http.check_host(&address) {
+            Ok(()) => Ok(address),
+            // An agent that is down cannot say that it is the one that was given.
+            Err(denied) => given.silent.clone().ok_or(denied.into()),
+        }
     }
 
     /// The error for a redirect to an unreachable address, if the cause is that `follower` is a forwarded port.
@@ -188,9 +239,10 @@ impl AgencyClient {
         })
     }
 
-    /// If the given endpoints are forwarded ports, returns the id and URL of the agent behind each.
+    /// Returns the id and URL of each agent that was given at another address than in the pool, such as a forwarded
+    /// port.
     pub fn forwarded_agents(&self) -> Result<Vec<(String, String)>> {
-        let contacts = self.forwarded_contacts(&self.first_contact()?)?;
+        let contacts = self.given_agents(&self.first_contact()?)?.contacts;
         Ok(contacts
             .iter()
             .filter_map(|contact| Some((contact.id()?.to_owned(), contact.endpoint.url())))
@@ -221,11 +273,11 @@ impl AgencyClient {
     /// endpoint. Otherwise it leads to the copy with the highest commit index.
     fn probe_from(&self, first: &Contact) -> Result<(Agents, Route)> {
         let members = self.agents_in(&first.config)?;
-        let forwarded = self.forwarded_contacts(first)?;
-        let (agents, contacts) = if forwarded.is_empty() {
-            self.probe_pool(members)?
+        let given = self.given_agents(first)?;
+        let (agents, contacts) = if given.are_forwarded {
+            (agents_behind(&given.contacts, members), given.contacts)
         } else {
-            (agents_behind(&forwarded, members), forwarded)
+            self.probe_pool(members, &given)?
         };
 
         let leader = contacts
@@ -246,14 +298,14 @@ impl AgencyClient {
         Ok((agents, route))
     }
 
-    /// Asks each member at its address in the pool. Returns the states of all, and the contacts of those that have
+    /// Asks each member at its address. Returns the states of all, and the contacts of those that have
     /// responded with the expected id.
-    fn probe_pool(&self, members: Vec<Agent>) -> Result<(Agents, Vec<Contact>)> {
+    fn probe_pool(&self, members: Vec<Agent>, given: &GivenAgents) -> Result<(Agents, Vec<Contact>)> {
         let mut states = Vec::new();
         let mut contacts = Vec::new();
-        for health in self.health_of(members, &[])?.agents {
+        for health in self.health_of(members, given)?.agents {
             if own_id(&health.config) == Some(&health.agent.id)
-                && let Ok(endpoint) = self.pool_endpoint(&health.agent)
+                && let Ok(endpoint) = self.address_of(&health.agent, given)
             {
                 contacts.push(Contact {
                     endpoint,
@@ -276,11 +328,19 @@ impl AgencyClient {
     }
 
     /// The agents in a coordinator's report of the cluster's health; `not_an_agent` is the error for other servers.
-    fn agents_of_coordinator(&self, not_an_agent: ClientError) -> Result<Agents> {
+    pub(super) fn agents_of_coordinator(&self, not_an_agent: ClientError) -> Result<Agents> {
         let call = ApiCall::get_within(COORDINATOR_HEALTH_PATH, COORDINATOR_HEALTH_TIMEOUT);
         let report = match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
             Ok(response) => response.json()?,
             Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
+            // A DB-server or a single server refuses this request.
+            Err(ClientError::Rejected { status: 400 | 403, .. })
+                if self
+                    .server_report(ROLE_PATH)
+                    .is_ok_and(|server| server["role"] != "COORDINATOR") =>
+            {
+                return Err(not_an_agent);
+            }
             Err(error @ ClientError::Stopped(_)) => return Err(error),
             // The tree may still be available. If it is not, the request for it will report why.
             Err(_) => Json::Null,

@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::retry::{ApiCall, AttemptError};
-use super::route::Contact;
+use super::route::{Contact, GivenAgents};
 use super::{AgencyClient, ClientError, Result, finish};
 use crate::agent_config::{Agent, CONFIG_PATH, MAX_AGENTS, leader_id, own_id, parse_agents};
 use crate::http::{Endpoint, HttpError, Identity, Response};
@@ -123,23 +123,21 @@ impl AgencyClient {
         let endpoints = &self.inner.endpoints;
         let budget = self.budget();
         loop {
-            let response = finish(self.request(&ApiCall::get(CONFIG_PATH), &budget))?;
-            let config = response.json()?;
-            let leader = parse_agents(&config).into_iter().find(|agent| agent.is_leader);
-
+            let leader = match finish(self.request(&ApiCall::get(CONFIG_PATH), &budget)) {
+                Ok(response) => self.leader_named_by(
+                    &Contact {
+                        config: response.json()?,
+                        endpoint: response.endpoint,
+                    },
+                    budget.remaining(),
+                )?,
+                Err(error) => {
+                    let reported = self.health_at_coordinator(error)?.agents.into_iter();
+                    reported.map(|member| member.agent).find(|agent| agent.is_leader)
+                }
+            };
             if let Some(leader) = leader {
-                // If this agent is the leader, keep the endpoint at which it responded, which may be a forwarded port.
-                if own_id(&config) == Some(&leader.id) {
-                    self.log_leader(&response.endpoint);
-                    return Ok(leader);
-                }
-                if let Ok(endpoint) = self.pool_endpoint(&leader)
-                    && self.confirms_leadership(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
-                {
-                    self.log_leader(&endpoint);
-                    self.adopt(endpoint);
-                    return Ok(leader);
-                }
+                return Ok(leader);
             }
 
             // This agent knows no leader, or one that does not confirm it, so the next agent is asked.
@@ -148,6 +146,33 @@ impl AgencyClient {
                 return Err(self.give_up(AttemptError::NoLeader(None), &budget));
             }
         }
+    }
+
+    /// Returns the leader that an agent knows, if that one confirms it within `timeout`.
+    fn leader_named_by(&self, contact: &Contact, timeout: Duration) -> Result<Option<Agent>> {
+        let Some(leader) = parse_agents(&contact.config).into_iter().find(|agent| agent.is_leader) else {
+            return Ok(None);
+        };
+        // If this agent is the leader, keep the endpoint at which it responded, which may be a forwarded port.
+        if own_id(&contact.config) == Some(&leader.id) {
+            self.log_leader(&contact.endpoint);
+            return Ok(Some(leader));
+        }
+
+        let Ok(mut endpoint) = self.pool_endpoint(&leader) else {
+            return Ok(None);
+        };
+        let given = &self.options().endpoints;
+        let may_have_other_address = given.len() > 1 && !given.contains(&endpoint);
+        if may_have_other_address || self.http.check_host(&endpoint).is_err() {
+            endpoint = self.address_of(&leader, &self.given_agents(contact)?)?;
+        }
+        if !self.confirms_leadership(&endpoint, &leader.id, HEALTH_TIMEOUT.min(timeout))? {
+            return Ok(None);
+        }
+        self.log_leader(&endpoint);
+        self.adopt(endpoint);
+        Ok(Some(leader))
     }
 
     /// Returns whether the agent at `endpoint` confirms that it leads. The others may not know yet that it has stopped.
@@ -171,7 +196,15 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn agents(&self) -> Result<Vec<Agent>> {
-        self.agents_in(&self.first_contact()?.config)
+        match self.first_contact() {
+            Ok(first) => self.agents_in(&first.config),
+            Err(error) => {
+                let reported = self.health_at_coordinator(error)?.agents.into_iter();
+                let mut agents = Vec::from_iter(reported.map(|member| member.agent));
+                agents.sort_by(|a, b| a.id.cmp(&b.id));
+                Ok(agents)
+            }
+        }
     }
 
     /// The members in a configuration. An oversized pool is rejected, because a health check takes a thread for each.
@@ -191,44 +224,64 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`] if no agent returns the members.
     pub fn health(&self) -> Result<Health> {
-        let first = self.first_contact()?;
-        self.health_of(self.agents_in(&first.config)?, &self.forwarded_contacts(&first)?)
-    }
-
-    /// Asks the members at their endpoints in the pool, except for those that have responded at a forwarded port.
-    pub(super) fn health_of(&self, members: Vec<Agent>, forwarded: &[Contact]) -> Result<Health> {
-        let environment = self.control().environment();
-        let agents = environment.map_concurrently(members, |agent| self.agent_health(agent, forwarded));
-        let mut agents = agents.into_iter().collect::<Result<Vec<_>>>()?;
-
-        let leader_id = majority_leader(&agents);
-        for member in &mut agents {
-            member.agent.is_leader = leader_id.as_ref() == Some(&member.agent.id);
+        match self.first_contact() {
+            Ok(first) => self.health_of(self.agents_in(&first.config)?, &self.given_agents(&first)?),
+            Err(error) => self.health_at_coordinator(error),
         }
-        let healthy = leader_id.is_some() && agents.iter().all(|member| member.leader_id == leader_id);
-        Ok(Health {
-            healthy,
-            leader_id,
-            agents,
-        })
     }
 
-    /// Checks one agent. A failure to reach it is part of the result; only a stopped run is an error.
-    fn agent_health(&self, agent: Agent, forwarded: &[Contact]) -> Result<AgentHealth> {
-        let config = match forwarded.iter().find(|contact| contact.id() == Some(&agent.id)) {
+    /// Returns a coordinator's report on the agents, if `error` says that the endpoint is not an agent itself.
+    fn health_at_coordinator(&self, error: ClientError) -> Result<Health> {
+        if !matches!(error, ClientError::NotAnAgent { .. }) {
+            return Err(error);
+        }
+        let reported = self.agents_of_coordinator(error)?.agents;
+        if reported.is_empty() {
+            return Err(self.give_up(AttemptError::NoLeader(None), &self.budget()));
+        }
+
+        let agents = reported.into_iter().map(|state| AgentHealth {
+            agent: Agent {
+                id: state.id,
+                endpoint: state.endpoint,
+                is_leader: state.leading,
+            },
+            reachable: state.reachable,
+            leader_id: state.leader_id,
+            term: None,
+            commit_index: None,
+            error: state.error,
+            config: Value::Null,
+        });
+        Ok(Health::of(agents.collect()))
+    }
+
+    /// Asks the members that have not responded at a given endpoint already.
+    pub(super) fn health_of(&self, members: Vec<Agent>, given: &GivenAgents) -> Result<Health> {
+        let environment = self.control().environment();
+        let agents = environment.map_concurrently(members, |agent| self.agent_health(agent, given));
+        Ok(Health::of(agents.into_iter().collect::<Result<_>>()?))
+    }
+
+    /// Checks one agent. A failure to reach it is part of the result; a stopped run and a missing permission are
+    /// errors.
+    fn agent_health(&self, agent: Agent, given: &GivenAgents) -> Result<AgentHealth> {
+        let config = match given.contact(&agent) {
             Some(contact) => Ok(contact.config.clone()),
             None => {
                 let call = ApiCall {
                     recipient: Identity::Agent(agent.id.clone()),
                     ..ApiCall::get_within(CONFIG_PATH, HEALTH_TIMEOUT)
                 };
-                self.pool_endpoint(&agent)
+                self.address_of(&agent, given)
                     .and_then(|endpoint| finish(self.request_agent(&endpoint, &call))?.json())
             }
         };
 
         let (config, error) = match config {
-            Err(ClientError::Stopped(stop)) => return Err(stop.into()),
+            Err(error @ (ClientError::Stopped(_) | ClientError::Http(HttpError::HostNotAllowed { .. }))) => {
+                return Err(error);
+            }
             Err(error) => (Value::Null, Some(error.to_string())),
             Ok(config) => (config, None),
         };
@@ -244,10 +297,11 @@ impl AgencyClient {
     }
 
     pub(super) fn agent_endpoint(&self, id: &str) -> Result<Endpoint> {
-        let agents = self.agents()?;
+        let first = self.first_contact()?;
+        let agents = self.agents_in(&first.config)?;
         let agent = agents.iter().find(|agent| agent.id == id);
         let agent = agent.ok_or_else(|| ClientError::UnknownAgent { id: id.to_owned() })?;
-        self.pool_endpoint(agent)
+        self.address_of(agent, &self.given_agents(&first)?)
     }
 
     /// Endpoint of an agent in the agency's pool. Unix sockets must be among the configured endpoints.
@@ -263,6 +317,21 @@ impl AgencyClient {
             return Err(invalid("a Unix socket that is not among the configured endpoints"));
         }
         Ok(endpoint)
+    }
+}
+
+impl Health {
+    fn of(mut agents: Vec<AgentHealth>) -> Self {
+        let leader_id = majority_leader(&agents);
+        for member in &mut agents {
+            member.agent.is_leader = leader_id.as_ref() == Some(&member.agent.id);
+        }
+        let healthy = leader_id.is_some() && agents.iter().all(|member| member.leader_id == leader_id);
+        Self {
+            healthy,
+            leader_id,
+            agents,
+        }
     }
 }
 

@@ -74,6 +74,11 @@ impl Connection {
         &self.options.endpoint
     }
 
+    /// See [`ConnectionOptions::may_be_agent`].
+    pub fn may_be_agent(&self) -> bool {
+        self.options.may_be_agent
+    }
+
     /// The certificates that the connection trusts and presents.
     pub fn tls(&self) -> &TlsOptions {
         &self.options.access.tls
@@ -185,6 +190,10 @@ impl Connection {
         };
         let path = with_database(database, VERSION_PATH);
         let response = self.send(ServerRequest::new("GET", path), settings, control)?;
+        if let Some(text) = response.diversion() {
+            let status = response.status;
+            return Err(ConnectionError::Rejected { status, text });
+        }
         if response.status != 200 {
             return Err(ConnectionError::Rejected {
                 status: response.status,
@@ -289,6 +298,8 @@ pub struct ConnectionOptions {
     pub endpoint: Endpoint,
     /// Database of paths without `/_db/`.
     pub database: String,
+    /// False if the server is known to be a coordinator or a single server.
+    pub may_be_agent: bool,
     /// The credentials, trust settings and route.
     pub access: ServerAccess,
     /// Servers that may be contacted, even after redirects; `None` means all.
@@ -303,6 +314,7 @@ impl ConnectionOptions {
             configured_address: endpoint.to_string(),
             endpoint,
             database: SYSTEM_DATABASE.to_owned(),
+            may_be_agent: true,
             access: ServerAccess::default(),
             hosts: None,
         }

@@ -45,6 +45,13 @@ pub struct ServerRequest {
 }
 
 impl ServerRequest {
+    /// Returns its method, path and headers.
+    pub fn head(&self) -> crate::http::Request {
+        let mut head = crate::http::Request::new(self.method, &self.path);
+        head.headers.clone_from(&self.headers);
+        head
+    }
+
     /// A request without body; the path may have a query and begin with `/_db/NAME`.
     pub fn new(method: &'static str, path: impl Into<String>) -> Self {
         Self {
@@ -225,6 +232,27 @@ impl ServerResponse {
     /// Returns whether the status is 400 or higher.
     pub fn is_error(&self) -> bool {
         self.status >= 400
+    }
+
+    /// Describes a redirect or a web page, with which a gateway has answered a request for ArangoDB's API.
+    pub fn diversion(&self) -> Option<String> {
+        let header = |name: &str| {
+            self.headers
+                .iter()
+                .find(|(known, _)| known.as_str() == name)
+                .map(|(_, value)| value.as_str())
+        };
+        let is_page = header("content-type").is_some_and(|media_type| media_type.contains("html"));
+        let answer = match self.status {
+            200..300 if is_page => "a web page, such as one for signing in".to_owned(),
+            // Not Modified is a regular answer to a conditional request.
+            300..400 if self.status != 304 => format!("a redirect to '{}'", header("location").unwrap_or_default()),
+            _ => return None,
+        };
+        Some(format!(
+            "the response (status {}) is {answer}; check the scheme of the endpoint, and the gateway there",
+            self.status
+        ))
     }
 
     /// `errorNum` of the body, else the status.

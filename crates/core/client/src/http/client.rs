@@ -114,6 +114,17 @@ impl HttpClient {
         recorded(request, control, |request| self.transfer(request, control, sink))
     }
 
+    /// Opens a TCP connection to a server by the client's route and within its timeout, and closes it again.
+    ///
+    /// # Errors
+    /// [`HttpError`].
+    pub fn try_connect(&self, endpoint: &Endpoint, control: &RunControl) -> Result<()> {
+        self.check_host(endpoint)?;
+        let request = Request::new("GET", endpoint.url());
+        let _current = current_request::enter(self.deadline_for(&request, control)?.describe(&request, endpoint));
+        self.dialer.open(endpoint).map(drop)
+    }
+
     /// Sends a request, follows its redirects, and receives the last response.
     fn transfer<'s>(
         &self,
@@ -317,8 +328,8 @@ impl HttpClient {
         Ok(())
     }
 
-    /// Checks that the request may go to this server, with its credentials.
-    fn check_allowed(&self, request: &Request, endpoint: &Endpoint) -> Result<()> {
+    /// Checks that the client may connect to this server.
+    pub(crate) fn check_host(&self, endpoint: &Endpoint) -> Result<()> {
         if let Some(hosts) = &self.options.hosts
             && !hosts.contains_endpoint(endpoint)
         {
@@ -326,7 +337,12 @@ impl HttpClient {
                 endpoint: endpoint.to_string(),
             });
         }
+        Ok(())
+    }
 
+    /// Checks that the request may go to this server, with its credentials.
+    fn check_allowed(&self, request: &Request, endpoint: &Endpoint) -> Result<()> {
+        self.check_host(endpoint)?;
         if request.auth.is_some() && !self.may_authenticate_to(endpoint) {
             return Err(HttpError::PlaintextAuth {
                 endpoint: endpoint.to_string(),
@@ -349,18 +365,8 @@ impl HttpClient {
         time: RequestDeadline<'_>,
         sink: &mut SinkForStatus<'_, '_>,
     ) -> Result<Option<Response>> {
-        let RequestDeadline { control, start, end } = time;
-        let connect_timeout = request.connect_timeout.unwrap_or(MAX_TIMEOUT).min(MAX_TIMEOUT);
-        let _current = current_request::enter(CurrentRequest {
-            control: control.clone(),
-            endpoint: connection.endpoint.clone(),
-            start,
-            end,
-            connect_end: end.min(start + connect_timeout),
-            idle_timeout: request.idle_timeout,
-            last_progress: start,
-            first_byte: None,
-        });
+        let control = time.control;
+        let _current = current_request::enter(time.describe(request, &connection.endpoint));
 
         let head = head_of(request, &connection.endpoint)?;
         let response = if let Some(simulation) = crate::simulation::network(control) {
@@ -397,6 +403,22 @@ struct RequestDeadline<'a> {
 impl RequestDeadline<'_> {
     fn now(self) -> Instant {
         self.control.environment().now()
+    }
+
+    /// Describes an exchange for the transport.
+    fn describe(self, request: &Request, endpoint: &Endpoint) -> CurrentRequest {
+        let RequestDeadline { control, start, end } = self;
+        let connect_timeout = request.connect_timeout.unwrap_or(MAX_TIMEOUT).min(MAX_TIMEOUT);
+        CurrentRequest {
+            control: control.clone(),
+            endpoint: endpoint.clone(),
+            start,
+            end,
+            connect_end: end.min(start + connect_timeout),
+            idle_timeout: request.idle_timeout,
+            last_progress: start,
+            first_byte: None,
+        }
     }
 
     /// The same deadline counted from now, which gives the next exchange a full connect timeout.

@@ -31,7 +31,7 @@ const CONNECTION_ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 /// Opens connections with the settings of a client.
 #[derive(Debug)]
 pub(super) struct Dialer {
-    routing: Routing,
+    pub(super) routing: Routing,
     tls: Arc<ClientConfig>,
 }
 
@@ -58,7 +58,11 @@ impl Dialer {
     }
 
     /// Opens the unencrypted connection, by way of a mapped address or a proxy if the routing says so.
-    fn open(&self, endpoint: &Endpoint) -> Result<PollingTransport> {
+    pub(super) fn open(&self, endpoint: &Endpoint) -> Result<PollingTransport> {
+        if let Some(proxy) = self.routing.forwarding_proxy(endpoint)? {
+            return connect(&proxy.host, proxy.port).map_err(|error| blame_proxy(&proxy, error));
+        }
+
         match endpoint {
             Endpoint::Unix { path } => {
                 if let Some(proxy) = self.routing.proxy() {
@@ -82,15 +86,7 @@ impl Dialer {
 
 /// Connects through a proxy. Every error names it.
 fn tunnel(proxy: &Proxy, host: &str, port: u16) -> Result<PollingTransport> {
-    let failure = |reason: &str| connect_error(Error::other(format!("the proxy {proxy} {reason}")));
-    let name_proxy = |error| match error {
-        HttpError::Unreachable { source, .. } | HttpError::Resolve { source, .. } => {
-            failure(&format!("cannot be reached: {source}"))
-        }
-        HttpError::Timeout { .. } => failure("has not opened a tunnel in time"),
-        other => other,
-    };
-
+    let name_proxy = |error| blame_proxy(proxy, error);
     let mut transport = connect(&proxy.host, proxy.port).map_err(name_proxy)?;
     match proxy.open_tunnel(&mut transport.handshake_stream(), host, port) {
         Ok(()) => Ok(transport),
@@ -98,9 +94,23 @@ fn tunnel(proxy: &Proxy, host: &str, port: u16) -> Result<PollingTransport> {
         Err(error) => {
             // A timeout or a stop also ends the handshake with an error, and is then the real cause.
             current_request::remaining(HttpPhase::Connect).map_err(name_proxy)?;
-            Err(failure(&error.to_string()))
+            Err(proxy_failure(proxy, &error.to_string()))
         }
     }
+}
+
+fn blame_proxy(proxy: &Proxy, error: HttpError) -> HttpError {
+    match error {
+        HttpError::Unreachable { source, .. } | HttpError::Resolve { source, .. } => {
+            proxy_failure(proxy, &format!("cannot be reached: {source}"))
+        }
+        HttpError::Timeout { .. } => proxy_failure(proxy, "has not opened a tunnel in time"),
+        other => other,
+    }
+}
+
+fn proxy_failure(proxy: &Proxy, reason: &str) -> HttpError {
+    connect_error(Error::other(format!("the proxy {proxy} {reason}")))
 }
 
 fn refusal(proxy: &Proxy, reason: String) -> HttpError {

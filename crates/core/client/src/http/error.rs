@@ -141,7 +141,8 @@ pub enum HttpError {
 fn refusal(status: u16) -> String {
     match status {
         200 => "its response has no id".to_owned(),
-        401 | 403 => format!("it rejects the credentials (status {status}); agents and DB-servers need the JWT secret"),
+        403 => "it forbids the request for its id (status 403); a hardened server needs an administrator".to_owned(),
+        401 => format!("it rejects the credentials (status {status}); agents and DB-servers need the JWT secret"),
         _ => format!("it responds to the request for its id with status {status}"),
     }
 }

@@ -27,7 +27,7 @@ impl Default for HttpOptions {
         Self {
             timeout: Duration::from_secs(10),
             tls: TlsOptions::default(),
-            routing: Routing::Direct,
+            routing: Routing::default(),
             known: KnownServers::default(),
             hosts: None,
             plaintext_auth: None,

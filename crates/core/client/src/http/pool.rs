@@ -15,7 +15,7 @@ use ureq::{Agent, http};
 use super::connect::Dialer;
 use super::http2::Http2Connection;
 use super::identity::ShownIdentity;
-use super::{Endpoint, UreqResult};
+use super::{Endpoint, Proxy, UreqResult, to_ureq_error};
 
 /// Idle connections are closed after this time.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
@@ -82,14 +82,25 @@ impl PooledConnection {
     pub(super) fn send(
         &mut self,
         dialer: &Dialer,
-        head: http::Request<()>,
+        mut head: http::Request<()>,
         body: &[u8],
     ) -> UreqResult<Option<http::Response<ureq::Body>>> {
+        let forwarding = dialer.routing.forwarding_proxy(&self.endpoint).map_err(to_ureq_error)?;
+        if let Some(credentials) = forwarding.as_ref().and_then(Proxy::authorization) {
+            let value = http::HeaderValue::try_from(credentials).map_err(http::Error::from)?;
+            head.headers_mut().insert(http::header::PROXY_AUTHORIZATION, value);
+        }
+
         let protocol = match self.protocol.take() {
             Some(Protocol::Http2(connection)) if !connection.is_reusable() => return Ok(None),
             Some(protocol) => protocol,
             None if self.endpoint.is_http2() => Protocol::Http2(Http2Connection::new(dialer.dial(&self.endpoint)?)?),
-            None => Protocol::Http1(agent_for(dialer.dial(&self.endpoint)?)),
+            None => {
+                let proxy = forwarding
+                    .map(|proxy| ureq::Proxy::new(&proxy.to_string()))
+                    .transpose()?;
+                Protocol::Http1(agent_for(dialer.dial(&self.endpoint)?, proxy))
+            }
         };
 
         let has_body = !body.is_empty() || matches!(head.method().as_str(), "POST" | "PUT" | "PATCH");
@@ -107,13 +118,14 @@ impl PooledConnection {
 }
 
 /// Wraps an open connection in a ureq `Agent`, which is ureq's HTTP client and has nothing to do with the agency.
-fn agent_for(transport: Box<dyn Transport>) -> Agent {
+/// If the connection leads to a forwarding `proxy`, ureq sends whole URLs instead of paths.
+fn agent_for(transport: Box<dyn Transport>, proxy: Option<ureq::Proxy>) -> Agent {
     let config = Config::builder()
         .http_status_as_error(false)
         // The client follows redirects itself, so that it can check each target.
         .max_redirects(0)
         .max_redirects_will_error(false)
-        .proxy(None)
+        .proxy(proxy)
         .max_idle_age(MAX_IDLE_TIME)
         .build();
     Agent::with_parts(config, SingleConnector(Mutex::new(Some(transport))), NoResolver)

@@ -69,6 +69,16 @@ impl Proxy {
         }
     }
 
+    pub(super) fn speaks_http(&self) -> bool {
+        self.protocol == ProxyProtocol::Connect
+    }
+
+    /// The value of the header `Proxy-Authorization`.
+    pub(super) fn authorization(&self) -> Option<String> {
+        let (username, password) = self.login.clone()?;
+        Some(Auth::Basic { username, password }.header_value())
+    }
+
     fn login_error(&self) -> TunnelError {
         match self.login {
             Some(_) => refused("rejects the user name or the password"),
@@ -78,8 +88,7 @@ impl Proxy {
 
     fn http_connect(&self, stream: &mut (impl Read + Write), host: &str, port: u16) -> Result<(), TunnelError> {
         let mut request = format!("CONNECT {host}:{port} HTTP/1.1\r\nHost: {host}:{port}\r\n");
-        if let Some((username, password)) = self.login.clone() {
-            let credentials = Auth::Basic { username, password }.header_value();
+        if let Some(credentials) = self.authorization() {
             request.push_str(&format!("Proxy-Authorization: {credentials}\r\n"));
         }
         request.push_str("\r\n");

@@ -7,53 +7,62 @@ use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
 use super::endpoint::parse_address;
-use super::{HttpError, Proxy, Result};
+use super::{Endpoint, HttpError, Proxy, Result};
 
 /// How a client reaches servers. By default, it connects directly to the address in the URL.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Routing {
-    /// Connections go to the address in the URL.
-    #[default]
-    Direct,
-    /// The variables `http_proxy`, `https_proxy`, `all_proxy` and `no_proxy` apply, except to loopback addresses.
-    Environment,
-    /// The route that the user has given for the target. It has no exceptions.
-    Custom {
-        /// The proxy of all connections.
-        proxy: Option<Proxy>,
-        /// The first of these that matches replaces the address, also in the request to the proxy.
-        connect_to: Vec<ConnectTo>,
-    },
+pub struct Routing {
+    /// The proxy of all connections.
+    proxy: Option<Proxy>,
+    /// The first of these that matches replaces the address, also in the request to the proxy.
+    connect_to: Vec<ConnectTo>,
+    /// Without `proxy`, the variables `http_proxy`, `https_proxy`, `all_proxy` and `no_proxy` apply, except to loopback
+    /// addresses.
+    pub uses_variables: bool,
+    /// An HTTP proxy forwards requests without TLS, instead of opening a tunnel. The id that a server has shown then
+    /// says nothing about the next request, so this is not for the servers of a cluster.
+    pub allows_forwarding: bool,
 }
 
 impl Routing {
-    /// The route of a target, which is direct unless one of the two is given.
+    /// The route of a run, which is direct unless one of the two is given.
     pub fn new(proxy: Option<Proxy>, connect_to: Vec<ConnectTo>) -> Self {
-        if proxy.is_none() && connect_to.is_empty() {
-            return Self::Direct;
+        Self {
+            proxy,
+            connect_to,
+            ..Self::default()
         }
-        Self::Custom { proxy, connect_to }
     }
 
     /// Returns whether the user has given a proxy or mapped an address.
     pub fn is_custom(&self) -> bool {
-        matches!(self, Self::Custom { .. })
+        self.proxy.is_some() || !self.connect_to.is_empty()
     }
 
     /// The proxy that the user has given.
     pub fn proxy(&self) -> Option<&Proxy> {
-        match self {
-            Self::Custom { proxy, .. } => proxy.as_ref(),
-            Self::Direct | Self::Environment => None,
-        }
+        self.proxy.as_ref()
     }
 
     /// The addresses that the user has mapped.
     pub fn connect_to(&self) -> &[ConnectTo] {
-        match self {
-            Self::Custom { connect_to, .. } => connect_to,
-            Self::Direct | Self::Environment => &[],
+        &self.connect_to
+    }
+
+    /// The proxy that gets the requests for this server without a tunnel (RFC 9112 §3.2.2).
+    pub(super) fn forwarding_proxy(&self, endpoint: &Endpoint) -> Result<Option<Proxy>> {
+        let Endpoint::Tcp {
+            host, port, tls: false, ..
+        } = endpoint
+        else {
+            return Ok(None);
+        };
+        // A forwarded request names the server of its URL, and so would not reach a mapped address.
+        let is_mapped = self.address(host, *port) != (host, *port);
+        if !self.allows_forwarding || endpoint.is_http2() || is_mapped {
+            return Ok(None);
         }
+        Ok(self.proxy_for(host, *port, false)?.filter(Proxy::speaks_http))
     }
 
     /// The host and port to connect to in place of these.
@@ -66,7 +75,7 @@ impl Routing {
 
     /// The proxy for a connection to this server.
     pub(super) fn proxy_for(&self, host: &str, port: u16, is_tls: bool) -> Result<Option<Proxy>> {
-        if *self != Self::Environment {
+        if self.proxy.is_some() || !self.uses_variables {
             return Ok(self.proxy().cloned());
         }
 

@@ -5,16 +5,19 @@
 //! stopped, and waiting until it is ready after a restart.
 
 use std::error::Error;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::http::Endpoint;
+use agencysh_client::{ClientAuth, ClientOptions, Discovery};
 use agencysh_control::RunControl;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::probe::HarnessProbe;
-use super::{Attachment, ServerOwner};
+use super::{Attached, ClusterDescription, ServerOwner};
 use crate::server::FIRST_PSEUDO_PID;
-use crate::{Action, Capabilities, Cluster, ClusterError, Result, Server, State};
+use crate::{Action, Capabilities, Cluster, ClusterError, Result, Role, Server, State};
 
 /// The servers get pseudo process ids, so that JavaScript's `suspendExternal(server.pid)` reaches the harness.
 ///
@@ -41,43 +44,91 @@ pub trait ServerControl: Send + Sync {
     fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>>;
 }
 
+/// A harness without any action.
+impl ServerControl for () {
+    fn supports(&self, _action: &Action) -> bool {
+        false
+    }
+
+    fn act(&self, _server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
+        Err(format!("there is no harness that provides `{}`", action.name()).into())
+    }
+}
+
+/// Reads the servers in an object with `single`, or with any of the lists `agents`, `dbservers` and `coordinators`.
+///
+/// # Errors
+/// It has another shape.
+pub fn listed_servers(lists: &Map<String, Value>) -> Result<Vec<Server>> {
+    ClusterDescription::parse(lists)?.take_servers()
+}
+
 impl Cluster {
-    /// Attaches to servers that a harness has started, and lets `harness` perform all actions on them. They keep
-    /// running when the cluster is dropped, and [`Self::shutdown`] is refused.
+    /// Attaches to servers that a harness has started, and lets `harness` perform all actions on the `listed` ones.
+    /// They keep running when the cluster is dropped, and [`Self::shutdown`] is refused.
     ///
-    /// `servers` is an object for [`Attachment::from_description`]. Returns when each server is ready, or is one that
-    /// the agency knows to be down. `start_timeout` limits that wait, and the wait after each restart.
+    /// The other servers are found at the endpoints of `client`. Returns when each listed server is ready, or is one
+    /// that the agency knows to be down. `start_timeout` limits that wait, and the wait after each restart.
     ///
     /// # Errors
-    /// `servers` has another shape, a file cannot be read, or a server is not ready in time.
-    pub fn attach(servers: &Value, harness: impl ServerControl + 'static, start_timeout: Duration) -> Result<Self> {
-        let description = serde_json::from_value(servers.clone()).map_err(ClusterError::Description)?;
-        let mut attachment = Attachment::from_description(&description)?;
-        let access = attachment.access()?;
+    /// A server is not ready in time.
+    pub fn attach(
+        listed: Vec<Server>,
+        mut client: ClientOptions,
+        jwt_secret_file: Option<PathBuf>,
+        harness: impl ServerControl + 'static,
+        start_timeout: Duration,
+    ) -> Result<Self> {
+        for server in &listed {
+            client.access.record_given(&[Endpoint::parse(&server.url)?]);
+        }
         let control = RunControl::default();
         control.obey_cancellation(agencysh_control::OnCancel::FailCall);
+        let mut attached = Attached {
+            servers: listed,
+            owner: None,
+            launch: None,
+            jwt_secret_file,
+            access: client.access.clone(),
+            client: Some(client.clone()),
+        };
 
-        // The probe only sends requests, so it gets a cluster without an owner. The real one is attached below, once
-        // the ids of the servers are known.
-        let probe = HarnessProbe::new(
-            attachment.clone().attach(access.clone(), control.clone()),
-            start_timeout,
-        );
-        let down = probe.wait_for_start(&mut attachment.servers)?;
-        for (server, pid) in attachment.servers.iter_mut().zip(FIRST_PID..) {
+        // The probe only sends requests, so it gets a cluster without an owner.
+        let probe = HarnessProbe::new(Self::new(Arc::new(attached.clone()), control.clone()), start_timeout);
+        let servers = &mut attached.servers;
+        let has_role = |role| servers.iter().any(|server| server.role == role);
+        let is_single = has_role(Role::Single);
+        // Agents and DB-servers have no users.
+        let can_ask_each =
+            is_single || (has_role(Role::Agent) && !matches!(client.access.auth, ClientAuth::Basic { .. }));
+        let mut down = if can_ask_each {
+            probe.wait_for_start(servers)?
+        } else {
+            Vec::new()
+        };
+        for (server, pid) in servers.iter_mut().zip(FIRST_PID..) {
             server.pid = Some(pid);
         }
 
-        attachment.owner = Some(Arc::new(HarnessServers {
+        if !can_ask_each || (!is_single && client.discovery != Discovery::Off) {
+            let (found, endpoints) = probe.discover()?;
+            if !can_ask_each {
+                client.endpoints = endpoints;
+            }
+            down.extend(probe.add_unlisted(servers, found)?);
+        }
+
+        attached.client = Some(client);
+        attached.owner = Some(Arc::new(HarnessServers {
             actions: Action::BASIC
                 .into_iter()
                 .filter(|action| harness.supports(action))
                 .collect(),
             harness: Box::new(harness),
-            servers: attachment.servers.clone(),
+            servers: attached.servers.clone(),
             probe,
         }));
-        let cluster = attachment.attach(access, control);
+        let cluster = Self::new(Arc::new(attached), control);
         // Servers that were down from the beginning must not be reported as missing later.
         agencysh_os::lock(&cluster.taken_down).extend(down);
         Ok(cluster)
@@ -161,6 +212,13 @@ impl ServerOwner for HarnessServers {
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
         control.check()?;
         let server = self.find(server)?;
+        // Only a listed server has a process id. To the harness, a name that we have made up may mean another server.
+        if server.pid.is_none() {
+            return Err(ClusterError::NotOurs(format!(
+                "the harness has not listed {}: pass its endpoint to `attach`",
+                server.name
+            )));
+        }
         let probe = self.probe.with_control(control);
         match action {
             Action::Stop => self.stop(&server, &probe),

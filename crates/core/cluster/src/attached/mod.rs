@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{ClientAuth, JwtSecret};
+use agencysh_client::{ClientAuth, ClientOptions, JwtSecret};
 use agencysh_control::RunControl;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -26,7 +26,7 @@ use crate::{
     Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, TopologyLaunch,
 };
 
-pub use harness::ServerControl;
+pub use harness::{ServerControl, listed_servers};
 
 /// The owner of the servers, which performs actions on them. See [`Backend`] for the meaning of the methods.
 trait ServerOwner: Send + Sync {
@@ -74,16 +74,24 @@ struct ClusterDescription {
 }
 
 impl ClusterDescription {
-    /// Checks that this describes either a cluster with agents, or a single server on its own.
-    fn check_roles(&self) -> Result<()> {
-        let invalid = |message: &str| Err(ClusterError::InvalidArgument(message.to_owned()));
-        if self.single.is_none() && self.agents.is_empty() {
-            return invalid("a cluster has at least one agent: give `agents`, or `single` for a single server");
+    fn parse(description: &Map<String, Value>) -> Result<Self> {
+        serde_json::from_value(description.clone().into()).map_err(ClusterError::Description)
+    }
+
+    /// Removes the servers, the agents first.
+    fn take_servers(&mut self) -> Result<Vec<Server>> {
+        let mut servers = Vec::new();
+        add_servers(&mut servers, Role::Agent, std::mem::take(&mut self.agents))?;
+        add_servers(&mut servers, Role::DbServer, std::mem::take(&mut self.dbservers))?;
+        add_servers(&mut servers, Role::Coordinator, std::mem::take(&mut self.coordinators))?;
+
+        match self.single.take() {
+            None => Ok(servers),
+            Some(single) if servers.is_empty() => Ok(vec![single.into_server(Role::Single, 1)?]),
+            Some(_) => Err(ClusterError::InvalidArgument(
+                "a single server belongs to no cluster: give `single` without any other servers".to_owned(),
+            )),
         }
-        if self.single.is_some() && self.agents.len() + self.dbservers.len() + self.coordinators.len() > 0 {
-            return invalid("a single server belongs to no cluster: give `single` without any other servers");
-        }
-        Ok(())
     }
 
     /// Returns the secret or token that the description itself contains. A secret file is not read here.
@@ -172,18 +180,13 @@ impl Attachment {
     /// # Errors
     /// It has another shape, or the secret is invalid.
     pub fn from_description(description: &Map<String, Value>) -> Result<Self> {
-        let description: ClusterDescription =
-            serde_json::from_value(description.clone().into()).map_err(ClusterError::Description)?;
-        description.check_roles()?;
-        let auth = description.inline_auth()?;
-
-        let mut servers: Vec<Server> = Vec::new();
-        if let Some(single) = description.single {
-            servers.push(single.into_server(Role::Single, 1)?);
+        let mut description = ClusterDescription::parse(description)?;
+        if description.single.is_none() && description.agents.is_empty() {
+            let message = "a cluster has at least one agent: give `agents`, or `single` for a single server";
+            return Err(ClusterError::InvalidArgument(message.to_owned()));
         }
-        add_servers(&mut servers, Role::Agent, description.agents)?;
-        add_servers(&mut servers, Role::DbServer, description.dbservers)?;
-        add_servers(&mut servers, Role::Coordinator, description.coordinators)?;
+        let servers = description.take_servers()?;
+        let auth = description.inline_auth()?;
 
         Ok(Self {
             servers,
@@ -222,18 +225,22 @@ impl Attachment {
             launch: self.launch,
             jwt_secret_file: self.jwt_secret_file,
             access,
+            client: None,
         };
         Cluster::new(Arc::new(attached), control)
     }
 }
 
 /// The backend. It passes actions on to the owner, and falls back to the initial list of servers if there is none.
+#[derive(Clone)]
 struct Attached {
     servers: Vec<Server>,
     owner: Option<Arc<dyn ServerOwner>>,
     launch: Option<TopologyLaunch>,
     jwt_secret_file: Option<PathBuf>,
     access: ServerAccess,
+    /// See [`Backend::client_options`]. Its endpoints are those of coordinators if the agents cannot be used.
+    client: Option<ClientOptions>,
 }
 
 impl Attached {
@@ -300,7 +307,14 @@ impl Backend for Attached {
 
     /// Does not ask the owner, because the agents may have outlived their `cluster up`.
     fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
-        Ok(agent_urls(&self.servers))
+        Ok(match &self.client {
+            Some(client) => client.endpoints.iter().map(Endpoint::url).collect(),
+            None => agent_urls(&self.servers),
+        })
+    }
+
+    fn client_options(&self) -> Option<ClientOptions> {
+        self.client.clone()
     }
 
     fn check_action(&self, action: &Action) -> Result<()> {

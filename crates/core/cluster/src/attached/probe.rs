@@ -84,6 +84,63 @@ impl HarnessProbe {
         Ok(down)
     }
 
+    /// Waits until the deployment lists its servers. Returns them, and the endpoints at which its agency can be read.
+    pub(super) fn discover(&self) -> Result<(Vec<Server>, Vec<Endpoint>)> {
+        let start = Instant::now();
+        let attempt = || -> Result<_> {
+            let cluster = Cluster::discover(self.agency()?)?;
+            let endpoints: Result<_, _> = cluster.agent_urls()?.iter().map(|url| Endpoint::parse(url)).collect();
+            Ok((cluster.servers()?, endpoints?))
+        };
+        loop {
+            match attempt() {
+                Err(ClusterError::Agency(error)) if error.is_temporary() && start.elapsed() < self.timeout => {
+                    self.cluster.control().sleep(POLL_INTERVAL)?;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    /// Adds those of the `found` servers that the harness has not listed. Returns the names of those that are down.
+    pub(super) fn add_unlisted(&self, servers: &mut Vec<Server>, found: Vec<Server>) -> Result<Vec<String>> {
+        let start = Instant::now();
+        for server in servers.iter_mut().filter(|server| server.id.is_none()) {
+            server.id = match found.iter().find(|other| other.url == server.url) {
+                Some(same) => same.id.clone(),
+                None => Some(self.wait(server, start, || self.request_id(server))?),
+            };
+        }
+
+        let mut down = Vec::new();
+        for mut server in found {
+            // A server that has been shut down has no address.
+            if server.url.is_empty() || servers.iter().any(|listed| listed.id == server.id) {
+                continue;
+            }
+            let mut number = 0;
+            while servers
+                .iter()
+                .any(|other| other.name.eq_ignore_ascii_case(&server.name))
+            {
+                number += 1;
+                server.name = format!("{}{number}", server.role);
+            }
+
+            // The credentials of a cluster with TLS must not go to an address without it.
+            let access = self.cluster.backend().access()?;
+            if access.known.given().iter().any(Endpoint::is_tls) && !Endpoint::parse(&server.url)?.is_tls() {
+                continue;
+            }
+            if self.cluster.observe(server.clone())?.state.is_down() {
+                down.push(server.name.clone());
+            }
+            servers.push(server);
+        }
+        servers.sort_by_key(|server| server.role);
+        Ok(down)
+    }
+
     /// Asks a server for its id, and falls back to the agency in case the server is down.
     fn identify(&self, agency: &AgencyClient, server: &Server, is_supervised: bool) -> Readiness<Identified> {
         match self.request_id(server) {

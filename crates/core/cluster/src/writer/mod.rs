@@ -121,6 +121,8 @@ pub enum ReadBackError {
 fn interpret(operation: RequestKind, key: &str, response: &Response) -> (RequestOutcome, Option<DocumentState>) {
     let body = || serde_json::from_slice::<Value>(&response.body).unwrap_or_default();
     match (response.status, operation) {
+        // This may be the sign-in page of a gateway.
+        (200..=202, _) if !body().is_object() => (RequestOutcome::Unknown(error_message(response)), None),
         (200..=202, RequestKind::Insert) => (RequestOutcome::Acknowledged, None),
         (200..=202, RequestKind::Read) => (RequestOutcome::Acknowledged, DocumentState::of(key, &body())),
         (200..=202, _) => (RequestOutcome::Acknowledged, DocumentState::of(key, &body()["old"])),

@@ -11,6 +11,7 @@ pub mod watching;
 pub mod writing;
 
 use agencysh_client::{AgencyClient, AgencyRequest, MAX_RESPONSE_DEPTH};
+use agencysh_runtime::Destination;
 use agencysh_runtime::JsonParser;
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
@@ -113,7 +114,7 @@ pub mod natives {
     ///
     /// `agency::connect(options: map) -> Agency`
     ///
-    /// If all endpoints belong to the run's target, the client has its credentials, trust settings and proxy. The
+    /// If all endpoints belong to the run's target, the client has its credentials and trust settings. The
     /// client stays with the agency that it first reaches: finding a different one at its endpoints raises
     /// `agency.other_agency`.
     /// Option `endpoints: string | array`: required.
@@ -289,8 +290,8 @@ pub mod natives {
         path: &str,
         options: CallOptions,
     ) -> Result<Map> {
-        run.check_send_to_arangodb(method, path)?;
         let mut message = new_request(method, path, &options)?;
+        run.check_request(&message, Destination::PathOnServer)?;
         // The client chooses the content type, which may be VelocyPack, unless the script names one.
         let headers = message.headers.clone();
         set_body(&mut message, None, &options)?;

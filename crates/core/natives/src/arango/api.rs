@@ -7,8 +7,7 @@ use agencysh_runtime::convert::{AsJson, OrderedJson};
 use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
 
-use super::error::to_error;
-use super::requests::{convert_response, request_body, send, to_map, to_value};
+use super::requests::{FailedRequest, convert_response, request_body, send, to_map, to_value};
 use crate::http::{HTTP_METHODS, percent_encoded};
 
 const MAX_KEY_BYTES: usize = 254;
@@ -38,8 +37,7 @@ fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallO
     for (name, value) in string_pairs(options, "headers")? {
         request = request.header(&name, value);
     }
-    send(run, method, &path, request)?
-        .map_err(|failure| to_error(&failure.result).with_context("transport", failure.cause))
+    send(run, request, options.is_set("avoid_agents")?)?.map_err(FailedRequest::into_error)
 }
 
 /// Returns the members of an option as strings, without those that are `()` or null.
@@ -115,9 +113,12 @@ pub mod natives {
     /// Option `transaction: string`: the id of a stream transaction.
     /// Option `query: any`: a map of parameters; those that are `()` are left out.
     /// Option `headers: any`: a map, as for `query`.
+    /// Option `avoid_agents: boolean = false`: if the current server says that it is an agent, a coordinator of its
+    /// cluster gets the request. Without one, this raises `arango.no_coordinator`. `db` sets this option.
     /// Option `unless: array`: the error numbers for which the result is `()`.
     /// Errors: `arango.error` with the server's number and status; `arango.timeout`, `arango.unreachable` and other
-    /// transport errors, whose `context.transport` is a kind such as `http.closed`; those of `arango::get`.
+    /// transport errors, whose `context.transport` is a kind such as `http.closed`; `arango.bad_response` for a
+    /// redirect or a web page; those of `arango::get`.
     /// arangosh equivalent: `arangosh.checkRequestResult(arango.POST(path, body))`.
     ///
     /// ```rhai
@@ -127,6 +128,10 @@ pub mod natives {
     /// ```
     fn request(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Dynamic> {
         let response = exchange(run, method, path, &body, &options)?;
+        if let Some(message) = response.diversion() {
+            let error = NativeError::arango("arango.bad_response", ErrorCode::Internal, message);
+            return Err(error.with_code(response.status.into()));
+        }
         if !response.is_error() {
             return convert_response(run, response, body_of);
         }

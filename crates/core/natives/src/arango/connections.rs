@@ -406,8 +406,8 @@ pub mod natives {
     /// `endpoint` is for example `tcp://127.0.0.1:8529`. `jwt_token` has priority over `jwt_secret`, and both over a
     /// user name. With a user name one token is requested at `/_open/auth`; servers without tokens get Basic
     /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30
-    /// seconds. Each call logs in again. A server of the run's target gets the target's credentials, trust settings and
-    /// proxy, unless options replace them. Any other server gets none of these.
+    /// seconds. Each call logs in again. A server of the run's target gets the target's credentials and trust settings,
+    /// unless options replace them. Any other server gets neither.
     /// Option `database: string`: "_system" by default.
     /// Option `jwt_token: string`.
     /// Option `jwt_secret: string`: signs tokens for the user `arangosh`.

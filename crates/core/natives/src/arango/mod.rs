@@ -5,6 +5,7 @@
 
 pub mod api;
 pub mod connections;
+pub(crate) mod data_server;
 mod error;
 pub mod requests;
 
@@ -29,6 +30,8 @@ pub struct ArangoTarget {
     first: Mutex<Option<ArangoConnector>>,
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
+    /// The message of the error for a use without a server.
+    no_server: String,
 }
 
 impl Default for ArangoTarget {
@@ -44,6 +47,16 @@ impl ArangoTarget {
             connections: Connections::new(settings),
             first: Mutex::default(),
             has_reconnected: AtomicBool::new(false),
+            no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
+                .to_owned(),
+        }
+    }
+
+    /// As [`Self::none`], with a message that says why there is no server.
+    pub fn missing(message: String, settings: SharedConnectionSettings) -> Self {
+        Self {
+            no_server: message,
+            ..Self::none(settings)
         }
     }
 
@@ -92,11 +105,10 @@ impl ArangoTarget {
         }
 
         let Some(connector) = &*first else {
-            let message = "there is no current server: give the run a target, or use arango::reconnect(endpoint)";
             return Err(NativeError::arango(
                 "arango.no_connection",
                 ErrorCode::SimpleClientCouldNotConnect,
-                message,
+                self.no_server.clone(),
             ));
         };
 

@@ -1,12 +1,13 @@
 //! Functions named after HTTP methods.
 
 use agencysh_client::connection::{ConnectionError, RequestBody, ResponseContent, ServerRequest, ServerResponse};
+use agencysh_runtime::Destination;
 use agencysh_runtime::prelude::*;
 use agencysh_store::json::MAX_EXACT_INTEGER;
 use serde_json::Value;
 
-use super::error::specific_kind_of;
-use super::{ArangoTarget, to_number_and_message};
+use super::error::{specific_kind_of, to_error};
+use super::{ArangoTarget, data_server, to_number_and_message};
 use crate::fs;
 
 type Headers = Option<Map>;
@@ -37,7 +38,7 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
         request = request.header(&name, value.to_string());
     }
 
-    match send(run, method, path, request)? {
+    match send(run, request, false)? {
         Ok(response) => convert_response(run, response, |response| to_map(response, to_value)),
         Err(failure) => Ok(failure.result),
     }
@@ -51,29 +52,42 @@ pub(super) struct FailedRequest {
     pub(super) cause: &'static str,
 }
 
-/// Sends a request to the current server.
+impl FailedRequest {
+    pub(super) fn into_error(self) -> NativeError {
+        to_error(&self.result).with_context("transport", self.cause)
+    }
+}
+
+/// Sends a request to the current server, or with `avoids_agents` to the one that [`data_server`] chooses.
 ///
 /// The inner error is a transport failure, which the caller may return to the script as a value. The outer error is
 /// always thrown: the request is invalid or not permitted, there is no current server, or the run has to end.
 pub(super) fn send(
     run: &Run,
-    method: &str,
-    path: &str,
     request: ServerRequest,
+    avoids_agents: bool,
 ) -> Result<std::result::Result<ServerResponse, FailedRequest>> {
-    run.check_send_to_arangodb(method, path)?;
+    let head = request.head();
+    run.check_request(&head, Destination::PathOnServer)?;
     run.control.check()?;
     let target = run.extension::<ArangoTarget>();
-    let connection = target.current(&run.control)?;
+    let connection = if avoids_agents {
+        data_server::connection(run)?
+    } else {
+        target.current(&run.control)?
+    };
 
     match connection.send(request, target.connections.settings(), &run.control) {
         Ok(response) => Ok(Ok(response)),
-        Err(error) => Ok(Err(to_failed_request(error, path)?)),
+        Err(error) => {
+            data_server::forget_coordinator(run);
+            Ok(Err(to_failed_request(error, &head.url)?))
+        }
     }
 }
 
 /// Describes a transport failure in the shape of a response. Any other error is passed on.
-fn to_failed_request(error: ConnectionError, path: &str) -> Result<FailedRequest> {
+pub(super) fn to_failed_request(error: ConnectionError, path: &str) -> Result<FailedRequest> {
     let kind = specific_kind_of(&error);
     let cause = match &error {
         ConnectionError::Http(error) => error.kind(),

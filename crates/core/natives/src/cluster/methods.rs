@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use crate::cluster::activity::{Activity, ClusterChange};
 use agencysh_client::AgencyClient;
-use agencysh_client::http::HttpError;
+use agencysh_client::http::{HttpError, Request};
+use agencysh_runtime::Destination;
 use agencysh_runtime::argument::{self, as_float};
 use agencysh_runtime::check_keys;
 use agencysh_runtime::json_path::value_at;
@@ -87,7 +88,7 @@ fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHa
 /// # Errors
 /// `cluster.refused` for any status but 200, and `json.malformed` if the body cannot be parsed.
 pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option<&Value>, run: &Run) -> Result<Value> {
-    run.check_send_to_arangodb(method, path)?;
+    run.check_request(&Request::new(method, path), Destination::PathOnServer)?;
     let attempt = || {
         server
             .cluster()

@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::cluster::activity::{Activity, ClusterChange};
 use crate::cluster_error;
 use agencysh_model::{Scope, paths};
+use agencysh_runtime::Destination;
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
@@ -379,9 +380,9 @@ pub mod natives {
     /// assert::equal(json::parse(response.body).configuration.id, agent.id);
     /// ```
     fn request(run: &Run, server: &mut ServerHandle, method: &str, path: &str, options: CallOptions) -> Result<Map> {
-        run.check_send_to_arangodb(method, path)?;
         let timeout = options.duration("timeout")?.unwrap_or_default();
         let mut request = new_request(method, path, &options)?.timeout(timeout);
+        run.check_request(&request, Destination::PathOnServer)?;
         set_body(&mut request, None, &options)?;
 
         Ok(text_response(

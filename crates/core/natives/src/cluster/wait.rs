@@ -8,9 +8,11 @@
 //! is still missing, and is shown if the wait times out. The observation has the parts of the tree that the check looks
 //! at, so a check may run several times in one poll; see [`Scope`].
 
+use std::cell::OnceCell;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
+use agencysh_client::http::HttpError;
 use agencysh_client::{AgencyClient, ClientError, Mirror};
 use agencysh_model::{Job, LivenessReport, Role as MemberRole, Scope, Shard, Tree, paths};
 use agencysh_runtime::prelude::*;
@@ -83,6 +85,8 @@ pub(crate) struct Observation<'a> {
     /// The time since the wait began.
     elapsed: Duration,
     agency: &'a AgencyClient,
+    /// Set by a check that the permissions of the run do not allow. It ends the wait.
+    denial: &'a OnceCell<ClientError>,
 }
 
 impl Observation<'_> {
@@ -159,7 +163,13 @@ impl Observation<'_> {
 
         // If the id of the agent is unknown, check all agents instead.
         let only_id = only.and_then(|only| only.id.as_ref());
-        let health = self.agency.health().map_err(|error| with_causes(&error))?;
+        let health = self.agency.health().map_err(|error| {
+            let problem = with_causes(&error);
+            if matches!(error, ClientError::Http(HttpError::HostNotAllowed { .. })) {
+                self.denial.get_or_init(|| error);
+            }
+            problem
+        })?;
         for member in &health.agents {
             let follows = member.leader_id.is_some() && member.leader_id == health.leader_id;
             if !follows && only_id.is_none_or(|id| *id == member.agent.id) {
@@ -304,7 +314,8 @@ pub(crate) fn observe_until<T>(
         signs.update(&agency, &latest)?;
         // Attached servers are not asked. Their heartbeats say more, and a suspended one would delay each poll.
         let servers = cluster.servers().map_err(cluster_error)?;
-        mirror.evaluate(&agency, &mut scope, |tree| {
+        let denial = OnceCell::new();
+        let outcome = mirror.evaluate(&agency, &mut scope, |tree| {
             latest = tree.clone();
             attempt(&Observation {
                 tree: tree.clone(),
@@ -312,7 +323,9 @@ pub(crate) fn observe_until<T>(
                 signs: &signs,
                 elapsed: clock.since(start),
                 agency: &agency,
+                denial: &denial,
             })
-        })?
+        })?;
+        denial.into_inner().map_or(outcome, |denial| Err(denial.into()))
     })
 }

@@ -25,16 +25,19 @@ pub(super) mod natives {
     /// `http::request(method: string, url: string, options?: map) -> map`
     ///
     /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`.
-    /// A server of the run's target gets the target's trust settings and proxy. It also gets its credentials, unless
-    /// the call has its own or an empty `jwt_token`. Other servers are verified against the system's CAs, and the proxy
-    /// environment variables apply. After a redirect, credentials go only to the same host or to the target.
-    /// Returns `code`, `message`, `headers`, `url` and `body` (at most 1 GiB; VelocyPack is converted to JSON).
+    /// A server of the run's target gets the target's trust settings. It also gets its credentials, unless the call has
+    /// its own or an empty `jwt_token`. Other servers are verified against the system's CAs. Unless the run has a
+    /// proxy, the proxy environment variables apply to them. After a redirect, credentials go only to the same host or
+    /// to the target. Returns `code`, `message`, `headers`, `url` and `body` (at most 1 GiB; VelocyPack is converted to
+    /// JSON).
     /// Option `json: any`: the body, as JSON.
     /// Option `body: string | blob`.
     /// Option `headers: map`.
     /// Option `query: map`.
     /// Option `timeout: seconds = 10`: capped by the deadline.
     /// Option `connect_timeout: seconds`.
+    /// Option `direct: boolean = false`: uses no proxy and no mapped address. If the run has either, the call gets none
+    /// of the target's settings.
     /// Option `follow_redirects: boolean = true`.
     /// Option `max_redirects: integer = 5`.
     /// Option `body_on_error: boolean = true`.

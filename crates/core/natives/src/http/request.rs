@@ -1,17 +1,18 @@
 //! Builds and sends the requests of `http`, and converts the responses.
 //!
-//! A script may request any URL, but the credentials, trust settings and route that the user has configured are meant
+//! A script may request any URL, but the credentials and trust settings that the user has configured are meant
 //! for the *target*: the deployment that the run works on. So the client is chosen by the URL, and `CallSettings`
 //! chooses again after each redirect.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::ServerAccess;
 use agencysh_client::http::{
     AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Redirect, Request, Routing,
     TlsOptions,
 };
+use agencysh_client::{ServerAccess, is_read_only_request};
+use agencysh_runtime::Destination;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -51,9 +52,27 @@ struct CallSettings {
     has_own_credentials: bool,
     /// Whether to act like arangosh: add no credentials of the target, and by default verify only with a CA file.
     has_arangosh_defaults: bool,
+    /// Whether the call ignores the route of the run, and the proxy variables.
+    is_direct: bool,
+    may_write: bool,
 }
 
 impl CallSettings {
+    /// Returns the credentials and trust settings that the run has for a server, and the route of this call to it.
+    fn defaults_for(&self, target: &TargetAccess, url: &str) -> ServerAccess {
+        let mut access = target.access_to(&[url]);
+        if self.is_direct && access.routing.is_custom() {
+            // Without the route, an address of the target may lead to any other server.
+            return ServerAccess::default();
+        }
+        if !self.is_direct && !target.is_known(url) {
+            access.routing.allows_forwarding = true;
+            // arangosh ignores the variables.
+            access.routing.uses_variables = !self.has_arangosh_defaults;
+        }
+        access
+    }
+
     /// Applies the options of the call to the defaults for a server.
     fn access(&self, mut access: ServerAccess) -> ServerAccess {
         if self.has_arangosh_defaults && access.tls.ca_file.is_none() {
@@ -91,6 +110,13 @@ impl CallSettings {
     /// Credentials follow a redirect to any server of the target. Unless they are the target's, they may also go to the
     /// first host. With `arangosh_defaults`, they follow every redirect.
     fn redirect(&self, url: &str) -> std::result::Result<Redirect, HttpError> {
+        // Such a run follows only the redirects of reads, and a few paths change something even then.
+        if !self.may_write && !is_read_only_request("GET", url) {
+            return Err(HttpError::BadRedirect {
+                url: self.first_url.clone(),
+            });
+        }
+
         let mut target = self.target.clone();
         let began_at_target = target.contains(&[&self.first_url]);
         // A follower redirects to its leader, which may not be known yet.
@@ -102,10 +128,11 @@ impl CallSettings {
         let is_trusted_host = !uses_target_credentials && is_same_host(&self.first_url, url);
         let keeps_credentials = self.has_arangosh_defaults || target.contains(&[url]) || is_trusted_host;
 
-        let mut defaults = target.access_to(&[url]);
+        let mut defaults = self.defaults_for(&target, url);
         // The leader is in the network of its follower, even if the pool cannot be read.
         if began_at_target && url.contains("/_api/agency/") {
-            defaults.routing = target.access_to(&[&self.first_url]).routing;
+            defaults.routing.uses_variables = false;
+            defaults.routing.allows_forwarding = false;
         }
         // Another server must not be able to make us act on the target with its client certificate.
         if !began_at_target && target.contains(&[url]) {
@@ -151,8 +178,19 @@ pub(super) fn prepare_request(
     run.require(Permission::Network)?;
     let (url, user) = parse_url(run, url)?;
     let mut request = new_request(method, &url, options)?;
-    run.check_send(&request.method, &url)?;
     apply_request_options(run, &mut request, options)?;
+
+    let target = TargetAccess::for_urls(run, &[&url])?;
+    let current = run.extension::<ArangoTarget>().existing();
+    let is_known = target.is_known(&url) || current.is_some_and(|server| server.endpoint().serves(&url));
+    run.check_request(
+        &request,
+        if is_known {
+            Destination::KnownServer
+        } else {
+            Destination::Unknown
+        },
+    )?;
 
     let credentials = read_credentials(run, options)?;
     let has_own_credentials = credentials.is_some() || user.is_some() || request.has_header("authorization");
@@ -164,14 +202,16 @@ pub(super) fn prepare_request(
     let settings = CallSettings {
         clients: run.extension(),
         hosts: run.hosts()?,
-        target: TargetAccess::for_urls(run, &[&url])?,
+        target,
         first_url: url,
         tls: tls_options(run, options)?,
         insecure: options.bool("insecure")?,
         has_own_credentials,
         has_arangosh_defaults: options.is_set("arangosh_defaults")?,
+        is_direct: options.is_set("direct")?,
+        may_write: run.require(Permission::AgencyWrites).is_ok(),
     };
-    let access = settings.access(settings.target.access_to(&[&settings.first_url]));
+    let access = settings.access(settings.defaults_for(&settings.target, &settings.first_url));
     if !has_own_credentials && !settings.has_arangosh_defaults {
         request.auth = access.auth.header()?;
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use agencysh_client::ClientOptions;
 use agencysh_client::connection::ConnectionOptions;
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{Endpoint, Routing};
 use agencysh_cluster::program_from_environment;
 use agencysh_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -21,6 +21,8 @@ use crate::target::TargetSettings;
 pub struct ParentTarget {
     /// The target of the run.
     pub agency: ClientOptions,
+    /// The route of the run. That of `agency` is direct if the run has started the servers.
+    pub route: Routing,
     /// The topology file of the target.
     pub topology: Option<PathBuf>,
     /// The current connection of `arango`, which may lead to another server.
@@ -58,6 +60,7 @@ impl ParentTarget {
 
         let mut target = Self {
             agency,
+            route: run.extension::<TargetSettings>().route.clone(),
             topology: run.extension::<TargetSettings>().topology(),
             connection,
         };

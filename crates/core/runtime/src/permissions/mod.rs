@@ -18,6 +18,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use agencysh_client::http::Request;
 use agencysh_client::http::{AllowedHosts, HostPattern};
 use agencysh_client::is_read_only_request;
 
@@ -368,23 +369,31 @@ impl NativeContext {
         }
     }
 
-    /// Fails if a request to an ArangoDB API needs a missing permission: to write, or to stop a server.
-    pub fn check_send(&self, method: &str, url: &str) -> Result<()> {
-        if ARANGODB_APIS.iter().any(|api| may_match_path(url, &[api])) {
-            self.check_send_to_arangodb(method, url)
-        } else {
-            Ok(())
-        }
-    }
+    /// Fails if a request that a script has composed needs a missing permission: to write, or to stop a server.
+    ///
+    /// Its URL may be a path on a server. Any path of an ArangoDB server can write, since it may lead to a service.
+    /// Requests to an [unknown](Destination::Unknown) server are restricted if they look like those for ArangoDB.
+    pub fn check_request(&self, request: &Request, destination: Destination) -> Result<()> {
+        let url = match destination {
+            Destination::Unknown if !ARANGODB_APIS.iter().any(|api| may_match_path(&request.url, &[api])) => {
+                return Ok(());
+            }
+            // A path is sent as a path, even if it looks like a URL.
+            Destination::PathOnServer if !request.url.starts_with('/') => format!("/{}", request.url),
+            _ => request.url.clone(),
+        };
 
-    /// Like [`Self::check_send`] for a known ArangoDB server, where other paths can write as well: Foxx services, say.
-    pub fn check_send_to_arangodb(&self, method: &str, target: &str) -> Result<()> {
-        if !self.permissions.controls_servers() && !is_safe_method(method) && may_control_server(target) {
-            return Err(NativeError::denied(Permission::Processes, Some(target)));
-        }
-
-        if !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, target) {
-            return Err(NativeError::denied(Permission::AgencyWrites, Some(target)));
+        let overrides = request
+            .headers
+            .iter()
+            .filter(|(name, _)| METHOD_HEADERS.contains(&name.to_ascii_lowercase().as_str()));
+        for method in overrides.map(|(_, method)| method).chain([&request.method]) {
+            if !self.permissions.controls_servers() && !is_safe_method(method) && may_control_server(&url) {
+                return Err(NativeError::denied(Permission::Processes, Some(&url)));
+            }
+            if !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, &url) {
+                return Err(NativeError::denied(Permission::AgencyWrites, Some(&url)));
+            }
         }
         Ok(())
     }
@@ -439,7 +448,21 @@ fn is_safe_method(method: &str) -> bool {
 }
 
 /// First path segments of ArangoDB's APIs.
-const ARANGODB_APIS: [&str; 3] = ["_api", "_admin", "_open"];
+const ARANGODB_APIS: [&str; 4] = ["_api", "_admin", "_db", "_open"];
+
+/// The headers that replace the method of a request, if a server has `--http.allow-method-override`.
+const METHOD_HEADERS: [&str; 3] = ["x-http-method", "x-http-method-override", "x-method-override"];
+
+/// The kind of server that a request goes to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Destination {
+    /// The request has only a path, and is for the ArangoDB server of a connection or a handle.
+    PathOnServer,
+    /// Its URL leads to a known ArangoDB server.
+    KnownServer,
+    /// Its URL leads elsewhere.
+    Unknown,
+}
 
 /// Endpoints that stop or crash a server or run programs on it; a batch can contain requests to them.
 const SERVER_CONTROL: [&[&str]; 4] = [
@@ -536,20 +559,53 @@ mod tests {
             "/_admin/cluster/maintenance",
         ] {
             let url = format!("http://h:1{path}");
-            assert!(reads.check_send("post", &url).is_err(), "{path}");
-            assert!(starts_nothing.check_send("post", &url).is_ok(), "{path}");
+            assert!(
+                reads
+                    .check_request(&Request::new("post", &url), Destination::Unknown)
+                    .is_err(),
+                "{path}"
+            );
+            assert!(
+                starts_nothing
+                    .check_request(&Request::new("post", &url), Destination::Unknown)
+                    .is_ok(),
+                "{path}"
+            );
         }
 
         for path in ["/_api/agency/read", "/hook", ""] {
-            assert!(reads.check_send("POST", &format!("http://h:1{path}")).is_ok(), "{path}");
+            assert!(
+                reads
+                    .check_request(&Request::new("POST", format!("http://h:1{path}")), Destination::Unknown)
+                    .is_ok(),
+                "{path}"
+            );
         }
 
-        assert!(reads.check_send("GET", "http://h:1/_api/database").is_ok());
-        assert!(reads.check_send_to_arangodb("POST", "/service").is_err());
+        assert!(
+            reads
+                .check_request(&Request::new("GET", "http://h:1/_api/database"), Destination::Unknown)
+                .is_ok()
+        );
+        assert!(
+            reads
+                .check_request(&Request::new("POST", "/service"), Destination::PathOnServer)
+                .is_err()
+        );
 
         for path in ["/_admin/shutdown", "/_db/x/_admin/./execute", "/_admin/debug/crash"] {
-            assert!(starts_nothing.check_send("DELETE", path).is_err(), "{path}");
-            assert!(starts_nothing.check_send("GET", path).is_ok(), "{path}");
+            assert!(
+                starts_nothing
+                    .check_request(&Request::new("DELETE", path), Destination::Unknown)
+                    .is_err(),
+                "{path}"
+            );
+            assert!(
+                starts_nothing
+                    .check_request(&Request::new("GET", path), Destination::Unknown)
+                    .is_ok(),
+                "{path}"
+            );
         }
     }
 }

@@ -1,0 +1,76 @@
+//! The argument of `Cluster::attach`: lists of servers, and the settings of a host that say how to reach them.
+
+use std::time::Duration;
+
+use agencysh_cluster::{Cluster, ClusterError, Role, Server, ServerControl, listed_servers};
+use serde_json::{Map, Value, json};
+
+use super::HostSettings;
+use crate::host::{HostError, Target};
+
+/// The members of [`HostSettings`] that concern the connection to running servers.
+const CONNECTION_SETTINGS: [&str; 17] = [
+    "ca_file",
+    "client_cert",
+    "client_key",
+    "connect_timeout",
+    "connect_to",
+    "coordinator",
+    "discovery",
+    "endpoints",
+    "insecure",
+    "jwt_secret",
+    "jwt_secret_file",
+    "jwt_token",
+    "password",
+    "proxy",
+    "timeout",
+    "topology",
+    "username",
+];
+
+pub(crate) fn attach(
+    description: &Value,
+    harness: impl ServerControl + 'static,
+    start_timeout: Duration,
+) -> Result<Cluster, HostError> {
+    let members: Map<String, Value> = serde_json::from_value(description.clone()).map_err(ClusterError::Description)?;
+    let is_setting = |(name, _): &(String, Value)| CONNECTION_SETTINGS.contains(&name.as_str());
+    let (settings, mut lists): (Map<_, _>, Map<_, _>) = members.into_iter().partition(is_setting);
+    let mut settings = HostSettings::from_json(&settings.into())?;
+
+    if let Some(endpoint) = settings.coordinator.take()
+        && lists.insert("coordinators".to_owned(), json!([endpoint])).is_some()
+    {
+        return Err(HostError::new(
+            "usage.options",
+            "coordinator cannot be used with coordinators",
+        ));
+    }
+    let listed = listed_servers(&lists)?;
+    if settings.endpoints.is_none() && settings.topology.is_none() {
+        settings.endpoints = entry_points(&listed, settings.username.is_some());
+    }
+
+    let Target::Running { agency, .. } = settings.target()? else {
+        let message =
+            "there is nothing to attach to: give `agents`, `coordinators`, `single`, `endpoints` or `topology`";
+        return Err(HostError::new("usage.options", message));
+    };
+    Ok(Cluster::attach(
+        listed,
+        *agency,
+        settings.jwt_secret_file,
+        harness,
+        start_timeout,
+    )?)
+}
+
+/// The URLs of the listed servers through which the others are found. Agents have no users.
+fn entry_points(listed: &[Server], has_user: bool) -> Option<Vec<String>> {
+    let preferred = if has_user { Role::Coordinator } else { Role::Agent };
+    let mut roles = [preferred, Role::Agent, Role::Coordinator, Role::Single].into_iter();
+    let role = roles.find(|role| listed.iter().any(|server| server.role == *role))?;
+    let servers = listed.iter().filter(|server| server.role == role);
+    Some(servers.map(|server| server.url.clone()).collect())
+}
