@@ -2,5 +2,7 @@
 
 mod access;
 mod networks;
+mod requests;
+mod targets;
 mod tls;
 mod trust;
