@@ -66,10 +66,13 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     workspace::copy_contents(sh, "bindings/python/tests", &work.join("tests"))?;
     sh.copy_file("bindings/python/pyproject.toml", work)?;
 
-    sh.copy_file(
-        "tests/embedding/verdicts.json",
-        sh.create_dir(work.join("tests/embedding"))?,
-    )?;
+    // These tables are shared with the tests in Rust.
+    for (folder, table) in [
+        ("tests/embedding", "verdicts.json"),
+        ("tests/cli/connections", "targets.json"),
+    ] {
+        sh.copy_file(Path::new(folder).join(table), sh.create_dir(work.join(folder))?)?;
+    }
     workspace::copy_contents(sh, "examples/pytest_harness", &work.join("examples/pytest_harness"))?;
     // The examples of this page are tests.
     sh.copy_file("docs/guides/embedding.md", sh.create_dir(work.join("docs/guides"))?)?;

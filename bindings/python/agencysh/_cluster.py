@@ -78,14 +78,17 @@ class Cluster(BaseCluster):
         return cluster
 
     @classmethod
-    def attach(cls, servers: Mapping[str, Any], harness: ServerControl, start_timeout: float = 120) -> Self:
+    def attach(
+        cls, servers: Mapping[str, Any], harness: ServerControl | None = None, start_timeout: float = 120
+    ) -> Self:
         """Attaches to servers that ``harness`` has started, and lets it perform all actions on them.
 
-        ``servers`` has ``agents``, and optionally ``dbservers`` and ``coordinators``. Each is a list of endpoints, or
-        of dicts with ``endpoint`` and ``name``; the default names are ``agent1``, ``dbserver1`` and so on. In their
-        place, ``single`` is the endpoint of a single server, whose name is ``single1``. It may also have one of
-        ``jwt_secret``, ``jwt_secret_file`` and ``jwt_token``, and ``ca_file``, ``client_cert``, ``client_key`` and
-        ``insecure``::
+        ``servers`` has any of ``agents``, ``dbservers`` and ``coordinators``. Each is a list of endpoints, or of dicts
+        with ``endpoint`` and ``name``; the default names are ``agent1``, ``dbserver1`` and so on. In their place,
+        ``single`` is the endpoint of a single server, whose name is ``single1``. It may also have the keywords of
+        `Shell` that concern a connection, such as ``endpoints``, ``jwt_secret``, ``username`` and ``proxy``. One agent
+        or coordinator is enough: the servers that have registered by now are found, but ``harness`` is called only for
+        the listed ones::
 
             with agencysh.Cluster.attach({"agents": endpoints}, harness) as cluster:
                 cluster.leader().kill()
@@ -96,8 +99,13 @@ class Cluster(BaseCluster):
 
         Errors: an `AgencyshError` of the kind ``cluster.not_ready`` or ``usage.options``.
         """
+        description = dict(servers)
+        for name in ("endpoints", "connect_to"):
+            if isinstance(description.get(name), str):
+                description[name] = [description[name]]
+
         cluster = object.__new__(cls)
-        cluster._open(cluster=SharedServers(dict(servers), provided_actions(harness), start_timeout))
+        cluster._open(cluster=SharedServers(description, provided_actions(harness), start_timeout))
         return cluster
 
     def _open(self, **target: Any) -> Shell:

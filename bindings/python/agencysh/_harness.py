@@ -53,7 +53,7 @@ def _act(action: str, method: Callable[[str], object], name: str) -> None:
         raise TypeError(f"the harness's '{action}' returned an awaitable: finish the action before returning")
 
 
-def provided_actions(harness: ServerControl) -> dict[str, Callable[[str], None]]:
+def provided_actions(harness: ServerControl | None) -> dict[str, Callable[[str], None]]:
     """Returns the methods that a harness implements, by name."""
     actions: dict[str, Callable[[str], None]] = {}
     for action in _ACTIONS:
@@ -65,7 +65,4 @@ def provided_actions(harness: ServerControl) -> dict[str, Callable[[str], None]]
         if not callable(method) or inspect.iscoroutinefunction(method):
             raise TypeError(f"the harness's '{action}' must be a function that is not async")
         actions[action] = functools.partial(_act, action, method)
-
-    if not actions:
-        raise TypeError(f"the harness provides no action: give it one of the methods {', '.join(_ACTIONS)}")
     return actions

@@ -161,15 +161,15 @@ def agency_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """An agencysh.Cluster for this test alone, for failure tests; it is stopped after the test.
 
     ``@pytest.mark.agency_cluster(agents=3, dbservers=2, coordinators=1)`` takes the options of agencysh.Cluster. A
-    crashed server fails the test.
+    crashed server fails the test. With ``--agencysh-endpoint`` or ``--agencysh-topology``, it is that cluster instead.
 
     Override it, with any scope and any parameters, to supply your own servers through `agencysh.Cluster.attach`.
     """
     from agencysh._pytest import clusters, harnesses
 
     harnesses.check_not_shadowed(request.node)
-    with clusters.provide_cluster(request.node) as started:
-        yield clusters.limited(request.config, started.cluster)
+    with clusters.provide_cluster(request.node) as cluster:
+        yield clusters.limited(request.config, cluster)
 
 
 @pytest.fixture(scope="session")
@@ -192,7 +192,8 @@ def agency_shell(
     from agencysh._pytest.session import session_of
 
     servers, _ = _agencysh_servers
-    settings = {"deadline": session_of(request.config).deadline, **agency_shell_settings}
+    session = session_of(request.config)
+    settings = {"deadline": session.deadline, **session.target.route, **agency_shell_settings}
     # servers of which only the endpoints are known tell nobody but this shell what they lack
     with unsupported.watched(request.config, servers.shell(**settings)) as shell:
         yield shell

@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use agencysh::unstable::target_choice::{self, ArangoshUsage, RunKind, TargetSetting};
 use agencysh::{HostBuilder, LaunchOptions};
-use pyo3::exceptions::PyTypeError;
+use pyo3::exceptions::{PyTypeError, PyValueError};
 use pyo3::prelude::*;
 use pyo3::types::PyDict;
 use serde_json::{Map, Value};
@@ -95,6 +96,12 @@ impl<'py> ShellSettings<'py> {
             builder = builder.server_program(program);
         }
         if let Some(cluster) = self.get("cluster") {
+            if let Some(other) = ["launch", "endpoints", "topology"]
+                .into_iter()
+                .find(|name| self.get(name).is_some())
+            {
+                return Err(PyTypeError::new_err(format!("cluster cannot be used with {other}")));
+            }
             builder = builder.target(cluster_of(&cluster)?);
         }
         if let Some(functions) = self.get("functions") {
@@ -125,4 +132,15 @@ pub(crate) fn check_launch(options: &Bound<'_, PyDict>) -> PyResult<()> {
     checked
         .map(drop)
         .map_err(|error| errors::from_host(options.py(), &error))
+}
+
+/// Chooses the servers of a pytest session. The settings and the choice are JSON; a conflict is a ValueError.
+#[pyfunction]
+pub(crate) fn choose_target(settings: &str) -> PyResult<String> {
+    let choose = || -> Result<String, Box<dyn std::error::Error>> {
+        let settings: Vec<TargetSetting> = serde_json::from_str(settings)?;
+        let choice = target_choice::choose_target(RunKind::Pytest, &settings, &ArangoshUsage::default())?;
+        Ok(serde_json::to_string(&choice)?)
+    };
+    choose().map_err(|error| PyValueError::new_err(error.to_string()))
 }

@@ -66,14 +66,13 @@ def test_a_script_cannot_catch_ctrl_c_in_the_harness(harness, cluster):
     assert len(harness.calls) == 1
 
 
-def test_a_harness_without_usable_actions_is_refused():
+def test_an_async_action_is_refused():
     class Asynchronous:
         async def kill(self, name):
             pass
 
-    for harness, problem in ((Asynchronous(), "not async"), (object(), "provides no action")):
-        with pytest.raises(TypeError, match=problem):
-            agencysh.Cluster.attach({"agents": ["tcp://127.0.0.1:1"]}, harness)
+    with pytest.raises(TypeError, match="not async"):
+        agencysh.Cluster.attach({"agents": ["tcp://127.0.0.1:1"]}, Asynchronous())
 
 
 def test_an_action_that_returns_an_awaitable_fails(harness):

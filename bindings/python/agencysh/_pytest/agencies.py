@@ -29,9 +29,9 @@ def provide_servers(request: pytest.FixtureRequest) -> Iterator[tuple[Servers, b
     """
     item = request.node
     cluster = harnesses.cluster_of(request)
+    parameters = inspect.signature(request.function).parameters
     if cluster is not None:
         # tests may share the cluster of a harness, so a test gets the whole agency only if it also reaches it otherwise
-        parameters = inspect.signature(request.function).parameters
         sees_all = harnesses.FIXTURE in parameters or "agency_shell" in parameters
         yield ClusterServers(cluster), harnesses.overrides(item, harnesses.FIXTURE) and not sees_all
         return
@@ -48,7 +48,7 @@ def provide_servers(request: pytest.FixtureRequest) -> Iterator[tuple[Servers, b
 
         stack.enter_context(unsupported.watched(item.config, servers.shell()))
         stack.enter_context(dumps.registered(item, servers))
-        yield servers, not needs_own
+        yield servers, not needs_own and harnesses.FIXTURE not in parameters
 
 
 @contextlib.contextmanager

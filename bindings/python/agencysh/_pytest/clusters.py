@@ -42,10 +42,14 @@ class TestCluster(StartedServers):
 
 def options_of(item: pytest.Item) -> dict[str, Any]:
     """Returns the options of a test's cluster: those of the command line, overridden by the markers."""
+    return _with_common_options(item.config, _marked_options(item))
+
+
+def _marked_options(item: pytest.Item) -> dict[str, Any]:
     marked: dict[str, Any] = {}
     for mark in reversed(list(item.iter_markers(MARKER))):
         marked.update(mark.kwargs)
-    return _with_common_options(item.config, marked)
+    return marked
 
 
 def _with_common_options(config: pytest.Config, options: dict[str, Any]) -> dict[str, Any]:
@@ -58,9 +62,32 @@ def _with_common_options(config: pytest.Config, options: dict[str, Any]) -> dict
 
 
 @contextlib.contextmanager
-def provide_cluster(item: pytest.Item) -> Iterator[TestCluster]:
+def _given_cluster(node: Any, options: dict[str, Any], fixture: str | None) -> Iterator[Cluster]:
+    """Provides the running servers that the options of pytest name. Skips a test whose ``options`` they do not meet."""
+    from agencysh import Shell
+
+    session = session_of(node.config)
+    servers = session.shared()
+    with Shell(permissions="all", **session.target.shell()) as shell:
+        for name, value in options.items():
+            if name not in ("agents", "dbservers", "coordinators"):
+                pytest.skip(f"needs servers that are started with {name}={value!r}, but running ones are given")
+            if len(shell.cluster.servers(name[:-1])) < value:
+                pytest.skip(f"needs {value} {name}, and the given cluster has fewer")
+
+        with dumps.registered(node, servers, fixture), unsupported.watched(node.config, shell, fixture):
+            yield shell.cluster
+
+
+@contextlib.contextmanager
+def provide_cluster(item: pytest.Item) -> Iterator[Cluster]:
     """Starts the cluster of a test and stops it afterwards. A crashed server fails the test."""
     from agencysh import AgencyshError, Cluster
+
+    if not session_of(item.config).target.is_own:
+        with _given_cluster(item, _marked_options(item), None) as given:
+            yield given
+        return
 
     options = processes(options_of(item), dumps.folder_of(item.config, item.nodeid))
     try:
@@ -76,7 +103,7 @@ def provide_cluster(item: pytest.Item) -> Iterator[TestCluster]:
         stack.enter_context(dumps.registered(item, started))
         stack.enter_context(unsupported.watched(item.config, started.shell()))
         item.stash[_CLUSTER] = started
-        yield started
+        yield started.cluster
         crashes = started.crashes()
 
     # outside of the block, so that the cluster is stopped first
@@ -89,6 +116,11 @@ def provide_cluster(item: pytest.Item) -> Iterator[TestCluster]:
 def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> Iterator[Cluster]:
     """Starts a cluster for a fixture of any scope and stops it afterwards."""
     from agencysh import Cluster
+
+    if not session_of(request.config).target.is_own:
+        with _given_cluster(request.node, options, request.fixturename) as given:
+            yield given
+        return
 
     launch = _with_common_options(request.config, options)
     folder = dumps.folder_of(request.config, request.node.nodeid or "session")

@@ -9,6 +9,7 @@ import pytest
 
 from . import dumps, private_api, unsupported
 from .servers import ClusterServers
+from .session import session_of
 
 if TYPE_CHECKING:
     from agencysh import Cluster
@@ -44,7 +45,8 @@ def cluster_of(request: pytest.FixtureRequest) -> Optional[Cluster]:
     if not isinstance(cluster, Cluster):
         problem = f"the fixture {FIXTURE} has to be an agencysh.Cluster, not {type(cluster).__name__}"
         pytest.fail(f"{problem}: use agencysh.Cluster.attach", pytrace=False)
-    return cluster
+    # given servers are shared by all tests, like those of the fixture `agency`
+    return cluster if overrides(item, FIXTURE) or session_of(item.config).target.is_own else None
 
 
 def watch(request: pytest.FixtureRequest, cluster: object) -> None:

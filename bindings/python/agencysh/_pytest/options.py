@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 from collections.abc import Iterator
@@ -39,12 +40,16 @@ _OPTIONS = [
     Option("simulated", None, "run agents and the clusters of agency_cluster in simulated time"),
     Option("seed", "N", "seed of tests in scripts and of simulated clusters (default: a random one)", "AGENCYSH_SEED"),
     Option("processes", None, "start agents and the clusters of agency_cluster as processes"),
-    Option("arangod", "PROGRAM", "program to start with --agencysh-processes, such as a real arangod"),
+    Option("arangod", "PROGRAM", "program to start, such as a real arangod; implies --agencysh-processes"),
     Option("jwt-secret-file", "FILE", "file with the JWT secret of the agents", "AGENCYSH_JWT_SECRET_FILE"),
     Option("jwt-token", "TOKEN", "signed JWT", "AGENCYSH_JWT_TOKEN"),
     Option("username", "NAME", "user name", "AGENCYSH_USERNAME"),
     Option("password-file", "FILE", "file with the user's password", "AGENCYSH_PASSWORD_FILE"),
     Option("ca-file", "FILE", "CA certificates to trust, as PEM", "AGENCYSH_CA_FILE"),
+    Option("client-cert", "FILE", "client certificate, as PEM", "AGENCYSH_CLIENT_CERT"),
+    Option("client-key", "FILE", "private key of the client certificate, as PEM", "AGENCYSH_CLIENT_KEY"),
+    Option("proxy", "URL", "proxy for all servers that the tests have not started", "AGENCYSH_PROXY"),
+    Option("connect-to", "MAPPING", "HOST:PORT:TO_HOST:TO_PORT, as in curl; repeatable", "AGENCYSH_CONNECT_TO", True),
     Option("insecure", None, "accept any certificate", "AGENCYSH_INSECURE"),
     Option(
         "deadline",
@@ -56,8 +61,8 @@ _OPTIONS = [
 ]
 _BY_NAME = {option.name: option for option in _OPTIONS}
 
-# Mutually exclusive options that select the agency.
-_KINDS = ("endpoint", "topology", "embedded", "simulated", "processes")
+# The options that name servers.
+_KINDS = ("endpoint", "topology", "embedded", "simulated", "processes", "arangod")
 
 
 def add_to(parser: pytest.Parser) -> None:
@@ -95,6 +100,8 @@ class Target:
     arangod: Optional[Path] = None
     seed: Optional[int] = None
     access: dict[str, Any] = field(default_factory=dict)
+    #: the settings of `agencysh.Shell` for the way to all servers that the tests have not started
+    route: dict[str, Any] = field(default_factory=dict)
 
     @property
     def is_own(self) -> bool:
@@ -139,7 +146,7 @@ class Target:
         where: dict[str, Any] = {"endpoints": list(self.endpoints)}
         if self.topology is not None:
             where = {"topology": str(self.topology)}
-        return {**where, **self.access}
+        return {**where, **self.access, **self.route}
 
     def script_shell(self) -> dict[str, Any]:
         """Returns the settings of `agencysh.Shell` for tests in scripts."""
@@ -147,8 +154,8 @@ class Target:
             return self.shell()
         if not self.is_explicit:
             # each file declares its own servers
-            return {}
-        return {"launch": self.launch()}
+            return self.route
+        return {"launch": self.launch(), **self.route}
 
 
 class _Source(NamedTuple):
@@ -157,8 +164,8 @@ class _Source(NamedTuple):
     value: Callable[[Option], Any]
     name: Callable[[Option], str]
     folder: Path
-    #: whether mutually exclusive options are an error
-    strict: bool = True
+    #: its name for `choose_target`
+    origin: str
 
 
 class _Given(NamedTuple):
@@ -183,6 +190,22 @@ class _Given(NamedTuple):
             raise pytest.UsageError(f"{self.name}: there is no file '{path}'")
         return path
 
+    def is_set(self) -> bool:
+        """Whether the source has the option. An empty value counts, as it may be meant to name servers."""
+        if self.source.origin == "variable":
+            return self.name in os.environ
+        return bool(self.value) or (self.source.origin == "argument" and self.value is not None)
+
+    def setting(self) -> dict[str, Any]:
+        """Describes an option that names servers for `choose_target`."""
+        kind = self.option.name
+        servers: dict[str, Any] = {"kind": "started", "value": "processes" if kind == "arangod" else kind}
+        if kind == "endpoint":
+            servers = {"kind": "endpoints", "value": list(self.value or [])}
+        elif kind == "topology":
+            servers = {"kind": "topology", "value": str(self.value or "")}
+        return {"name": self.name, "origin": self.source.origin, "servers": servers}
+
     def needs(self, name: str) -> pytest.UsageError:
         """The error for an option that is useless without another one."""
         return pytest.UsageError(f"{self.name} needs {self.source.name(_BY_NAME[name])}")
@@ -194,15 +217,19 @@ def _dest(name: str) -> str:
 
 def _sources(config: pytest.Config, environment: bool) -> Iterator[_Source]:
     here = config.invocation_params.dir
-    yield _Source(lambda option: config.getoption(_dest(option.name)), lambda option: f"--agencysh-{option.name}", here)
+    yield _Source(
+        lambda option: config.getoption(_dest(option.name)),
+        lambda option: f"--agencysh-{option.name}",
+        here,
+        "argument",
+    )
     if environment:
-        yield _Source(_variable, lambda option: str(option.variable), here, strict=False)
+        yield _Source(_variable, lambda option: str(option.variable), here, "variable")
     folder = config.inipath.parent if config.inipath else config.rootpath
-    yield _Source(lambda option: _in_file(config, option), lambda option: _dest(option.name), folder)
+    yield _Source(lambda option: _in_file(config, option), lambda option: _dest(option.name), folder, "pytest_file")
 
 
 def _variable(option: Option) -> Any:
-
     text = os.environ.get(option.variable, "") if option.variable else ""
     if not text:
         return None
@@ -233,7 +260,10 @@ class PluginOptions:
 
         Errors: `pytest.UsageError` for contradictory options and invalid values.
         """
-        return replace(self._target(), seed=self._seed())
+        route = {
+            name.replace("-", "_"): given.value for name in ("proxy", "connect-to") if (given := self._first(name))
+        }
+        return replace(self._target(), seed=self._seed(), access=self._access(), route=route)
 
     def _seed(self) -> Optional[int]:
         seed = self._first("seed")
@@ -246,26 +276,27 @@ class PluginOptions:
         return int(text)
 
     def _target(self) -> Target:
-        given = self._chosen()
-        arangod = self._arangod(given)
-        access = self._access()
+        given, servers = self._choose()
+        kind = servers.get("kind")
+        if kind == "missing":
+            raise pytest.UsageError(servers["value"])
         if given is None:
-            return Target(access=access)
+            return Target()
 
-        kind = given.option.name
-        if kind == "endpoint":
-            if list(given.value) == ["none"]:
-                raise pytest.UsageError(f"{given.name}: tests need an agency, not 'none'")
-            return Target("endpoint", True, endpoints=tuple(given.value), access=access)
+        if kind == "none":
+            raise pytest.UsageError(f"{given.name}: tests need an agency, not 'none'")
+        if kind == "endpoints":
+            return Target("endpoint", True, endpoints=tuple(servers["value"]))
         if kind == "topology":
-            return Target("topology", True, topology=given.file(), access=access)
-        if kind == "embedded":
-            return Target("embedded", True, _agents(given.name, given.value), access=access)
-        return Target(kind, True, arangod=arangod, access=access)
+            return Target("topology", True, topology=given.file())
+        if servers["value"] == "embedded":
+            return Target("embedded", True, _agents(given.name, given.value))
+        arangod = self._first("arangod") if servers["value"] == "processes" else None
+        return Target(servers["value"], True, arangod=arangod.file() if arangod else None)
 
     def target_variable(self) -> Optional[str]:
         """The environment variable that selects the agency, as ``NAME=VALUE``."""
-        given = self._chosen()
+        given, _ = self._choose()
         if given is None or given.source.value is not _variable:
             return None
         return f"{given.name}={os.environ[given.name]}"
@@ -298,28 +329,21 @@ class PluginOptions:
         option = _BY_NAME[name]
         return next((_Given(source, option) for source in self._sources if source.value(option)), None)
 
-    def _chosen(self) -> Optional[_Given]:
-        """The option of the first source that selects an agency."""
-        for source in self._sources:
-            kinds = [_Given(source, _BY_NAME[kind]) for kind in _KINDS if source.value(_BY_NAME[kind])]
-            if len(kinds) > 1 and source.strict:
-                raise pytest.UsageError(f"{kinds[0].name} cannot be used with {kinds[1].name}")
-            if kinds:
-                # the first variable has precedence, as on the command line of agencysh
-                return kinds[0]
-        return None
+    def _choose(self) -> tuple[Optional[_Given], dict[str, Any]]:
+        """Lets agencysh choose among the options that name servers. Returns the one that counts, and the servers."""
+        options = (_Given(source, _BY_NAME[kind]) for source in self._sources for kind in _KINDS)
+        by_name = {given.name: given for given in options if given.is_set()}
+        if not by_name:
+            # a run that does not use agencysh must not have to load it
+            return None, {}
 
-    def _arangod(self, chosen: Optional[_Given]) -> Optional[Path]:
-        arangod = self._first("arangod")
-        if arangod is None:
-            return None
+        from agencysh._agencysh import choose_target
 
-        if chosen is not None and chosen.option.name == "processes":
-            return arangod.file()
-        if chosen is None or chosen.source is arangod.source:
-            raise arangod.needs("processes")
-        # another source has selected servers that need no program
-        return None
+        try:
+            choice = json.loads(choose_target(json.dumps([given.setting() for given in by_name.values()])))
+        except ValueError as error:
+            raise pytest.UsageError(str(error)) from None
+        return by_name[choice["setting"]["name"]] if choice["setting"] else None, choice["servers"]
 
     def _access(self) -> dict[str, Any]:
         """The settings of `agencysh.Shell` for authentication and TLS."""
@@ -339,9 +363,10 @@ class PluginOptions:
                 raise password.needs("username")
             access["password"] = password.file().read_text(encoding="utf-8").rstrip("\r\n")
 
-        authorities = self._first("ca-file")
-        if authorities is not None:
-            access["ca_file"] = str(authorities.file())
+        for name in ("ca-file", "client-cert", "client-key"):
+            given = self._first(name)
+            if given is not None:
+                access[name.replace("-", "_")] = str(given.file())
         if self._first("insecure") is not None:
             access["insecure"] = True
         return access

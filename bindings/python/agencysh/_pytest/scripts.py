@@ -193,7 +193,7 @@ class ScriptFile(pytest.Module):
         from agencysh import Shell
 
         target = session_of(self.config).target
-        servers = target.script_shell() if cluster is None else {"cluster": cluster}
+        servers = target.script_shell() if cluster is None else {"cluster": cluster, **target.route}
         self.seed = settings.get("seed", _random_seed() if target.seed is None else target.seed)
         return Shell(**shell_settings({"seed": self.seed, **servers}, settings))
 

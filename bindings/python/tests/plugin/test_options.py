@@ -1,8 +1,12 @@
 """Options, environment variables and ini settings of the plugin."""
 
+import json
+from pathlib import Path
+
 import pytest
 
 import agencysh
+from agencysh._pytest.options import PluginOptions
 
 pytest_plugins = "pytester"
 
@@ -41,6 +45,46 @@ def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch
 
         result = suite.passes("-rA", "--agencysh-endpoint", url(cluster), passed=1)
         assert used(result, cluster) and not used(result, other)
+
+
+def test_explicit_settings_give_the_same_target_as_on_the_command_line(pytester):
+    file = pytester.path / "t.json"
+    tables = (folder / "tests/cli/connections/targets.json" for folder in Path(__file__).parents)
+    text = next(table for table in tables if table.exists()).read_text()
+    table = json.loads(text.replace("FILE", str(file)))
+    file.write_text(json.dumps(table["topology"]))
+
+    for row in table["rows"]:
+        options = PluginOptions(pytester.parseconfig(*row["options"].replace("--", "--agencysh-").split()))
+        if row["target"] is None:
+            with pytest.raises(pytest.UsageError, match="cannot be"):
+                options.target()
+            with pytest.raises(agencysh.AgencyshError, match="cannot be"):
+                agencysh.Shell(**row["settings"])
+            continue
+        for settings in (row["settings"], options.target().script_shell()):
+            with agencysh.Shell(**settings) as shell:
+                assert shell.eval(table["probe"]) == row["target"]
+
+
+def test_no_test_gets_the_emulator_in_place_of_given_servers(suite, cluster, monkeypatch):
+    suite.python("""
+        from agencysh.pytest_plugin import start_cluster
+
+        def test_a(agency_cluster, request):
+            print(agency_cluster.leader().id)
+            with start_cluster(request, agents=1) as second:
+                assert second.leader().id == agency_cluster.leader().id
+
+        @pytest.mark.agency_cluster(dbservers=1)
+        def test_b(agency):
+            pass
+    """)
+    assert used(suite.passes("-rA", "--agencysh-endpoint", url(cluster), passed=1, skipped=1), cluster)
+
+    monkeypatch.setenv("AGENCYSH_ENDPOINT", "")
+    result = suite.run()
+    assert result.ret != 0 and "AGENCYSH_ENDPOINT is set but empty" in result.stdout.str() + result.stderr.str()
 
 
 def test_several_endpoints_are_one_agency(suite, monkeypatch):
@@ -105,7 +149,7 @@ def test_secrets_authenticate_requests(suite, tmp_path_factory):
         ),
         (["--agencysh-topology=none.json"], "--agencysh-topology: there is no file '*none.json'"),
         (["--agencysh-endpoint=none"], "--agencysh-endpoint: tests need an agency, not 'none'"),
-        (["--agencysh-arangod=test_it.py"], "--agencysh-arangod needs --agencysh-processes"),
+        (["--agencysh-arangod=test_it.py", "--agencysh-simulated"], "* cannot be used with --agencysh-arangod"),
         (["--agencysh-processes", "--agencysh-arangod=none"], "--agencysh-arangod: there is no file '*none'"),
         (["--agencysh-deadline=0"], "--agencysh-deadline: '0' is not a number of seconds above 0"),
         (["--agencysh-deadline=soon"], "--agencysh-deadline: 'soon' is not a number of seconds above 0"),
@@ -199,4 +243,4 @@ def test_the_plugin_is_loaded_only_if_used(suite):
     """)
     text = (suite.path / "test_it.py").read_text()
     (suite.path / "test_it.py").write_text(text.replace("import os, pytest, agencysh", ""))
-    suite.passes("--agencysh-embedded=1", passed=1)
+    suite.passes("--agencysh-deadline=1", passed=1)
