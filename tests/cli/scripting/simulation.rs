@@ -392,3 +392,17 @@ fn a_failure_prints_a_schedule_of_faults_that_can_be_pasted() {
     assert_eq!(steps(&repeated.stderr), steps(progress));
     assert!(!repeated.stderr.contains("to repeat"), "{repeated:?}");
 }
+
+#[test]
+fn a_file_behind_two_dashes_can_be_repeated() {
+    let folder = Folder::new();
+    folder.file(
+        "-a_test.rhai",
+        format!("{AGENT}fn test_a() {{ throw random::digits(20); }}"),
+    );
+
+    let first = test(&folder, &["--no-dump", "--", "-a_test.rhai"]);
+    let command = command_to_repeat(&first);
+    let words: Vec<&str> = command.iter().map(String::as_str).collect();
+    assert_eq!(errors(&test(&folder, &words[2..])), errors(&first));
+}

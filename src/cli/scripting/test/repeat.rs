@@ -50,7 +50,7 @@ impl RepeatCommand {
             let equals_path = args.paths.iter().any(|path| path.as_os_str() == argument.as_str());
             let follows_command = words.iter().any(|word| word == "test");
             let is_path = equals_path && follows_command && !is_value;
-            if !matches!(option, "--watch" | "--failed") && !is_path {
+            if !matches!(option, "--watch" | "--failed" | "--") && !is_path {
                 words.push(argument);
             }
         }
@@ -99,6 +99,10 @@ impl RepeatCommand {
     }
 
     fn command(&self, mut own: Vec<String>, seed: u64) -> String {
+        // The `--` that made such a name a path has been dropped, because `--seed` follows.
+        for path in own.iter_mut().filter(|path| path.starts_with('-')) {
+            path.insert_str(0, "./");
+        }
         own.extend(["--seed".to_owned(), seed.to_string()]);
         shlex::try_join(self.words.iter().chain(&own).map(String::as_str)).unwrap_or_default()
     }
