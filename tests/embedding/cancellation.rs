@@ -72,3 +72,15 @@ fn a_wait_of_a_client_ends_and_the_client_stays_usable() {
     assert!(token.run(|| host.cluster()?.sleep(hour)).unwrap_err().is_interrupted());
     assert_eq!(agency.get("A").unwrap(), None);
 }
+
+#[test]
+fn a_token_cancels_one_script_of_an_engine_of_the_program() {
+    let host = Host::builder().build().unwrap();
+    let mut engine = agencysh::rhai::Engine::new();
+    host.register_functions(&mut engine);
+
+    let token = CancelToken::default();
+    token.cancel();
+    assert!(token.run(|| engine.run("sleep(600)")).is_err());
+    engine.run("sleep(0.001)").unwrap();
+}

@@ -1,9 +1,10 @@
 //! Errors of built-in functions, and their conversion to the error map of scripts.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use agencysh_client::is_temporary;
-use agencysh_control::{RunControl, Stop};
+use agencysh_control::{RunControl, Stop, is_work_cancelled};
 use agencysh_store::ErrorCode;
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
@@ -249,6 +250,43 @@ impl From<Box<EvalAltResult>> for NativeError {
     }
 }
 
+/// Does for one call from the embedding program's own engine what a host does for a whole run.
+struct ForeignCall<'a> {
+    context: &'a NativeContext,
+    /// While this lives, the credentials of the run are masked in messages.
+    _secrets: agencysh_logging::credentials::EnteredCredentials,
+}
+
+/// Set if a cancel token may have stopped the run of a foreign engine.
+#[derive(Default)]
+struct WasCancelled(AtomicBool);
+
+impl<'a> ForeignCall<'a> {
+    #[cold]
+    fn begin(context: &'a NativeContext) -> Self {
+        // We do not see where the engine's scripts begin. But a call without the cancelled token is part of another
+        // one.
+        if !is_work_cancelled() && context.extension::<WasCancelled>().0.swap(false, Ordering::Relaxed) {
+            context.control.start_run(None);
+        }
+        Self {
+            context,
+            _secrets: context.control.credentials().enter(),
+        }
+    }
+}
+
+impl Drop for ForeignCall<'_> {
+    fn drop(&mut self) {
+        if is_work_cancelled() {
+            self.context
+                .extension::<WasCancelled>()
+                .0
+                .store(true, Ordering::Relaxed);
+        }
+    }
+}
+
 /// Runs the body of the built-in function `func`, and adds position and `context.func` to its error.
 ///
 /// # Errors
@@ -262,10 +300,9 @@ pub fn call<T>(
     let tag = call.tag().and_then(|tag| tag.read_lock::<Arc<NativeContext>>());
     let result = match &tag {
         Some(context) => {
-            // While this guard lives, the credentials of the run are masked in messages. A host has done that already.
-            let mut _secrets = None;
-            if context.serves_foreign_engine.load(std::sync::atomic::Ordering::Relaxed) {
-                _secrets = Some(context.control.credentials().enter());
+            let mut _call = None;
+            if context.serves_foreign_engine.load(Ordering::Relaxed) {
+                _call = Some(ForeignCall::begin(context));
             }
             body(context)
         }
