@@ -29,7 +29,7 @@ const NO_TARGET_KIND: &str = "agency.no_target";
 /// assert_eq!(error.to_json()["trace"][0]["line"], 4);
 /// # Ok::<(), agencysh::HostError>(())
 /// ```
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct HostError {
     pub(crate) error: Box<ScriptError>,
     /// Whether a script has failed, rather than a call of the library outside of any script.
@@ -241,6 +241,13 @@ impl HostError {
 /// Returns the details of an error if a script has failed, and `None` if a call of the library has.
 pub fn script_error(error: &HostError) -> Option<&ScriptError> {
     if error.is_from_script { Some(&error.error) } else { None }
+}
+
+/// Shows the [report](HostError::report), since this is what `unwrap`, and `?` in `main`, print.
+impl fmt::Debug for HostError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.report())
+    }
 }
 
 impl fmt::Display for HostError {
