@@ -4,12 +4,14 @@
 //! |---|---|
 //! | [`tokens`] | a lossless tokenizer |
 //! | [`index`] | declarations, scopes, names, lines and statements of a script |
+//! | [`test_file`] | whether a script has tests |
 //! | [`cursor`] | the syntactic context at the end of a line, for completion |
 //! | [`format()`] | the formatter |
 
 pub mod cursor;
 mod format;
 pub mod index;
+pub mod test_file;
 pub mod tokens;
 
 pub use format::{FormatError, format};

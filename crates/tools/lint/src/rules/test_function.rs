@@ -1,6 +1,9 @@
 //! `fn testLeader()` or `fn setUp()` in a test file: the test runner does not call them.
 
+use std::path::Path;
+
 use agencysh_syntax::index::NameTarget;
+use agencysh_syntax::test_file::has_test_name;
 
 use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
 use crate::hints::javascript::snake_case;
@@ -14,7 +17,8 @@ const HOOKS: &[(&[&str], &str)] = &[
 ];
 
 pub(super) fn check(source: &IndexedSource) -> Vec<Diagnostic> {
-    if !source.name.ends_with("_test.rhai") {
+    let runs_jsunity = ["run", "run_tests"].map(|function| source.index.has_tokens(&["jsunity", "::", function]));
+    if !has_test_name(Path::new(&source.name)) && !source.index.defines_tests() && !runs_jsunity.contains(&true) {
         return Vec::new();
     }
 
@@ -56,6 +60,12 @@ mod tests {
     fn names_of_other_frameworks_are_reported() {
         let found = hints("a_test.rhai", "fn testLeader() {} fn setUp() {} fn afterEach() {}");
         assert_eq!(found, ["write fn test_leader", "write fn set_up", "write fn tear_down"]);
+    }
+
+    #[test]
+    fn a_file_with_tests_is_checked_whatever_its_name() {
+        assert_eq!(hints("a.rhai", "fn test_a() {} fn testB() {}"), ["write fn test_b"]);
+        assert_eq!(hints("test_a.rhai", "fn testB() {}"), ["write fn test_b"]);
     }
 
     #[test]

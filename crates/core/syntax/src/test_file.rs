@@ -1,0 +1,82 @@
+//! Says whether a Rhai script is a test file. The test runner, the linter and `agencysh run` all ask here.
+
+use std::path::Path;
+
+use crate::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
+
+/// Prefix of the names of test functions.
+pub const TEST_PREFIX: &str = "test_";
+
+/// The functions of the namespace `test` that create tests.
+const ADDING_FUNCTIONS: [&str; 2] = ["add_suite", "await_suite"];
+
+/// Returns whether a file is called `test_*.rhai` or `*_test.rhai`, and therefore has to have tests.
+pub fn has_test_name(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name.ends_with("_test.rhai") || (name.starts_with(TEST_PREFIX) && name.ends_with(".rhai"))
+}
+
+/// Returns false if a text certainly defines no tests. This is much faster than indexing it.
+pub fn may_define_tests(text: &str) -> bool {
+    text.contains(TEST_PREFIX) || ADDING_FUNCTIONS.iter().any(|function| text.contains(function))
+}
+
+impl ScriptIndex {
+    /// Returns whether the script has a test function, or may add a suite when it is loaded.
+    pub fn defines_tests(&self) -> bool {
+        self.functions().any(|function| self.is_test_function(function))
+            || (self.mentions_adding_suites() && self.has_top_level_call())
+    }
+
+    /// Returns whether the script calls `test::add_suite` or `test::await_suite` anywhere.
+    pub fn mentions_adding_suites(&self) -> bool {
+        ADDING_FUNCTIONS
+            .iter()
+            .any(|function| self.has_tokens(&["test", "::", function]))
+    }
+
+    /// Returns whether the script seems to call something when it runs. Any `(` outside of functions counts as a call.
+    pub fn has_top_level_call(&self) -> bool {
+        (0..self.code.len()).any(|at| {
+            let offset = self.token_range(at).start;
+            self.token(at) == "(" && !self.functions().any(|function| function.full_range.contains(&offset))
+        })
+    }
+
+    /// A function that the script uses itself, such as `test_connection` in a maintenance task, is no sign of tests.
+    fn is_test_function(&self, function: &Declaration) -> bool {
+        let DeclarationKind::Function { parameters, is_private } = &function.kind else {
+            return false;
+        };
+        if *is_private || !parameters.is_empty() || !function.name.starts_with(TEST_PREFIX) {
+            return false;
+        }
+        // The definition is one of the references.
+        self.references(&NameTarget::Function(function.name.clone())).count() <= 1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tests_are_told_from_helpers() {
+        for (text, expected) in [
+            ("fn test_a() {}", true),
+            ("fn test_a() { let", true),
+            ("fn test_mode() { #{ test_mode: 1 }.test_mode }", true),
+            ("fn test_a() { test_b() } fn test_b() {}", true),
+            ("test::add_suite(``, [], #{});", true),
+            ("fn add() { test::await_suite(``, [], #{}) } add();", true),
+            ("fn add() { test::add_suite(``, [], #{}) }", false),
+            ("fn test_connection() {} test_connection();", false),
+            (
+                "fn test_server(server) {} private fn test_a() {} // fn test_b() {}",
+                false,
+            ),
+        ] {
+            assert_eq!(ScriptIndex::new(text.to_owned()).defines_tests(), expected, "{text}");
+        }
+    }
+}
