@@ -180,7 +180,7 @@ impl Cluster {
         capabilities
     }
 
-    fn get_json(&self, server: &Server, path: &str) -> Option<Value> {
+    pub(crate) fn get_json(&self, server: &Server, path: &str) -> Option<Value> {
         let response = self.send_to(server, self.probe_request(path)).ok()?;
         serde_json::from_slice(&response.body).ok()
     }

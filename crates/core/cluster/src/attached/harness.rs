@@ -39,6 +39,8 @@ pub trait ServerControl: Send + Sync {
     /// to end it. A server that does not respond may be suspended, and gets `Resume` before it is stopped or restarted.
     /// The harness may also restart servers by itself, and `Restart` may then find one running.
     ///
+    /// An action other than `Resume` fails if pid and uptime show that the same process still serves 10 s later.
+    ///
     /// # Errors
     /// Any error. It becomes the source of the caller's error.
     fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>>;
@@ -155,12 +157,29 @@ impl HarnessServers {
         })
     }
 
-    fn perform(&self, name: &str, action: &Action) -> Result<()> {
-        self.harness.act(name, action).map_err(|source| ClusterError::Harness {
-            server: name.to_owned(),
+    /// Has the harness perform an action, and fails if that visibly had no effect.
+    fn perform(&self, server: &Server, action: &Action, probe: &HarnessProbe) -> Result<()> {
+        let failed = |source| ClusterError::Harness {
+            server: server.name.clone(),
             action: action.name(),
             source,
-        })
+        };
+        let before = match action {
+            Action::Resume => None,
+            _ => probe.process(server),
+        };
+
+        self.harness.act(&server.name, action).map_err(failed)?;
+        if let Some(process) = before
+            && !probe.wait_until_gone(server, &process)?
+        {
+            let problem = format!(
+                "the action has returned, but process {} still serves requests",
+                process.pid
+            );
+            return Err(failed(problem.into()));
+        }
+        Ok(())
     }
 
     /// Stops a server as far as the harness supports it.
@@ -169,10 +188,10 @@ impl HarnessServers {
         // A suspended process would not handle the request to stop.
         if server.state == State::Unreachable && self.actions.contains(&Action::Resume) {
             // This may fail if the server is unresponsive for another reason.
-            drop(self.perform(&server.name, &Action::Resume));
+            drop(self.perform(&server, &Action::Resume, probe));
         }
         if server.state.is_alive() && self.actions.contains(&Action::Stop) {
-            self.perform(&server.name, &Action::Stop)?;
+            self.perform(&server, &Action::Stop, probe)?;
         }
         Ok(())
     }
@@ -228,10 +247,10 @@ impl ServerOwner for HarnessServers {
                 control.check()?;
 
                 self.stop(&server, &probe)?;
-                self.perform(&server.name, action)?;
+                self.perform(&server, action, &probe)?;
                 probe.wait_for_restart(&server, reboot_id)
             }
-            _ => self.perform(&server.name, action),
+            _ => self.perform(&server, action, &probe),
         }
     }
 

@@ -16,8 +16,12 @@ use crate::readiness::member_problem;
 use crate::{Cluster, ClusterError, Result, Role, Server};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+/// The time for an action to take effect after the harness has returned. It may only have sent a signal.
+const EFFECT_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const VERSION: &str = "/_api/version";
+/// A cheap request that a server refuses while it starts.
+const CURRENT_DATABASE: &str = "/_api/database/current";
 const AGENT_CONFIG: &str = "/_api/agency/config";
 
 /// A value, or else why the server is not ready, such as "is not registered".
@@ -28,6 +32,24 @@ struct Identified {
     id: String,
     /// True if the server does not respond, so that the id comes from the agency.
     is_down: bool,
+}
+
+/// A process as it describes itself.
+pub(super) struct SeenProcess {
+    pub(super) pid: i64,
+    /// In seconds.
+    uptime: f64,
+    /// A time after its answer.
+    seen_at: Instant,
+}
+
+impl SeenProcess {
+    /// The pid does not suffice, since it is always the same in a container. But a process that has been started after
+    /// the `earlier` one was seen cannot be older than the time that has passed.
+    fn is_same_as(&self, earlier: &Self) -> bool {
+        let passed = (self.seen_at - earlier.seen_at).as_secs_f64();
+        self.pid == earlier.pid && self.uptime > earlier.uptime.max(passed)
+    }
 }
 
 /// Polls the servers of a harness until they are ready, after their first start or a restart.
@@ -53,7 +75,7 @@ impl HarnessProbe {
         if let [single] = servers
             && single.role == Role::Single
         {
-            self.wait(single, start, || self.get(single, VERSION))?;
+            self.wait(single, start, || self.check_serving(single))?;
             return Ok(Vec::new());
         }
 
@@ -195,7 +217,7 @@ impl HarnessProbe {
         self.wait(server, Instant::now(), || {
             // A single server has no id.
             if server.role == Role::Single {
-                return self.get(server, VERSION).map(drop);
+                return self.check_serving(server);
             }
 
             let id = self.request_id(server)?;
@@ -209,6 +231,42 @@ impl HarnessProbe {
             }
             Ok(())
         })
+    }
+
+    /// The process that serves requests for a server; `None` if there is none, or it does not say.
+    pub(super) fn process(&self, server: &Server) -> Option<SeenProcess> {
+        Some(SeenProcess {
+            pid: self.cluster.get_json(server, "/_admin/status")?["pid"].as_i64()?,
+            uptime: self.cluster.get_json(server, "/_admin/statistics")?["server"]["uptime"].as_f64()?,
+            seen_at: Instant::now(),
+        })
+    }
+
+    /// Waits for a process to stop serving requests, and returns whether it has.
+    pub(super) fn wait_until_gone(&self, server: &Server, process: &SeenProcess) -> Result<bool> {
+        let start = Instant::now();
+        while self.process(server).is_some_and(|now| now.is_same_as(process)) {
+            if start.elapsed() >= EFFECT_TIMEOUT {
+                return Ok(false);
+            }
+            self.cluster.control().sleep(POLL_INTERVAL)?;
+        }
+        self.cluster.control().check()?;
+        Ok(true)
+    }
+
+    /// With `--server.early-connections`, a server tells its version while it still refuses all work.
+    fn check_serving(&self, server: &Server) -> Readiness<()> {
+        self.get(server, VERSION)?;
+        if server.role.is_frontend() {
+            let response = self
+                .cluster
+                .request(&server.name, "GET", CURRENT_DATABASE, None, REQUEST_TIMEOUT);
+            if !response.is_ok_and(|response| response.status != 503) {
+                return Err("does not serve requests yet".to_owned());
+            }
+        }
+        Ok(())
     }
 
     /// The reboot id of a DB-server or coordinator, if the agency responds.
@@ -246,7 +304,7 @@ impl HarnessProbe {
 
     fn request_id(&self, server: &Server) -> Readiness<String> {
         // A starting server may reveal its id before it serves other requests.
-        self.get(server, VERSION)?;
+        self.check_serving(server)?;
 
         let (path, pointer) = match server.role {
             Role::Agent => (AGENT_CONFIG, "/configuration/id"),
