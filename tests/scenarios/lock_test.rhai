@@ -42,7 +42,7 @@ fn test_no_increment_is_lost() {
     process::resume(agency.get("Test/sleeper"));
 
     for pid in workers {
-        assert::equal(process::status(pid, #{ wait: true }).exit, 0);
+        process::wait_for_script(pid);
     }
     assert::equal(agency.get("Test/count"), 300);
     leader.restart();

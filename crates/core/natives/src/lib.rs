@@ -68,7 +68,7 @@ pub use error_conversion::{cluster_error, dump_error, source_error};
 pub use errors::FailureNotes;
 pub use json::to_yaml;
 pub use model::{TargetOption, is_dump_name, open_source, refusal_error};
-pub use process::{ChildShell, ParentTarget, kill_children};
+pub use process::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_scripts, kill_children};
 pub use required_permissions::{RequiredPermissions, required_permissions};
 pub use table::table;
 pub use term::next_line;

@@ -265,6 +265,7 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
             "status",
             "suspend",
             "unmonitor",
+            "wait_for_script",
             "write_pipe",
         ],
         always: &[Processes],

@@ -18,6 +18,7 @@ use rustix::io::Errno;
 use rustix::process::{WaitOptions, WaitStatus, waitpid};
 
 use super::pipes::{MAX_PIPE_CAPACITY, OutputPipe, read_available};
+use super::script::StartedScript;
 use super::{child_status_map, send_signal};
 
 /// The reason given when a monitored child's exit expires the script's deadline. ` - ` and the pid are appended.
@@ -25,6 +26,17 @@ const MONITOR_REASON: &str = "a monitored process has ended";
 
 /// The time between SIGTERM and SIGKILL when a run is stopped. The command line waits 3 s for a built-in function.
 const TERMINATION_GRACE: Duration = Duration::from_secs(2);
+
+/// The signals by which a script means to end a child.
+const KILLING_SIGNALS: [Signal; 7] = [
+    Signal::SIGABRT,
+    Signal::SIGHUP,
+    Signal::SIGINT,
+    Signal::SIGKILL,
+    Signal::SIGQUIT,
+    Signal::SIGSEGV,
+    Signal::SIGTERM,
+];
 
 /// Interval at which the thread checks whether children have ended.
 const REAP_INTERVAL: Duration = Duration::from_millis(50);
@@ -67,6 +79,8 @@ pub(super) struct Child {
     /// The program as the script named it, and its arguments.
     pub(super) argv: Vec<String>,
     pub(super) state: ChildState,
+    /// Set for a child of `process::start_script`.
+    pub(super) script: Option<StartedScript>,
     /// Set when the script has received the final status.
     pub(super) is_reported: bool,
     /// The script's deadline, which expires when the child ends.
@@ -82,6 +96,13 @@ impl Child {
     pub(super) fn report_status(&mut self) -> Map {
         self.is_reported |= self.state.has_ended();
         child_status_map(self.pid, self.state)
+    }
+
+    /// Notes that a failure of this child, if it is a script, is intended or has been reported.
+    pub(super) fn accept_failure(&mut self) {
+        if let Some(script) = &mut self.script {
+            script.is_failure_accepted = true;
+        }
     }
 
     /// Closes the pipes of a child that has ended, except those that its own children still write to.
@@ -148,7 +169,12 @@ impl ChildTable {
     /// Sends a signal; `None` only probes. Returns false when there is no such child, or it has ended.
     pub(super) fn send(&mut self, pid: INT, signal: Option<Signal>) -> Result<bool> {
         match self.get(pid) {
-            Some(child) if !child.state.has_ended() => send_signal(Pid::from_raw(child.pid), signal),
+            Some(child) if !child.state.has_ended() => {
+                if signal.is_some_and(|signal| KILLING_SIGNALS.contains(&signal)) {
+                    child.accept_failure();
+                }
+                send_signal(Pid::from_raw(child.pid), signal)
+            }
             _ => Ok(false),
         }
     }
@@ -201,6 +227,7 @@ impl Children {
     pub(super) fn terminate(&self, pid: INT) {
         self.with_child(pid, |child| {
             if !child.state.has_ended() {
+                child.accept_failure();
                 agencysh_os::termination::terminate_tree(Pid::from_raw(child.pid), TERMINATION_GRACE);
                 child.update_state();
             }

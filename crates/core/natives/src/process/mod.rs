@@ -34,7 +34,7 @@ use serde::Serialize;
 use agencysh_runtime::prelude::*;
 
 pub use children::kill_children;
-pub use script::{ChildShell, ParentTarget};
+pub use script::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_scripts};
 
 /// Error for a process that is not a child of this run.
 fn unknown_process(pid: INT) -> NativeError {

@@ -1,6 +1,10 @@
 //! Runs a script in a child agencysh that has the same target and the same connection as this one.
+//!
+//! Such a *second client* must not fail unnoticed. So it belongs to the test or file that has started it, and the
+//! runner calls `end_scripts` at the end of that.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use agencysh_client::ClientOptions;
 use agencysh_client::connection::ConnectionOptions;
@@ -10,11 +14,13 @@ use agencysh_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::spawn::SpawnRequest;
+use super::{Child, ChildState, Children, Communication, unknown_process};
 use crate::agency::AgencyTarget;
 use crate::arango::ArangoTarget;
 use crate::cluster::Clusters;
 use crate::cluster_error;
 use crate::target::TargetSettings;
+use crate::test::TestRegistry;
 
 /// The target that a child inherits. It includes the known servers, so that both use the same agency.
 #[derive(Serialize, Deserialize)]
@@ -104,6 +110,19 @@ pub(super) fn program(run: &Run) -> Result<String> {
 
 /// Adds the arguments and variables with which agencysh runs `file` on the current connection.
 pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Result<()> {
+    let path = request.directory.clone().unwrap_or_default().join(file);
+    if !path.is_file() {
+        let message = format!(
+            "there is no script '{}'; a file beside this script is `fs::join(env::script_dir(), name)`",
+            path.display()
+        );
+        return Err(NativeError::arango(
+            "process.not_found",
+            ErrorCode::FileNotFound,
+            message,
+        ));
+    }
+
     let target = run.extension::<ArangoTarget>();
     let connection = target.current(&run.control)?;
     if run.control.environment().simulation().is_some() {
@@ -131,6 +150,107 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
     for folder in &run.extension::<ChildShell>().module_folders {
         arguments.push(format!("--module-path={}", folder.display()));
     }
-    arguments.extend(["run".to_owned(), file.to_owned()]);
+    arguments.extend(["run", "--", file].map(str::to_owned));
     Ok(())
+}
+
+/// What a second client ends with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ScriptOwner {
+    /// The running test, with its `set_up` and `tear_down`.
+    Test,
+    /// The test file.
+    File,
+}
+
+#[derive(Debug)]
+pub(super) struct StartedScript {
+    /// Its file and process id, for messages.
+    name: String,
+    owner: ScriptOwner,
+    pub(super) is_failure_accepted: bool,
+}
+
+/// Marks a child as a second client.
+pub(super) fn register(run: &Run, pid: INT, file: &str) {
+    let script = StartedScript {
+        name: format!("the script '{file}' (process {pid})"),
+        owner: match run.extension::<TestRegistry>().name() {
+            Some(_) => ScriptOwner::Test,
+            None => ScriptOwner::File,
+        },
+        is_failure_accepted: false,
+    };
+    run.extension::<Children>()
+        .with_child(pid, |child| child.script = Some(script));
+}
+
+/// The error for a script that has ended without success. It counts as reported afterwards.
+fn take_failure(child: &mut Child) -> Option<NativeError> {
+    let name = &child.script.as_ref()?.name;
+    let failed = |how: &str| NativeError::plain("process.script_failed", format!("{name} {how}"));
+    let error = match child.state {
+        ChildState::Running | ChildState::Stopped | ChildState::Exited(0) => return None,
+        ChildState::Exited(code) => {
+            failed(&format!("has failed with exit code {code}; see its stderr")).with_context("exit", INT::from(code))
+        }
+        ChildState::Signaled(signal) => {
+            failed(&format!("was ended by signal {signal}")).with_context("signal", INT::from(signal))
+        }
+        ChildState::Unknown => failed("has ended, but another part of this program has taken its exit code"),
+    };
+    child.accept_failure();
+    Some(error.with_context("pid", INT::from(child.pid)))
+}
+
+/// The body of `process::wait_for_script`.
+pub(super) fn wait(run: &Run, pid: INT, timeout: Option<Duration>) -> Result<()> {
+    let children = run.extension::<Children>();
+    let name = children.with_child(pid, |child| Some(child.script.as_ref()?.name.clone()));
+    let Some(name) = name.ok_or_else(|| unknown_process(pid))? else {
+        bail!("process {pid} is not a script: wait for it with `process::status`");
+    };
+
+    Communication::default().wait_for_end(run, pid, timeout)?;
+    if children.with_child(pid, |child| child.state.has_ended()) != Some(true) {
+        run.control.check()?;
+        let message = format!("{name} is still running after the timeout");
+        return Err(NativeError::plain("process.timeout", message).with_context("pid", pid));
+    }
+    children.with_child(pid, take_failure).flatten().map_or(Ok(()), Err)
+}
+
+/// The result of [`end_scripts`].
+#[derive(Debug, Default)]
+pub struct EndedScripts {
+    /// The failures that no script has caused or seen.
+    pub failures: Vec<NativeError>,
+    /// The scripts that were still running.
+    pub unfinished: Vec<String>,
+}
+
+/// Ends the second clients of a test or of a file, and waits for that.
+pub fn end_scripts(run: &Run, owner: ScriptOwner) -> EndedScripts {
+    let children = run.extension::<Children>();
+    let mut ended = EndedScripts::default();
+    let mut running = Vec::new();
+    for child in children.lock().iter() {
+        let Some(script) = child.script.as_ref().filter(|script| script.owner == owner) else {
+            continue;
+        };
+        if !child.state.has_ended() {
+            ended.unfinished.push(script.name.clone());
+            running.push(INT::from(child.pid));
+        } else if !script.is_failure_accepted {
+            ended.failures.extend(take_failure(child));
+        }
+    }
+
+    for pid in running {
+        children.terminate(pid);
+        while children.with_child(pid, |child| child.state.has_ended()) == Some(false) {
+            std::thread::sleep(agencysh_os::POLL_INTERVAL);
+        }
+    }
+    ended
 }

@@ -58,8 +58,8 @@ fn spawn_request(run: &Run, program: &str, arguments: Vec<String>, options: &Cal
     })
 }
 
-/// Starts a child without waiting for it, and returns its status.
-fn start_in_background(run: &Run, request: SpawnRequest, options: &CallOptions) -> Result<Map> {
+/// Starts a child without waiting for it, and returns its pid.
+fn start_in_background(run: &Run, request: SpawnRequest, options: &CallOptions) -> Result<INT> {
     let stdio = [
         StdioTarget::read(options, "stdin", StdioTarget::Null)?,
         StdioTarget::read(options, "stdout", StdioTarget::Inherit)?,
@@ -70,7 +70,7 @@ fn start_in_background(run: &Run, request: SpawnRequest, options: &CallOptions) 
     let separate_stderr = false;
     let (pid, pipes) = spawn(run, request, &stdio, separate_stderr)?;
     store_pipes(&run.extension::<Children>(), pid, pipes);
-    Ok(status_map(pid, "RUNNING", None))
+    Ok(pid)
 }
 
 /// Starts a child, waits for its end, and returns its status with the output that was captured.
@@ -340,7 +340,8 @@ pub(crate) mod natives {
         run.require(Permission::Processes)?;
         run.control.check()?;
         let request = spawn_request(run, program, argument_strings(&args)?, &options)?;
-        start_in_background(run, request, &options)
+        let pid = start_in_background(run, request, &options)?;
+        Ok(status_map(pid, "RUNNING", None))
     }
 
     /// Runs a script in another agencysh, as a second client of the current server, and returns at once.
@@ -351,14 +352,18 @@ pub(crate) mod natives {
     /// proxy, the current connection of the `arango` functions, and the module path. It can control the servers only if
     /// they have a topology file. Like any other child, it is not bound by the restrictions of this run. The
     /// result is that of `process::start`. A program that embeds agencysh names the binary in `AGENCYSH_PROGRAM`.
+    /// A script that a test has started ends with that test, and any other with the test file. If it has failed, so
+    /// does the test or the file, unless that has killed it or has caught the error of `process::wait_for_script`.
     /// Options of `start`.
-    /// Errors: `process.simulated` (9) for simulated servers; `arango.no_connection`; those of `process::start`.
+    /// Option `args: array`: the script's `env::args()`.
+    /// Errors: `process.not_found` (14) if the working directory has no such file;
+    /// `process.simulated` (9) for simulated servers; `arango.no_connection`; those of `process::start`.
     /// arangosh equivalent: `launchInShellBG` of `@arangodb/testutils/client-tools`.
     ///
     /// ```rhai
     /// let file = fs::temp_file();
-    /// fs::write(file, `agency::current().set("Shop/open", true);`);
-    /// process::status(process::start_script(file).pid, #{ wait: true });
+    /// fs::write(file, `agency::current().set(env::args()[0], true);`);
+    /// process::wait_for_script(process::start_script(file, #{ args: ["Shop/open"] }).pid);
     /// assert::equal(agency::current().get("Shop/open"), true);
     /// ```
     fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
@@ -366,7 +371,32 @@ pub(crate) mod natives {
         run.control.check()?;
         let mut request = spawn_request(run, &script::program(run)?, Vec::new(), &options)?;
         script::configure(run, &mut request, file)?;
-        start_in_background(run, request, &options)
+        if let Some(args) = options.value("args")? {
+            request.arguments.extend(argument_strings(args)?);
+        }
+
+        let pid = start_in_background(run, request, &options)?;
+        script::register(run, pid, file);
+        Ok(status_map(pid, "RUNNING", None))
+    }
+
+    /// Waits for a script of `process::start_script`, and throws if it has failed.
+    ///
+    /// `process::wait_for_script(pid: integer, options?: map) -> ()`
+    ///
+    /// Option `timeout: seconds`: no limit by default. The script keeps running after it.
+    /// Errors: `process.script_failed`, with `exit` or `signal` in its context; `process.timeout`; `process.unknown`
+    /// (1203); `argument.invalid` (10) for another child; `permission.processes` (11).
+    ///
+    /// ```rhai
+    /// let file = fs::temp_file();
+    /// fs::write(file, "exit(3);");
+    /// let pid = process::start_script(file).pid;
+    /// assert::throws(|| process::wait_for_script(pid), "process.script_failed");
+    /// ```
+    fn wait_for_script(run: &Run, pid: INT, options: CallOptions) -> Result<()> {
+        run.require(Permission::Processes)?;
+        script::wait(run, pid, options.duration("timeout")?)
     }
 
     /// Runs a program and waits until it exits.
