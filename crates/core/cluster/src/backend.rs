@@ -233,6 +233,9 @@ pub trait Backend: Send + Sync {
 
     /// Stops all servers, the agents last. Those still running after the timeout are killed.
     fn shutdown(&self, timeout: Duration, control: &RunControl) -> Result<()>;
+
+    /// Does what dropping the backend would do to its servers and their files. They do not start again.
+    fn close(&self) {}
 }
 
 pub(crate) fn agent_urls(servers: &[Server]) -> Vec<String> {

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, Request, Response};
@@ -52,6 +52,9 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 #[debug("Cluster({number}, {})", backend.kind())]
 pub struct Cluster {
     backend: Arc<dyn Backend>,
+    ownership: Weak<Ownership>,
+    /// Set if this handle keeps the servers running.
+    share: Option<Arc<Ownership>>,
     number: i64,
     owner: OwnerProcess,
     control: RunControl,
@@ -66,6 +69,25 @@ pub struct Cluster {
     /// The servers that were stopped or suspended on request, and have not been seen running since. This is not their
     /// actual state: it only marks them as expected to be down.
     pub(crate) taken_down: Arc<Mutex<BTreeSet<String>>>,
+}
+
+/// Stops the servers when the last handle that owns them is gone.
+///
+/// Counting the references to the backend would not do: scripts have handles too, and a closure that refers to itself
+/// is never dropped.
+struct Ownership {
+    backend: Weak<dyn Backend>,
+    process: OwnerProcess,
+}
+
+impl Drop for Ownership {
+    fn drop(&mut self) {
+        if self.process.is_current()
+            && let Some(backend) = self.backend.upgrade()
+        {
+            backend.close();
+        }
+    }
 }
 
 impl Drop for Cluster {
@@ -91,8 +113,14 @@ impl Cluster {
     }
 
     pub(crate) fn numbered(backend: Arc<dyn Backend>, control: RunControl, number: i64) -> Self {
+        let ownership = Arc::new(Ownership {
+            backend: Arc::downgrade(&backend),
+            process: OwnerProcess::default(),
+        });
         Self {
             backend,
+            ownership: Arc::downgrade(&ownership),
+            share: Some(ownership),
             number,
             owner: OwnerProcess::default(),
             control,
@@ -102,6 +130,22 @@ impl Cluster {
             short_names: Arc::default(),
             taken_down: Arc::default(),
         }
+    }
+
+    /// A handle that does not keep the servers running, for scripts.
+    #[must_use]
+    pub fn borrowed(&self) -> Self {
+        let mut handle = self.clone();
+        handle.share = None;
+        handle
+    }
+
+    /// A handle that keeps the servers running, even if this one is [borrowed](Self::borrowed).
+    #[must_use]
+    pub fn owning(&self) -> Self {
+        let mut handle = self.clone();
+        handle.share = self.ownership.upgrade();
+        handle
     }
 
     /// The same cluster with another `RunControl`, which must have the same environment as [`Self::control`]. The new

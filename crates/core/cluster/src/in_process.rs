@@ -746,6 +746,11 @@ impl Backend for InProcess {
             .collect()
     }
 
+    fn close(&self) {
+        let phase = std::mem::replace(&mut *lock(&self.phase), ClusterPhase::Ended(Vec::new()));
+        drop(phase);
+    }
+
     /// Each agent gets [`STOP_TIMEOUT`], whatever the timeout; the other servers are killed at once.
     fn shutdown(&self, _timeout: Duration, control: &RunControl) -> Result<()> {
         self.record_crashes();

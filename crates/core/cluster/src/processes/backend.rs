@@ -113,16 +113,7 @@ impl Processes {
 
 impl Drop for Processes {
     fn drop(&mut self) {
-        let has_crashed = !self.recorded_crashes().is_empty();
-        let mut state = lock(&self.state);
-        // This stops the servers, before their directory is kept or deleted.
-        state.running = None;
-        if (has_crashed || !self.options.cleanup)
-            && let Some(folder) = state.temporary.take()
-        {
-            // Logs and data are needed to find the cause.
-            temporary_folder::keep(folder);
-        }
+        self.close();
     }
 }
 
@@ -244,6 +235,23 @@ impl Backend for Processes {
 
     fn is_shut_down(&self) -> bool {
         lock(&self.state).ended.is_some()
+    }
+
+    fn close(&self) {
+        let crashes = self.recorded_crashes();
+        let mut state = lock(&self.state);
+        // This stops the servers, before their directory is kept or deleted.
+        state.running = None;
+        if let Some(folder) = state.temporary.take()
+            && (!crashes.is_empty() || !self.options.cleanup)
+        {
+            // Logs and data are needed to find the cause.
+            temporary_folder::keep(folder);
+        }
+        state.ended.get_or_insert(EndedCluster {
+            servers: Vec::new(),
+            crashes,
+        });
     }
 
     fn shutdown(&self, timeout: Duration, control: &RunControl) -> Result<()> {
