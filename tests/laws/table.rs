@@ -17,7 +17,7 @@ const NOT_OPERATIONS: [(&str, &[&str]); 6] = [
     ]),
     ("locks", &["precondition"]),
     ("nemesis", &["run", "schedule"]),
-    ("server", &["kill", "log_tail", "power_off", "resume", "state", "status", "stop", "suspend"]),
+    ("server", &["expect_down", "kill", "log_tail", "power_off", "resume", "state", "status", "stop", "suspend"]),
 ];
 
 const RAW: &str = "a raw request reports the first answer";

@@ -30,6 +30,7 @@ mod options;
 pub mod processes;
 mod readiness;
 mod server;
+mod server_watch;
 #[cfg(feature = "emulator")]
 mod snapshot;
 mod tool;
@@ -48,6 +49,7 @@ pub use in_process::EmulatorSettings;
 #[cfg(feature = "emulator")]
 pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption};
 pub use server::{Action, Crash, Exit, Fault, Role, Server, State, servers_in};
+pub use server_watch::ServerWatch;
 #[cfg(feature = "emulator")]
 pub use snapshot::ClusterSnapshot;
 pub use tool::{ToolCall, ToolError, ToolProcess};

@@ -119,6 +119,23 @@ pub mod natives {
         act(run, server, &options, Action::Resume)
     }
 
+    /// Says that the test or its harness stops an attached server by its own means.
+    ///
+    /// `server.expect_down() -> ()`
+    ///
+    /// Otherwise, a test fails with `cluster.crashed` if such a server ran before it and does not respond afterwards.
+    /// The call applies to the current test, or to the next one if none is running. `kill`, `stop` and `suspend` do not
+    /// need it, and it has no effect on servers that agencysh has started.
+    ///
+    /// ```rhai
+    /// cluster::current().find("dbserver1").expect_down();
+    /// ```
+    fn expect_down(server: &mut ServerHandle) -> Result<()> {
+        let server = server.cluster().find(server.name()).map_err(cluster_error)?;
+        agencysh_cluster::ServerWatch::expect_down(&server);
+        Ok(())
+    }
+
     /// Kills a server without a shutdown, and waits until its state is "stopped".
     ///
     /// `server.kill(signal?: integer, options?: map) -> ()`
