@@ -6,14 +6,14 @@
 #[doc(no_inline)]
 pub use {
     agencysh_client::{AgencyClient, ClientError, Transaction, json_excerpt},
-    agencysh_cluster::Cluster,
+    agencysh_cluster::{Cluster, ServerWatch},
     agencysh_control::{Environment, OnCancel, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds},
     agencysh_natives::{
         DataHandle, ErrorName, LargeInteger, NativeContext, NativeError, NativeResult, handle, of_tree, reference,
         to_json, to_plain,
     },
     agencysh_os::{OwnerProcess, lock},
-    agencysh_runtime::script::ScriptError,
+    agencysh_runtime::script::{ScriptError, abort},
     agencysh_runtime::source::stdlib::PRELUDE,
     agencysh_store::path::{absolute_path, segments},
 };
@@ -26,9 +26,10 @@ pub use crate::host::{
 #[cfg(feature = "testing")]
 #[doc(no_inline)]
 pub use {
-    crate::host::testing::{check_test_run, collect_tests, list_tests, run_tests},
+    crate::host::testing::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests},
     agencysh_testing::{
-        FileTags, Glob, Observer, Selection, TestEvent, TestRun, TestSettings, TestShard, validate_isolation_check,
+        FileResult, FileTags, FoundFiles, Glob, Observer, Selection, TestEvent, TestRun, TestSettings, TestShard,
+        validate_isolation_check,
     },
 };
 

@@ -106,7 +106,7 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Run the tests in `*_test.rhai` scripts and in jsunity suites
+    /// Run the tests in Rhai scripts and in jsunity suites
     ///
     /// The exit code is 0 if all passed, 1 if something failed, 7 if there was no test.
     #[command(after_help = examples(&[

@@ -388,6 +388,7 @@ impl HostBuilder {
 
         let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {
+            servers: Arc::new(super::OwnedServers(context.extension())),
             builder,
             stack: Arc::default(),
             interpreter,
@@ -459,6 +460,14 @@ impl HostBuilder {
         agencysh_natives::js::loader::set_translator(&context, super::javascript::translate);
 
         Ok(context)
+    }
+
+    /// Passes a line to the callback for notes, before there is a host.
+    #[cfg(feature = "testing")]
+    pub(crate) fn write_note(&self, line: &str) {
+        if let Some(sink) = &self.context.notes {
+            sink(line);
+        }
     }
 
     /// Interrupts the runs of the host when the test run is cancelled.

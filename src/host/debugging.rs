@@ -87,6 +87,7 @@ impl Host {
                 interrupt_handle: Arc::new(InterruptHandle::new(context.control.clone())),
                 cancel: Default::default(),
                 owner: Default::default(),
+                servers: Default::default(),
             };
 
             // The verdict of a test depends on the unsupported features that it has requested itself.

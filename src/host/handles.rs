@@ -104,6 +104,6 @@ impl Host {
         self.owner.check()?;
         let clusters = self.context.extension::<Clusters>();
         let cluster = clusters.current()?.with_control(self.context.control.independent());
-        Ok(Cluster::new(cluster.restrict_hosts(None)))
+        Ok(Cluster::new(cluster.owning().restrict_hosts(None)))
     }
 }

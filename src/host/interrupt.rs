@@ -39,6 +39,13 @@ impl InterruptHandle {
         self.control.stop_run(Stop::Interrupted);
     }
 
+    #[cfg(feature = "testing")]
+    pub(super) fn interrupt_running_tests(&self) {
+        lock(&self.test_runs)
+            .iter()
+            .for_each(TestRunCancelHandle::interrupt_test);
+    }
+
     /// Lets [`Self::interrupt`] cancel a test run, too.
     pub(super) fn add_test_run(&self, run: &TestRunCancelHandle) {
         lock(&self.test_runs).push(run.clone());
@@ -73,6 +80,7 @@ pub(crate) struct TestRunCancelHandle(Arc<CancelState>);
 #[derive(Debug, Default)]
 struct CancelState {
     is_set: AtomicBool,
+    interrupts_test: AtomicBool,
     hosts: Mutex<Vec<Weak<InterruptHandle>>>,
 }
 
@@ -84,6 +92,27 @@ impl TestRunCancelHandle {
             .iter()
             .filter_map(Weak::upgrade)
             .for_each(|host| host.interrupt());
+    }
+
+    /// Ends the call of a test or hook that is running, or else the next one.
+    #[cfg(feature = "testing")]
+    fn interrupt_test(&self) {
+        self.0.interrupts_test.store(true, Ordering::SeqCst);
+        lock(&self.0.hosts)
+            .iter()
+            .filter_map(Weak::upgrade)
+            .for_each(|host| host.abort());
+    }
+
+    /// Returns whether a call that begins now has to be interrupted.
+    pub(super) fn interrupts_call(&self) -> bool {
+        self.is_set() || self.0.interrupts_test.load(Ordering::SeqCst)
+    }
+
+    /// Withdraws [`Self::interrupt_test`], because it has had its effect or the test is over.
+    #[cfg(feature = "testing")]
+    pub(super) fn end_test_interrupt(&self) {
+        self.0.interrupts_test.store(false, Ordering::SeqCst);
     }
 
     /// After [`Self::cancel`], ends the cleanups that are still running. Returns whether there was one.

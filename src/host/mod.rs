@@ -32,6 +32,8 @@ mod interrupt;
 #[cfg(feature = "javascript")]
 mod javascript;
 mod probe;
+#[cfg(feature = "testing")]
+pub(crate) mod project;
 mod run;
 mod script;
 mod script_stack;
@@ -55,6 +57,7 @@ use agencysh_control::{RunGuard, RunLock, Stop, WAIT_HOOK_INTERVAL, is_work_canc
 use agencysh_logging::credentials::EnteredCredentials;
 use agencysh_os::{OwnerProcess, lock};
 
+use agencysh_natives::cluster::Clusters;
 use agencysh_natives::{Invocation, NativeContext};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, log};
@@ -143,6 +146,18 @@ pub struct Host {
     /// Cancels the test run that this host belongs to.
     cancel: TestRunCancelHandle,
     owner: OwnerProcess,
+    /// As the last field, this stops the servers after all that uses them.
+    servers: Arc<OwnedServers>,
+}
+
+/// Stops the servers of a host when it is dropped, even if the host's scripts have leaked their handles.
+#[derive(Default)]
+struct OwnedServers(Arc<Clusters>);
+
+impl Drop for OwnedServers {
+    fn drop(&mut self) {
+        self.0.release();
+    }
 }
 
 impl Host {
@@ -175,9 +190,12 @@ impl Host {
     /// Registers the built-in functions with the embedding program's own engine. They use the agency, the permissions
     /// and the log of this host, which has to outlive their calls and should not run scripts itself.
     ///
-    /// The engine keeps its `print`, its imports and its limits, so the standard library is not available there. Its
-    /// default tag and its callback for missing functions are replaced. [`Self::interrupt_handle`] ends the waits of
-    /// the functions; the deadline of the host does not apply.
+    /// The engine keeps its `print`, its imports and its limits, so the standard library is not available there, which
+    /// includes `db` and the agency manager. Its default tag, its callback for missing functions, and its modules with
+    /// the names of our namespaces, such as `log`, are replaced. What it prints is not masked.
+    ///
+    /// A [`CancelToken`](crate::CancelToken) ends the waits of one script, and [`Self::interrupt_handle`] those of all
+    /// later ones too. The deadline of the host does not apply.
     ///
     /// ```
     /// let host = agencysh::Host::builder().build()?;
@@ -217,7 +235,7 @@ impl Host {
         self.context.reset_output_count();
         self.context.control.start_run(timeout);
         // `start_run` clears interrupts. Repeat one that came just before it.
-        if self.cancel.is_set() {
+        if self.cancel.interrupts_call() {
             self.context.control.interrupt();
         }
     }
@@ -275,7 +293,11 @@ impl Drop for Host {
             self.context.extension::<CurrentLine>().failed_locals.clear();
         } else {
             // The servers, threads and files belong to the parent process, so leak references to keep them alive.
-            std::mem::forget((Arc::clone(&self.context), Arc::clone(&self.interpreter)));
+            std::mem::forget((
+                Arc::clone(&self.context),
+                Arc::clone(&self.interpreter),
+                Arc::clone(&self.servers),
+            ));
         }
     }
 }

@@ -299,6 +299,7 @@ fn register_cluster(
 ) -> NativeContextBuilder {
     let shared = settings.connection_settings();
     let clusters = settings.clusters_of_run(Some(cluster.clone()));
+    let cluster = cluster.borrowed();
     let first_connection = {
         let cluster = cluster.clone();
         move |_: &_| Ok(settings.with_database(first_server(&cluster).map_err(cluster_error)?))

@@ -296,3 +296,58 @@ fn a_failover_and_a_rolling_restart_pass_if_the_owner_restarts_servers_by_itself
         json!(5)
     );
 }
+
+#[test]
+fn an_action_without_effect_fails() {
+    std::thread::scope(|scope| {
+        for action in Action::BASIC.into_iter().filter(|action| *action != Action::Resume) {
+            scope.spawn(move || {
+                let supported = if action.name() == "restart" { &["restart"] } else { ALL };
+                let harness = Harness {
+                    ignores: action.name(),
+                    ..Harness::new(supported)
+                };
+                let error = harness.attach().act("dbserver1", &action).unwrap_err();
+                assert!(error.source().unwrap().to_string().contains("still serves"), "{error}");
+            });
+        }
+    });
+}
+
+#[test]
+fn an_owner_may_restart_a_killed_server_at_once() {
+    struct Supervisor(Cluster);
+    impl ServerControl for Supervisor {
+        fn supports(&self, _action: &Action) -> bool {
+            true
+        }
+
+        fn act(&self, server: &str, _action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
+            Ok(self.0.restart(server)?)
+        }
+    }
+
+    // As in a container, the new server has the same pid.
+    let own = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let servers = json!({ "agents": [own.find("agent1").unwrap().url] });
+    let cluster = agencysh::Cluster::attach(&servers, Supervisor(own), TIMEOUT).unwrap();
+    Cluster::from(cluster).kill("agent1").unwrap();
+}
+
+#[test]
+fn dropping_a_host_stops_its_servers_whatever_its_scripts_hold() {
+    for cluster in [
+        "cluster::current()",
+        "cluster::launch(#{ backend: `embedded`, agents: 1 })",
+    ] {
+        let builder = Host::builder().permissions(Permissions::all());
+        let host = builder.target(LaunchOptions::embedded(1, 0, 0)).build().unwrap();
+        let code = format!("let server = {cluster}.leader(); let again; again = || [server, again]; {{ server }}");
+        let server = host.eval(&code).unwrap().value;
+        let cluster = agencysh::unstable::handle::cluster_of(&server).unwrap();
+
+        assert!(!cluster.backend().is_shut_down());
+        drop(host);
+        assert!(cluster.backend().is_shut_down());
+    }
+}

@@ -24,6 +24,14 @@ impl Scripts {
         Self(folder)
     }
 
+    /// Runs a command of the program in the directory, and returns its exit code and all its output.
+    fn command(&self, command: &str) -> (i32, String) {
+        let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"));
+        let output = program.arg(command).current_dir(self.0.path()).output().unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        (output.status.code().unwrap(), text)
+    }
+
     /// Returns the exit code and the output.
     fn run(&self, args: &[&str]) -> (u8, String) {
         let mut output = Vec::new();
@@ -105,9 +113,10 @@ fn tests_can_be_listed_and_filtered() {
     let (code, output) = scripts.run(&["--exact", "sub/b_test.rhai::test_one"]);
     assert_eq!(code, 0);
     assert!(
-        output.contains("1 passed;") && output.contains("3 filtered out"),
+        output.contains("1 passed;") && output.contains("1 filtered out"),
         "{output}"
     );
+    assert_eq!(scripts.run(&["--exact", "a_test.rhai::test_none"]).0, 101);
     assert!(scripts.run(&["--ignored"]).1.contains("running 0 tests"));
 }
 
@@ -127,7 +136,8 @@ fn a_file_with_a_syntax_error_is_a_failed_test() {
     let (code, output) = scripts.run(&["b_test.rhai", "--exact"]);
     assert_eq!(code, 101, "{output}");
     assert!(output.contains("0 passed; 1 failed;"), "{output}");
-    assert_eq!(scripts.run(&["test_one"]).0, 0);
+    assert_eq!(scripts.run(&["test_one"]).0, 101, "the file may have such a test");
+    assert_eq!(scripts.run(&["--skip", "b_test"]).0, 0);
 }
 
 #[test]
@@ -139,4 +149,81 @@ fn invalid_paths_and_options_are_reported() {
     let (code, output) = Scripts::new(&[]).run(&["--fast"]);
     assert_eq!((code, output.as_str()), (101, "error: unknown option '--fast'\n"));
     assert_eq!(Scripts::new(&[]).run(&[]).0, 101, "nothing has passed");
+}
+
+/// The tests of the Python package give the same directory to pytest.
+#[test]
+fn the_command_line_and_cargo_give_the_same_names_and_verdicts() {
+    let table: serde_json::Value = serde_json::from_str(include_str!("three_runners.json")).unwrap();
+    let files = table["files"].as_object().unwrap().iter();
+    let files: Vec<_> = files
+        .map(|(name, text)| (name.as_str(), text.as_str().unwrap()))
+        .collect();
+    let scripts = Scripts::new(&files);
+
+    for output in [scripts.run(&[]).1, scripts.command("test").1] {
+        assert!(output.contains(table["note"].as_str().unwrap()), "{output}");
+        for (verdict, word) in [("passed", "ok"), ("failed", "FAILED")] {
+            let mut names = Vec::new();
+            for line in output.lines() {
+                if let ["test", name, "...", label] | [label, name, ..] =
+                    line.split_whitespace().collect::<Vec<_>>()[..]
+                    && label == word
+                {
+                    names.push(name);
+                }
+            }
+            names.sort_unstable();
+            assert_eq!(serde_json::json!(names), table[verdict], "{output}");
+        }
+    }
+
+    // This is how nextest runs them.
+    let listed = scripts.run(&["--list", "--format=terse"]).1;
+    let names = listed.lines().map(|line| line.trim_end_matches(": test"));
+    let failed: Vec<_> = names.filter(|name| scripts.run(&["--exact", name]).0 != 0).collect();
+    assert_eq!(serde_json::json!(failed), table["failed"]);
+}
+
+#[test]
+fn the_project_of_init_passes() {
+    let scripts = Scripts::new(&[]);
+    assert_eq!(scripts.command("init").0, 0);
+    let (code, output) = scripts.run(&[]);
+    assert_eq!(code, 0, "{output}");
+}
+
+#[test]
+fn a_second_client_cannot_fail_unnoticed() {
+    let tests = r#"
+        fn cluster() { #{ backend: "embedded", agents: 1 } }
+        fn start(seconds, code) { process::start_script("client.rhai", #{ args: [seconds, code] }).pid }
+        fn set_up_all() {
+            agency::current().set("Long", start(600, 0));
+            process::status(start(0, 4), #{ wait: true });
+        }
+        fn test_missing() { assert::throws(|| process::start_script("no.rhai"), "process.not_found"); }
+        fn test_ignored() { process::status(start(0, 3), #{ wait: true }); }
+        fn test_caught() { assert::throws(|| process::wait_for_script(start(0, 3)), "process.script_failed"); }
+        fn test_killed() { process::kill(start(600, 0), 9); }
+        fn test_left_running() {
+            let pid = start(600, 0);
+            agency::current().set("Short", pid);
+            assert::throws(|| process::wait_for_script(pid, #{ timeout: 0.01 }), "process.timeout");
+        }
+        fn test_only_that_of_the_file_still_runs() {
+            let states = ["Short", "Long"].map(|key| process::status(agency::current().get(key)).status == "RUNNING");
+            assert::equal(states, [false, true]);
+        }"#;
+    let client = "time::sleep(parse_int(env::args()[0])); exit(parse_int(env::args()[1]));";
+    let (_, output) = Scripts::new(&[("a_test.rhai", tests), ("client.rhai", client)]).command("test");
+    for part in [
+        "FAILED  a_test.rhai::test_ignored",
+        "exit code 3",
+        "exit code 4",
+        "5 passed, 1 failed",
+    ] {
+        assert!(output.contains(part), "{part}: {output}");
+    }
+    assert!(!output.contains("left_behind"), "{output}");
 }

@@ -17,7 +17,7 @@ fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Select
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let had_output = root.join("out").exists();
     let paths: Vec<PathBuf> = paths.iter().map(|path| root.join(path)).collect();
-    let files = find_files(&paths).unwrap();
+    let files = find_files(&paths, &|_| Default::default()).unwrap().files;
 
     // Each file chooses the size of its cluster, and without a target also the backend.
     let target = backend.map_or(Target::None, |backend| LaunchOptions::new(backend, 1, 0, 0).into());

@@ -20,6 +20,7 @@ __all__ = [
     "Change",
     "Changes",
     "ScriptValue",
+    "ServerWatch",
     "SharedServers",
     "Shell",
     "TestRun",
@@ -27,10 +28,15 @@ __all__ = [
     "check_launch",
     "choose_target",
     "command_line",
+    "find_tests",
     "intended_member",
     "reference",
-    "tests_of",
 ]
+
+@final
+class ServerWatch:
+    def __new__(cls, cluster: object) -> ServerWatch: ...
+    def end_test(self) -> list[str]: ...
 
 @final
 class SharedServers:
@@ -51,4 +57,4 @@ def choose_target(settings: str) -> str: ...
 def check_launch(options: dict[str, Any]) -> None: ...
 def intended_member(type_name: str, name: str) -> str | None: ...
 def reference() -> dict[str, Any]: ...
-def tests_of(path: Union[str, PathLike[str]]) -> list[tuple[str, int]]: ...
+def find_tests(folder: Union[str, PathLike[str]]) -> tuple[list[PathLike[str]], list[str]]: ...

@@ -145,6 +145,37 @@ class TestsFailed(AssertionFailed):
         super().__init__(message, kind)
 
 
+class TestEnded(AgencyshError):
+    """For the pytest plugin: ends the running test or hook with this error, whatever the script catches."""
+
+    __test__ = False
+
+
+def to_members(error: BaseException) -> tuple[str, str, int | None, int | None, dict[str, Any]]:
+    """Returns kind, message, number, status and context of the error that a script gets for an exception."""
+    name = type(error).__name__
+    if not isinstance(error, AgencyshError):
+        return f"python.{name}", str(error) or name, None, None, {"exception": name, "traceback": _traceback(error)}
+
+    # An error of agencysh is the same as if the script had made the call itself.
+    context = {**error.context, "exception": name}
+    if error.causes:
+        context["causes"] = error.causes
+    return error.kind, ": ".join([error.message or name, *error.causes]), error.error_num, error.code, context
+
+
+def _traceback(error: BaseException) -> str:
+    """Formats an exception as Python does, without the frames that have passed it from one thread to another."""
+    import traceback
+
+    frames = error.__traceback__
+    while frames is not None:
+        if not frames.tb_frame.f_globals.get("__name__", "").startswith(("agencysh.", "concurrent.futures.")):
+            break
+        frames = frames.tb_next
+    return "".join(traceback.format_exception(type(error), error, frames))
+
+
 def add_script_error(error: BaseException, script_error: AgencyshError) -> None:
     """Adds the script's error, with its location, to the causes of an exception of a Python function."""
     while error.__cause__ is not None:

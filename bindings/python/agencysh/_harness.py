@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import functools
 import inspect
+import threading
 from typing import Callable, Protocol
 
 _ACTIONS = ("kill", "stop", "restart", "suspend", "resume")
+
+# The functions with which certain threads, by their ids, have another thread perform an action.
+RELAYS: dict[int, Callable[[Callable[[str], object], str], object]] = {}
 
 
 class ServerControl(Protocol):
     """The actions that a harness performs on its own servers. See `Cluster.attach`.
 
     Inherit from this class and override the actions that you offer, or pass any object that has some of these methods.
-    Each gets the name of a server, and runs on the thread that has requested it. No deadline interrupts it.
+    Each gets the name of a server, and runs on the thread that has requested it, or on that of pytest. No deadline
+    interrupts it. An action other than `resume` fails if the same process still serves requests 10 s later.
     Its exception becomes the ``__cause__`` of an `AgencyshError` of the kind ``cluster.harness_failed``.
     """
 
@@ -46,7 +51,8 @@ def _not_provided(action: str) -> NotImplementedError:
 
 
 def _act(action: str, method: Callable[[str], object], name: str) -> None:
-    result = method(name)
+    relay = RELAYS.get(threading.get_ident())
+    result = method(name) if relay is None else relay(method, name)
     if inspect.iscoroutine(result):
         result.close()
     if inspect.isawaitable(result):

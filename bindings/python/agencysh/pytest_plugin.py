@@ -15,7 +15,7 @@ For example::
         assert agency_cluster.agency.get("Plan/Version") == 1
 
 The report of a failed test contains the path of an agency dump, and for simulated servers the command that repeats it
-with the same seed. Functions ``test_…`` in files ``test_*.rhai`` and ``*_test.rhai`` are tests as well, and so are
+with the same seed. The Rhai tests that ``agencysh test`` finds are tests of pytest as well, and so are
 those of jsunity files that the command line names or the setting ``agencysh_js_files`` matches. The options
 ``--agencysh-…`` are in ``pytest --help``.
 
@@ -72,6 +72,21 @@ def pytest_configure(config: pytest.Config) -> None:
         print(f"note: agencysh is using {variable}", file=sys.stderr)
 
 
+def pytest_report_header(config: pytest.Config) -> list[str]:
+    # invalid variables are reported by the tests that use them
+    with contextlib.suppress(pytest.UsageError):
+        arguments = options.PluginOptions(config).target().arguments()
+        if arguments:
+            return ["agencysh: " + " ".join(arguments)]
+    return []
+
+
+def pytest_report_collectionfinish(config: pytest.Config) -> list[str]:
+    # not loaded means not used
+    scripts = sys.modules.get("agencysh._pytest.scripts")
+    return [] if scripts is None else list(config.stash.get(scripts.NOTES, []))
+
+
 def pytest_itemcollected(item: pytest.Item) -> None:
     if item.get_closest_marker("agency") is not None or item.get_closest_marker("agency_cluster") is not None:
         from agencysh._pytest import agencies
@@ -90,6 +105,14 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     error = item.stash.get(_MARKER_ERROR, None)
     if error is not None:
         pytest.fail(error, pytrace=False)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> None:
+    if pyfuncitem.get_closest_marker("agency_cluster") is not None:
+        from agencysh._pytest import harnesses
+
+        harnesses.check_marker(pyfuncitem)
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> Optional[pytest.Collector]:
@@ -201,18 +224,25 @@ def agency_shell(
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
-    outcome = yield
-    if "agency_cluster" not in getattr(item, "fixturenames", ()):
+    # not loaded means not used
+    if "agencysh._cluster" not in sys.modules:
+        yield
         return
-    from agencysh._pytest import clusters
+    from agencysh._pytest import clusters, harnesses
 
-    crashes = clusters.crashes_of(item)
-    if crashes:
-        unsupported.keep_failure(item.config)
-    if crashes and outcome.excinfo is None:
-        outcome.force_exception(pytest.fail.Exception(clusters.crash_message(crashes), pytrace=False))
-    elif crashes:
-        item.add_report_section("call", "agencysh", clusters.crash_message(crashes))
+    # the runner watches the servers of a script itself
+    watches = [] if item.path.suffix in _SCRIPT_SUFFIXES else harnesses.watch_servers(item)
+    outcome = yield
+    lost = [message for watch in watches for message in watch.end_test()]
+    message = "\n".join([*lost, clusters.crash_message(clusters.crashes_of(item))]).strip()
+    if not message:
+        return
+
+    unsupported.keep_failure(item.config, is_crash=True)
+    if outcome.excinfo is None or issubclass(outcome.excinfo[0], pytest.skip.Exception):
+        outcome.force_exception(pytest.fail.Exception(message, pytrace=False))
+    else:
+        item.add_report_section("call", "agencysh", message)
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)

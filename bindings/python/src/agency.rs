@@ -398,7 +398,13 @@ impl Wait {
 
         let value = optional(py, value)?;
         if self.is_function {
-            predicate.call1((value,))?.is_truthy()
+            let result = predicate.call1((value,))?;
+            if result.hasattr("__await__")? {
+                return Err(pyo3::exceptions::PyTypeError::new_err(
+                    "the predicate must not be async",
+                ));
+            }
+            result.is_truthy()
         } else {
             predicate.eq(value)
         }

@@ -8,6 +8,7 @@ use agencysh::unstable::{NativeError, RunControl, lock};
 use agencysh::{HostError, InterruptHandle, Stop};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
+use rhai::NativeCallContext;
 
 use crate::errors;
 use crate::exit::attach_unless_exiting;
@@ -116,6 +117,7 @@ impl Callbacks {
     pub(crate) fn call_function<T>(
         &self,
         run: &RunControl,
+        call: Option<&NativeCallContext<'_>>,
         function: impl FnOnce(Python<'_>) -> PyResult<T> + Send,
     ) -> Result<T, NativeError> {
         // The script may have caught the error that ended the run.
@@ -127,10 +129,20 @@ impl Callbacks {
         };
 
         let inspected = agencysh::unstable::on_caller_stack(|| {
-            attach_unless_exiting(|py| (errors::describe(py, &error), errors::ends_run(py, &error))).ok()
+            attach_unless_exiting(|py| {
+                (
+                    errors::describe(py, &error),
+                    errors::ends_run(py, &error),
+                    errors::ends_test(py, &error),
+                )
+            })
+            .ok()
         });
-        let (described, ends_run) = inspected.ok_or_else(python_has_ended)?;
+        let (described, ends_run, ends_test) = inspected.ok_or_else(python_has_ended)?;
 
+        if ends_test && let Some(call) = call {
+            return Err(agencysh::unstable::abort(call, described.kind(), described.message()).into());
+        }
         if ends_run {
             // Scripts can catch an interrupt, but not this stop.
             run.stop_run(Stop::Interrupted);

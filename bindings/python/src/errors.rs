@@ -1,15 +1,15 @@
 //! Conversion of errors to Python exceptions; the classes are in `_errors.py`.
 
 use agencysh::HostError;
-use agencysh::unstable::{ClientError, ErrorName, NativeError, OwnerProcess};
+use agencysh::unstable::{ClientError, ErrorName, NativeError, OwnerProcess, ScriptError};
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
-use pyo3::types::PyType;
+use pyo3::types::{PyDict, PyType};
 
 use crate::exit::ExitGuard;
 use crate::harness::HarnessException;
-use crate::values::from_json;
+use crate::values::{self, from_json};
 
 const MODULE: &str = "agencysh._errors";
 
@@ -71,28 +71,31 @@ pub(crate) fn with_script_error(py: Python<'_>, original: PyErr, script_error: &
 
 /// The error that a script gets when a Python function raises.
 pub(crate) fn describe(py: Python<'_>, error: &PyErr) -> NativeError {
-    let value = error.value(py);
-    let name = error
-        .get_type(py)
-        .name()
-        .map(|name| name.to_string())
-        .unwrap_or_default();
-
-    // An error of agencysh keeps its kind, so that scripts can identify it as if they had made the call themselves.
-    let is_own = base_class(py).is_ok_and(|base| error.is_instance(py, base));
-    let (kind, message) = if is_own {
-        (string_attribute(value, "kind"), string_attribute(value, "message"))
-    } else {
-        (None, value.str().ok().map(|text| text.to_string()))
-    };
-
-    let message = message.filter(|text| !text.is_empty()).unwrap_or_else(|| name.clone());
-    let kind = kind.unwrap_or_else(|| format!("python.{name}"));
-    NativeError::without_number(kind, ErrorName::Error, message).with_context("exception", name)
+    // Formatting an exception runs its code, which may fail in turn.
+    to_native(py, error).unwrap_or_else(|_| {
+        let name = error
+            .get_type(py)
+            .name()
+            .map(|name| name.to_string())
+            .unwrap_or_default();
+        NativeError::plain(format!("python.{name}"), name)
+    })
 }
 
-fn string_attribute(object: &Bound<'_, PyAny>, name: &str) -> Option<String> {
-    object.getattr(name).ok()?.extract().ok()
+fn to_native(py: Python<'_>, error: &PyErr) -> PyResult<NativeError> {
+    static TO_MEMBERS: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
+    let exception = error.clone_ref(py).into_value(py);
+    let members = TO_MEMBERS.import(py, MODULE, "to_members")?.call1((exception,))?;
+    let (kind, message, error_num, code, context): (String, String, _, _, Bound<'_, PyDict>) = members.extract()?;
+
+    let mut described = ScriptError::new(kind, message);
+    described.error_num = error_num;
+    described.code = code;
+    for (key, value) in context {
+        let value = values::json(&value).unwrap_or_else(|_| value.to_string().into());
+        described.context.insert(key.to_string(), value);
+    }
+    Ok(described.into())
 }
 
 /// Returns whether an exception must abort the run, so that the script cannot catch it.
@@ -104,9 +107,11 @@ pub(crate) fn ends_run(py: Python<'_>, error: &PyErr) -> bool {
         .unwrap_or(true)
 }
 
-fn base_class<'py>(py: Python<'py>) -> PyResult<&'py Bound<'py, PyAny>> {
-    static BASE: PyOnceLock<Py<PyType>> = PyOnceLock::new();
-    Ok(BASE.import(py, MODULE, "AgencyshError")?.as_any())
+/// Returns whether an exception ends the running test, so that the script cannot catch it.
+pub(crate) fn ends_test(py: Python<'_>, error: &PyErr) -> bool {
+    static CLASS: PyOnceLock<Py<PyType>> = PyOnceLock::new();
+    let class = CLASS.import(py, MODULE, "TestEnded");
+    class.is_ok_and(|class| error.is_instance(py, class.as_any()))
 }
 
 /// Creates an exception of this class in `_errors.py` and sets one attribute.

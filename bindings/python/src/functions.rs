@@ -91,7 +91,7 @@ fn call(
     let run = context.and_then(|context| NativeContext::of(context).ok());
     let control = run.map(|run| run.control.clone()).unwrap_or_default();
 
-    let result = callbacks.call_function(&control, |py| {
+    let result = callbacks.call_function(&control, context, |py| {
         let arguments = arguments
             .iter()
             .map(|argument| from_dynamic(py, argument, &callbacks.handles, None));

@@ -73,3 +73,21 @@ impl SharedServers {
             .map_err(|error| errors::from_host(py, &error))
     }
 }
+
+/// For the pytest plugin: notices the servers of a cluster that disappear during a test.
+#[pyclass(module = "agencysh._agencysh")]
+pub(crate) struct ServerWatch(agencysh::unstable::ServerWatch);
+
+#[pymethods]
+impl ServerWatch {
+    #[new]
+    fn new(py: Python<'_>, cluster: &Bound<'_, PyAny>) -> PyResult<Self> {
+        let cluster = crate::handles::cluster_of(cluster)?;
+        signals::run_interruptible(py, || (), || Self(agencysh::unstable::ServerWatch::start(&cluster)))
+    }
+
+    /// Returns a message for each server that is gone.
+    fn end_test(&mut self, py: Python<'_>) -> PyResult<Vec<String>> {
+        signals::run_interruptible(py, || (), || self.0.end_test())
+    }
+}

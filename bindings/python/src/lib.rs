@@ -50,6 +50,7 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<changes::Change>()?;
     module.add_class::<changes::Changes>()?;
     module.add_class::<handles::ScriptValue>()?;
+    module.add_class::<harness::ServerWatch>()?;
     module.add_class::<harness::SharedServers>()?;
     module.add_class::<shell::Shell>()?;
     module.add_class::<test_run::TestRun>()?;
@@ -58,6 +59,6 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_function(wrap_pyfunction!(settings::choose_target, module)?)?;
     module.add_function(wrap_pyfunction!(reference::intended_member, module)?)?;
     module.add_function(wrap_pyfunction!(reference::reference, module)?)?;
-    module.add_function(wrap_pyfunction!(test_run::tests_of, module)?)?;
+    module.add_function(wrap_pyfunction!(test_run::find_tests, module)?)?;
     module.add_function(wrap_pyfunction!(program::command_line, module)?)
 }

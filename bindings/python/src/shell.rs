@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use agencysh::unstable::{Glob, OwnerProcess, Selection, TestSettings, call_function, collect_tests, lock, run_tests};
+use agencysh::unstable::{Glob, OwnerProcess, Selection, TestSettings, call_function, list_tests, lock, run_tests};
 use agencysh::{AgencyClient, Host, HostError, Script};
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
@@ -20,7 +20,7 @@ use crate::handles::ScriptValue;
 use crate::open_shell::OpenShell;
 use crate::settings::ShellSettings;
 use crate::test_run::{self, EventCallback, TestRun};
-use crate::values::{dynamic, strings};
+use crate::values::{dynamic, from_json, strings};
 
 #[doc = include_str!("../docs/shell.txt")]
 #[pyclass(frozen, subclass, weakref, module = "agencysh")]
@@ -147,7 +147,7 @@ impl Shell {
         self.run_script(py, Script::file(path).arguments(arguments), timeout)
     }
 
-    /// Runs the source of a script like `run`; ``name`` is its name in errors::
+    /// Runs the source of a script like `run`; ``name`` is its name in errors, and ``*.js`` means JavaScript::
     ///
     ///     assert shell.run_text("env::args()[0]", "one") == "one"
     #[pyo3(signature = (text, *arguments, name="<text>", timeout=None))]
@@ -246,7 +246,8 @@ impl Shell {
         awaitable(slf, "call", &PyTuple::new(slf.py(), all)?)
     }
 
-    /// Runs the tests in script files and folders (``*_test.rhai``), and returns the results of a successful run.
+    /// Runs the tests in script files and folders as ``agencysh test`` does, and returns the results of a successful
+    /// run.
     ///
     /// With ``launch`` each file gets its own servers; otherwise the files run one at a time on those of the shell.
     ///
@@ -303,7 +304,6 @@ impl Shell {
         let selection = Selection {
             filters: filters.iter().map(|text| Glob::parse(text)).collect(),
             only: only.map(|names| names.into_iter().collect()),
-            named: paths.iter().filter(|path| path.is_file()).cloned().collect(),
             ..Selection::default()
         };
 
@@ -372,11 +372,25 @@ impl Shell {
         open.evaluate(py, guard, expression, scope, deadline)
     }
 
-    /// For the pytest plugin: loads the suites of a file, and returns a run in which all their tests are skipped.
-    #[pyo3(name = "_collect_tests")]
-    fn collect_tests(&self, py: Python<'_>, path: PathBuf) -> PyResult<TestRun> {
-        let run = self.open(py)?.with_host(py, |host| collect_tests(host, path))?;
-        run.map(TestRun).ok_or_else(|| errors::closed(py, "shell"))
+    /// For the pytest plugin: the result of a file in which all tests are skipped, with `lines` and
+    /// `allows_unsupported`.
+    #[pyo3(name = "_list_tests")]
+    fn list_tests<'py>(&self, py: Python<'py>, path: PathBuf) -> PyResult<Bound<'py, PyAny>> {
+        let listed = self.open(py)?.with_host(py, |host| list_tests(host, path))?;
+        let listed = listed.ok_or_else(|| errors::closed(py, "shell"))?;
+        let listed = listed.map_err(|error| errors::from_host(py, &error))?;
+
+        let file = from_json(py, &listed.to_json())?;
+        file.set_item("lines", listed.lines)?;
+        file.set_item("allows_unsupported", listed.allows_unsupported)?;
+        Ok(file)
+    }
+
+    /// For the pytest plugin: interrupts the running test, but not its run.
+    #[pyo3(name = "_interrupt_test")]
+    fn interrupt_test(&self, py: Python<'_>) -> PyResult<()> {
+        agencysh::unstable::interrupt_running_tests(&self.open(py)?.interrupts);
+        Ok(())
     }
 
     /// For the pytest plugin: what emulated servers have lacked since the last call; nothing if the shell is closed.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use agencysh::unstable::{Observer, TestEvent, TestRun as Run, TestSettings};
-use agencysh::{HostError, Verdict};
+use agencysh::{Host, Permissions, Verdict};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::PyBool;
@@ -124,11 +124,13 @@ impl TestRun {
     }
 }
 
-/// Returns names and lines of the tests in a script file, without running it.
+/// Returns the test files in a directory, and the notes about those that are left out.
 #[pyfunction]
-pub(crate) fn tests_of(py: Python<'_>, path: PathBuf) -> PyResult<Vec<(String, usize)>> {
-    let tests = py.detach(|| agencysh::unstable::list_tests(&path));
-    tests.map_err(|error| errors::from_host(py, &HostError::from(*error)))
+pub(crate) fn find_tests(py: Python<'_>, folder: PathBuf) -> PyResult<(Vec<PathBuf>, Vec<String>)> {
+    let builder = Host::builder().permissions(Permissions::all());
+    let found = py.detach(|| agencysh::unstable::find_tests(&[folder], &builder));
+    let found = found.map_err(|error| errors::from_host(py, &error))?;
+    Ok((found.files, found.notes))
 }
 
 /// Converts the arguments `timeout` and `jobs` of `Shell.test`.

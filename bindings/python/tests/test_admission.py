@@ -9,7 +9,6 @@ import pytest
 
 import agencysh
 from agencysh._agencysh import check_launch
-from agencysh._agencysh import tests_of as listed
 
 
 def test_tests_are_skipped_if_the_filter_returns_false(shell: agencysh.Shell, tmp_path: Path) -> None:
@@ -35,15 +34,14 @@ def test_named_files_run_regardless_of_markers(shell: agencysh.Shell, tmp_path: 
     assert raised.value.run.skipped == 1
 
 
-def test_tests_are_listed_with_their_lines(tmp_path: Path) -> None:
+def test_tests_are_listed_with_their_lines(shell: agencysh.Shell, tmp_path: Path) -> None:
     file = tmp_path / "some_test.rhai"
     file.write_text("throw 1;\nfn test_b() { }\n\nfn test_a() { }\nfn other() { }")
-    assert listed(file) == [("test_b", 2), ("test_a", 4)]
+    assert shell._list_tests(file)["lines"] == {"test_b": 2, "test_a": 4}
 
     file.write_text("\nfn test_b(x) { }")
-    with pytest.raises(agencysh.ScriptError) as raised:
-        listed(file)
-    assert (raised.value.kind, raised.value.line) == ("test.bad_function", 2)
+    (failure,) = shell._list_tests(file)["failures"]
+    assert (failure["kind"], failure["line"]) == ("test.bad_function", 2)
 
 
 def test_options_of_clusters_are_checked_without_one() -> None:

@@ -193,3 +193,28 @@ def test_import_loads_neither_logging_nor_threading(python: Any) -> None:
         """
     )
     assert not {"logging", "threading", "typing", "pathlib", "inspect"} & set(eval(printed))
+
+
+def test_an_error_that_passes_through_python_keeps_its_details() -> None:
+    error = agencysh.AgencyshError("still starting", "arango.error")
+    error.code, error.error_num, error.context = 503, 1495, {"outcome": "unknown"}
+
+    def fail() -> None:
+        raise error
+
+    with agencysh.Shell(functions={"own": {"fail": fail}}) as shell:
+        code = "try { own::fail(); } catch (e) { return [e.code, e.error_num, e.context.outcome]; }"
+        assert shell.eval(code) == [503, 1495, "unknown"]
+
+
+@pytest.mark.filterwarnings("ignore:coroutine")
+def test_an_async_predicate_is_refused() -> None:
+    async def never(value: Any) -> bool:
+        return False
+
+    with agencysh.Cluster(agents=1, backend="simulated") as cluster, pytest.raises(TypeError, match="async"):
+        cluster.agency.wait_until("Plan", never)
+
+
+def test_the_name_of_a_text_decides_its_language(shell: agencysh.Shell) -> None:
+    assert shell.run_text("typeof 1", name="a.js") == "number"

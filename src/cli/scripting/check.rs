@@ -11,7 +11,7 @@ use crate::cli::args::project::ProjectHosts;
 use crate::cli::output::option_hints;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError};
 use crate::host::ScriptError;
-use crate::host::testing::find_files;
+use crate::host::testing::find_tests;
 
 /// Reports the findings in all files and directories. `--format` prints the findings of readable files as data.
 pub(crate) fn run(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
@@ -79,8 +79,8 @@ fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<V
             scripts_below(path).map_err(|error| UsageError::Other(format!("cannot read '{name}': {error}")))?;
         // Definition files for editors are not scripts.
         scripts.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
-        let suites = find_files(std::slice::from_ref(path)).map_err(UsageError::of)?;
-        scripts.extend(suites.into_iter().filter(|suite| is_javascript(suite)));
+        let suites = find_tests(std::slice::from_ref(path), &options.offline_builder()?).map_err(UsageError::of)?;
+        scripts.extend(suites.files.into_iter().filter(|suite| is_javascript(suite)));
         if scripts.is_empty() {
             return Err(UsageError::Other(format!(
                 "there are no scripts in '{name}'; name files, or a directory with files *.rhai"

@@ -16,16 +16,17 @@ use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::{open_source, source_error};
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_syntax::index::ScriptIndex;
+use agencysh_syntax::test_file::{has_test_name, may_define_tests};
 use agencysh_testing::{ClusterRequirements, is_ported_suite};
 
 use super::watch::FileWatch;
 use crate::cli::args::argv::ScriptAction;
 use crate::cli::args::options;
-use crate::cli::args::project::ProjectSettings;
 use crate::cli::operator::inspect::SourceOptions;
 use crate::cli::output::{self, option_hints};
 use crate::cli::repl::show::print_handles;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt};
+use crate::host::project::ProjectSettings;
 use crate::host::target_choice::{RunKind, Servers};
 use crate::host::testing::LaunchOverrides;
 use crate::host::{
@@ -86,34 +87,13 @@ fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
     };
     // Indexing a long script takes time, and no deadline applies yet.
     let text = String::from_utf8_lossy(&bytes);
-    if !text.contains("test_") && !text.contains("add_suite") {
+    if !may_define_tests(&text) {
         return false;
     }
     let index = ScriptIndex::new(text.into_owned());
 
     // A file with another name is an ordinary script, unless it has no top-level call.
-    has_tests(&index) && (file.to_string_lossy().ends_with("_test.rhai") || !has_top_level_call(&index))
-}
-
-/// Returns whether a script adds a suite, or defines a function `test_…` whose name occurs only in its definition.
-fn has_tests(index: &ScriptIndex) -> bool {
-    // The script may call a function `test_…` itself.
-    let has_test_function = index
-        .functions()
-        .any(|function| function.name.starts_with("test_") && occurrences(index, &function.name) <= 1);
-    has_test_function || index.has_tokens(&["test", "::", "add_suite"])
-}
-
-fn occurrences(index: &ScriptIndex, token: &str) -> usize {
-    (0..index.code.len()).filter(|at| index.token(*at) == token).count()
-}
-
-/// Returns whether a script seems to call something when it runs. Any `(` outside of its functions counts as a call.
-fn has_top_level_call(index: &ScriptIndex) -> bool {
-    (0..index.code.len()).any(|at| {
-        let offset = index.token_range(at).start;
-        index.token(at) == "(" && !index.functions().any(|function| function.full_range.contains(&offset))
-    })
+    index.defines_tests() && (has_test_name(file) || !index.has_top_level_call())
 }
 
 fn reject_test_file(options: &GlobalOptions, file: &Path) -> ExitCode {

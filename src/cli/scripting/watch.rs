@@ -11,8 +11,8 @@ use std::time::{Duration, Instant, SystemTime};
 use agencysh_os::lock;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 
-use crate::cli::args::project::ProjectSettings;
 use crate::cli::{interrupt, output};
+use crate::host::project::ProjectSettings;
 
 /// Time between two polls. Scripts run again only after a poll that finds no further changes, because editors write
 /// files in several steps.

@@ -3,19 +3,22 @@
 //! The crate `libtest-mimic` does not fit. It schedules each test on its own, whereas the tests of a file run in order
 //! and share its servers and fixtures. It also takes only one filter, and cannot write to the caller's output.
 
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use agencysh_os::lock;
-use agencysh_testing::{Failure, FileResult, Observer, TestEvent, TestResult, TestRun, Verdict};
+use agencysh_testing::{
+    Failure, FileResult, HostFactory, Observer, TestEvent, TestFilter, TestResult, TestRun, Verdict,
+};
 
+use super::TestRunner;
 use super::harness_options::HarnessOptions;
-use super::run_tests;
-use super::{Selection, TestRunner, TestTarget, find_files};
-use crate::host::{Host, HostBuilder, HostError, Target};
+use super::runs::{find_tests, run_in, runner_of, with_named_files};
+use crate::host::{Host, HostBuilder};
 use crate::{Permissions, TestOptions};
 
 /// Exit code of Rust's test programs after failures.
@@ -25,7 +28,7 @@ const EXIT_FAILED: u8 = 101;
 const SEED_VARIABLE: &str = "AGENCYSH_SEED";
 
 /// A test program that runs a directory of test scripts: `cargo test` and `cargo nextest` list, select and report each
-/// function `test_…` as a test.
+/// test that `agencysh test` would run.
 ///
 /// In `Cargo.toml`, next to `agencysh` as a dev-dependency:
 ///
@@ -44,7 +47,7 @@ const SEED_VARIABLE: &str = "AGENCYSH_SEED";
 /// ```
 ///
 /// Names of tests have the form `FILE::FUNCTION`, such as `leader_test.rhai::test_resigns`, with the path below the
-/// directory. A file that cannot be compiled is one failing test with the name of the file. Files run concurrently,
+/// directory. A file that cannot be loaded is one failing test with the name of the file. Files run concurrently,
 /// each with its own servers unless [`Self::cluster`] or the target has running ones. The options are those of Rust's
 /// test programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`,
 /// `--quiet`, `--format`, `--color`, `--ignored`, `--include-ignored`.
@@ -64,7 +67,7 @@ pub struct Harness {
 }
 
 impl Harness {
-    /// Runs the files `*_test.rhai` below a directory, or one file. Relative paths start at the directory of the
+    /// Runs the test files below a directory, or one file. Relative paths start at the directory of the
     /// package. Scripts have all permissions, and each file has its own servers in this process.
     pub fn new(folder: impl AsRef<Path>) -> Self {
         let builder = Host::builder().permissions(Permissions::all());
@@ -118,69 +121,86 @@ impl Harness {
         arguments: impl IntoIterator<Item = String>,
         output: &mut (dyn Write + Send),
     ) -> Result<bool, Box<dyn Error>> {
-        let options = HarnessOptions::parse(arguments)?;
-        let mut all = self.find()?;
-        all.retain(|FoundTest { file, test }| self.options.selection.selects(&file.to_string_lossy(), test));
-        let total = all.len();
-        let selected: Vec<_> = all
-            .into_iter()
-            .filter(|FoundTest { file, test }| options.selects(&self.name(file, test)))
-            .collect();
+        let filter = Arc::new(CargoFilter {
+            folder: self.folder.clone(),
+            options: HarnessOptions::parse(arguments)?,
+            filtered_out: Mutex::default(),
+        });
+        let options = &filter.options;
+        let paths = std::slice::from_ref(&self.folder);
+        let mut selection = with_named_files(&self.options.selection, paths);
+        selection.custom = Some(Arc::clone(&filter) as _);
 
+        let host = self.build_host()?;
+        let found = find_tests(paths, &host.builder)?;
+        let mut settings = self.options.settings.clone();
+        settings.jobs = options.threads.unwrap_or(settings.jobs);
+        let runner = runner_of(&host, &found.files, settings)?;
+        let (files, others): (Vec<_>, Vec<_>) = found
+            .files
+            .into_iter()
+            .partition(|file| options.may_select_from(&self.name(file, "")));
         if options.list {
-            for FoundTest { file, test } in &selected {
-                writeln!(output, "{}: test", self.name(file, test))?;
-            }
-            if !options.terse {
-                writeln!(output, "\n{} tests, 0 benchmarks", selected.len())?;
-            }
+            self.write_list(output, &runner.list(&files, &selection), options.terse)?;
             return Ok(true);
         }
 
-        writeln!(output, "\nrunning {} tests", selected.len())?;
-        let filtered_out = total - selected.len();
-
-        self.run_selected(selected, filtered_out, &options, output)
-    }
-
-    /// Runs tests, writes their results and the totals, and returns whether the run has succeeded. `filtered_out` is
-    /// the number of tests that the arguments have excluded.
-    fn run_selected(
-        &self,
-        selected: Vec<FoundTest>,
-        filtered_out: usize,
-        options: &HarnessOptions,
-        output: &mut (dyn Write + Send),
-    ) -> Result<bool, Box<dyn Error>> {
-        let mut settings = self.options.settings.clone();
-        settings.jobs = options.threads.unwrap_or(settings.jobs);
-        let names = selected
-            .iter()
-            .map(|FoundTest { file, test }| format!("{}::{test}", file.to_string_lossy()));
-        let selection = Selection {
-            only: Some(names.collect()),
-            ..Selection::default()
-        };
-        let mut files: Vec<PathBuf> = selected.into_iter().map(|found| found.file).collect();
-        files.dedup();
-
+        for note in &found.notes {
+            writeln!(output, "{note}")?;
+        }
         let reporter = HarnessReporter {
             output: Mutex::new(output),
             harness: self,
+            runner: &runner,
             show_output: options.show_output,
         };
-        let mut builder = self.seeded_builder()?;
-        if let Some(cluster) = &self.cluster {
-            builder = builder.target(cluster.clone());
-        }
-        let host = builder.build()?;
-        let run = run_tests(&host, &files, settings, &selection, &reporter)?;
+        let run = run_in(&host, &runner, &files, &selection, &reporter)?;
 
+        // Names may depend on the seed, so nextest may ask for one that this run does not have.
+        if let Some(name) = options.exact_names().find(|name| self.is_missing(name, &files, &run)) {
+            return Err(format!("there is no test '{name}'; if its name is random, set {SEED_VARIABLE}").into());
+        }
+
+        // A file that was not even read counts as one test.
+        let filtered_out = lock(&filter.filtered_out).len() + others.len();
         // Cargo passes a filter to all test programs, and nextest runs each test on its own.
         let succeeded = run.succeeded() || (filtered_out > 0 && run.is_clean());
 
         self.write_totals(*lock(&reporter.output), &run, succeeded, filtered_out)?;
         Ok(succeeded)
+    }
+
+    /// Returns whether a name is that of a test in one of the `files`, which has run without it.
+    fn is_missing(&self, name: &str, files: &[PathBuf], run: &TestRun) -> bool {
+        files.iter().any(|file| {
+            let Some(test) = name.strip_prefix(&format!("{}::", self.name(file, ""))) else {
+                return false;
+            };
+            let mut results = run.files.iter().filter(|result| result.file == *file);
+            !results.any(|result| result.skip_reason.is_some() || result.tests.iter().any(|other| other.name == test))
+        })
+    }
+
+    /// Writes the answer to `--list`. Programs read the terse form, so only the other one has the errors.
+    fn write_list(&self, output: &mut dyn Write, files: &[FileResult], is_terse: bool) -> io::Result<()> {
+        let mut count = 0;
+        for file in files {
+            for test in &file.tests {
+                writeln!(output, "{}: test", self.name(&file.file, &test.name))?;
+                count += 1;
+            }
+            if !file.failures.is_empty() || (file.tests.is_empty() && file.skip_reason.is_some()) {
+                writeln!(output, "{}: test", self.name(&file.file, ""))?;
+                count += 1;
+            }
+            if !is_terse {
+                write!(output, "{}", file.failures.iter().map(failure_text).collect::<String>())?;
+            }
+        }
+        if !is_terse {
+            writeln!(output, "\n{count} tests, 0 benchmarks")?;
+        }
+        Ok(())
     }
 
     /// Writes the closing lines in the format of Rust's test programs.
@@ -201,11 +221,11 @@ impl Harness {
 
         let verdict = if succeeded { "ok" } else { "FAILED" };
         let passed = run.count(Verdict::Passed) + run.count(Verdict::Flaky);
-        let (failed, ignored) = if self.options.settings.allow_unsupported {
-            (run.failures(), run.count(Verdict::Skipped) + run.unsupported())
-        } else {
-            (run.failures() + run.unsupported(), run.count(Verdict::Skipped))
-        };
+        let lenient = run.files.iter().filter(|file| file.allows_unsupported);
+        let results = lenient.flat_map(FileResult::results);
+        let allowed = results.filter(|test| test.verdict == Verdict::Unsupported).count();
+        let failed = run.failures() + run.unsupported() - allowed;
+        let ignored = run.count(Verdict::Skipped) + allowed;
         writeln!(
             output,
             "\ntest result: {verdict}. {passed} passed; {failed} failed; {ignored} ignored; 0 measured; \
@@ -225,71 +245,73 @@ impl Harness {
         }
     }
 
-    /// All tests with their files. A file that cannot be read is listed with an empty test name.
-    fn find(&self) -> Result<Vec<FoundTest>, HostError> {
-        let hosts = TestRunner::new(
-            self.builder.clone(),
-            TestTarget::from_target(&Target::None),
-            self.options.settings.clone(),
-        );
-        let folders = std::slice::from_ref(&self.folder);
-        let files = find_files(folders)?;
-        self.builder.pinned_permissions().pin_found_scripts(folders, &files);
-
-        let mut all = Vec::new();
-        for file in files {
-            match hosts.runner().test_names(&file) {
-                Ok(tests) => all.extend(tests.into_iter().map(|test| FoundTest {
-                    file: file.clone(),
-                    test,
-                })),
-                Err(_) => all.push(FoundTest {
-                    file,
-                    test: String::new(),
-                }),
-            }
+    fn build_host(&self) -> Result<Host, Box<dyn Error>> {
+        let mut builder = self.seeded_builder()?;
+        if let Some(cluster) = &self.cluster {
+            builder = builder.target(cluster.clone());
         }
-        Ok(all)
+        Ok(builder.build()?)
     }
 
-    /// The name that Cargo shows for a test, or for the file itself if `test` is empty. The path is relative to the
-    /// directory of the harness. If the harness runs a single file, it is that file's name.
     fn name(&self, file: &Path, test: &str) -> String {
-        let file = match file.strip_prefix(&self.folder) {
-            Ok(rest) if rest != Path::new("") => rest.to_string_lossy(),
-            _ => file.file_name().unwrap_or_default().to_string_lossy(),
-        };
-        if test.is_empty() {
-            file.into_owned()
-        } else {
-            format!("{file}::{test}")
-        }
+        cargo_name(&self.folder, file, test)
     }
 }
 
-/// An entry in the list of tests that Cargo sees.
-struct FoundTest {
-    file: PathBuf,
-    /// The name of the test, or empty if the entry stands for a file whose tests cannot be listed.
-    test: String,
+/// The name that Cargo shows for a test, or for the file itself if `test` is empty. The path is relative to the
+/// directory of the harness. If the harness runs a single file, it is that file's name.
+fn cargo_name(folder: &Path, file: &Path, test: &str) -> String {
+    let file = match file.strip_prefix(folder) {
+        Ok(rest) if rest == Path::new("") => file.file_name().unwrap_or_default().to_string_lossy(),
+        Ok(rest) => rest.to_string_lossy(),
+        // The search leaves out `./`.
+        Err(_) => file.to_string_lossy(),
+    };
+    if test.is_empty() {
+        file.into_owned()
+    } else {
+        format!("{file}::{test}")
+    }
+}
+
+/// Applies the arguments to each test as the runner finds it. No list is made first, so no test can be missing from it.
+#[derive(Debug)]
+struct CargoFilter {
+    folder: PathBuf,
+    options: HarnessOptions,
+    /// The names of the tests that have been rejected.
+    filtered_out: Mutex<BTreeSet<String>>,
+}
+
+impl TestFilter for CargoFilter {
+    fn selects(&self, file: &str, test: &str) -> bool {
+        let name = cargo_name(&self.folder, file.as_ref(), test);
+        let is_selected = self.options.selects(&name);
+        if !is_selected && !test.is_empty() {
+            lock(&self.filtered_out).insert(name);
+        }
+        is_selected
+    }
 }
 
 /// Writes a line for each test, and the errors of failed ones.
 struct HarnessReporter<'a> {
     output: Mutex<&'a mut (dyn Write + Send)>,
     harness: &'a Harness,
+    runner: &'a TestRunner,
     show_output: bool,
 }
 
 impl HarnessReporter<'_> {
-    fn format_test(&self, name: &str, result: &TestResult) -> String {
+    fn format_test(&self, file: &Path, test: &str, result: &TestResult) -> String {
+        let name = self.harness.name(file, test);
+        let allows_unsupported =
+            self.harness.options.settings.allow_unsupported || self.runner.allows_unsupported(file);
         let verdict = match (result.verdict, &result.skip_reason) {
             (Verdict::Passed, _) => "ok".to_owned(),
             (Verdict::Flaky, _) => format!("ok (after {} attempts)", result.attempts),
             (Verdict::Failed, _) => "FAILED".to_owned(),
-            (Verdict::Unsupported, _) if self.harness.options.settings.allow_unsupported => {
-                "ignored, unsupported".to_owned()
-            }
+            (Verdict::Unsupported, _) if allows_unsupported => "ignored, unsupported".to_owned(),
             (Verdict::Unsupported, _) => "UNSUPPORTED".to_owned(),
             (Verdict::Skipped, Some(reason)) => format!("ignored, {reason}"),
             (Verdict::Skipped, None) => "ignored".to_owned(),
@@ -318,7 +340,7 @@ impl HarnessReporter<'_> {
     fn format_file(&self, result: &FileResult) -> String {
         let name = self.harness.name(&result.file, "");
         let phases = result.unsupported_phases.iter();
-        let mut text: String = phases.map(|phase| self.format_test(&name, phase)).collect();
+        let mut text: String = phases.map(|phase| self.format_test(&result.file, "", phase)).collect();
 
         let failures: String = result.failures_outside_tests().map(failure_text).collect();
         if !failures.is_empty() {
@@ -337,9 +359,8 @@ impl HarnessReporter<'_> {
 impl Observer for HarnessReporter<'_> {
     fn on_event(&self, event: TestEvent<'_>) {
         let text = match event {
-            TestEvent::TestEnded { file, result, .. } => {
-                self.format_test(&self.harness.name(file.as_ref(), &result.name), result)
-            }
+            TestEvent::RunBegan { tests, .. } => format!("\nrunning {tests} tests\n"),
+            TestEvent::TestEnded { file, result, .. } => self.format_test(file.as_ref(), &result.name, result),
             TestEvent::FileEnded { result } => self.format_file(result),
             _ => return,
         };

@@ -69,13 +69,31 @@ impl HarnessOptions {
             && !self.skips.iter().any(matches)
     }
 
+    /// The filters that are whole names, unless other options reject them.
+    pub(super) fn exact_names(&self) -> impl Iterator<Item = &String> {
+        self.filters.iter().filter(|name| self.exact && self.selects(name))
+    }
+
+    /// Returns whether the file with this name may have a selected test. Other files need not be loaded.
+    pub(super) fn may_select_from(&self, file: &str) -> bool {
+        let is_in_file = |filter: &String| is_file_or_its_test(filter, file);
+        let is_wanted = !self.exact || self.filters.is_empty() || self.filters.iter().any(is_in_file);
+        !self.only_ignored && is_wanted && !self.skips.iter().any(|skip| self.matches(file, skip))
+    }
+
     fn matches(&self, name: &str, filter: &str) -> bool {
         if self.exact {
-            name == filter
+            is_file_or_its_test(name, filter)
         } else {
             name.contains(filter)
         }
     }
+}
+
+/// Returns whether `name` equals `file`, or is the name of a test in it.
+fn is_file_or_its_test(name: &str, file: &str) -> bool {
+    name.strip_prefix(file)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
 }
 
 #[cfg(test)]

@@ -27,27 +27,6 @@ use crate::host::debugging::PausedFailures;
 use crate::host::run::{Callee, explainer};
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 
-/// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
-///
-/// # Errors
-/// The file cannot be read or compiled, or a test has parameters.
-pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
-    let recording = RecordingHost::build(Host::builder())?;
-
-    let text = recording.host.source_text(path).map_err(to_script_error)?;
-
-    // The host that will run the tests may have more modules, so every name before a `::` is declared as one.
-    let parser = &recording.host.interpreter.resolver.parser;
-    for pair in agencysh_syntax::tokens::tokenize(&text).windows(2) {
-        if let [name, next] = pair
-            && next.text(&text) == "::"
-        {
-            parser.declare_module(name.text(&text));
-        }
-    }
-    agencysh_testing::tests_of(&recording, path)
-}
-
 impl HostFactory for TestRunner {
     fn create(&self, file: &Path, servers: Option<RequestedServers<'_>>) -> HostResult<Box<dyn ScriptHost>> {
         let builder = self.builder_of(file);
@@ -69,6 +48,10 @@ impl HostFactory for TestRunner {
             ..RecordingHost::build(builder)?
         };
 
+        if self.accepts_any_namespace {
+            recording.declare_namespaces_of(file)?;
+        }
+
         // A host without servers only finds out what a file needs.
         #[cfg(feature = "cli")]
         if servers.is_some() {
@@ -79,6 +62,9 @@ impl HostFactory for TestRunner {
 
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>> {
         let mut cluster = self.file_settings.get(file).and_then(|own| own.cluster.clone());
+        if !self.cluster_size.is_empty() {
+            cluster.get_or_insert_default().extend(self.cluster_size.clone());
+        }
         if self.launches_single() {
             // The user chose a single server for this run, so a default cluster size is no reason to skip the file.
             let options = cluster.get_or_insert_default();
@@ -133,14 +119,29 @@ struct RecordingHost {
 }
 
 impl RecordingHost {
+    /// Declares every name before a `::` in a file as a namespace.
+    fn declare_namespaces_of(&self, file: &Path) -> HostResult<()> {
+        let text = self.host.source_text(file).map_err(to_script_error)?;
+        for pair in agencysh_syntax::tokens::tokenize(&text).windows(2) {
+            if let [name, next] = pair
+                && next.text(&text) == "::"
+            {
+                self.host.interpreter.resolver.parser.declare_module(name.text(&text));
+            }
+        }
+        Ok(())
+    }
+
     fn build(mut builder: HostBuilder) -> HostResult<Self> {
         // Warnings are reported with the test results, so the host must not report them too.
         builder.warnings = None;
         let output = Arc::new(Mutex::new(String::new()));
         let printed = Arc::clone(&output);
+        let noted = Arc::clone(&output);
         let logged = Arc::clone(&output);
         let builder = builder
             .output(move |text| lock(&printed).push_str(text))
+            .notes(move |line| lock(&noted).push_str(&format!("{line}\n")))
             .log_sink(move |record| lock(&logged).push_str(&format!("{}\n", record.line())));
 
         let host = builder.build().map_err(to_script_error)?;
@@ -214,6 +215,9 @@ impl ScriptHost for RecordingHost {
             }
         };
 
+        if result.as_ref().is_err_and(HostError::is_interrupted) {
+            host.cancel.end_test_interrupt();
+        }
         match result {
             Ok(outcome) if outcome.has_exited => Ok(Completion::Exited(0)),
             Ok(outcome) => Ok(Completion::Returned(outcome.value)),
@@ -249,6 +253,10 @@ impl ScriptHost for RecordingHost {
         explainer(&self.host.interpreter).explain(error, script)
     }
 
+    fn end_test_interrupt(&self) {
+        self.host.cancel.end_test_interrupt();
+    }
+
     fn take_output(&self) -> String {
         std::mem::take(&mut *lock(&self.output))
     }
@@ -276,43 +284,4 @@ fn rejected_cluster(error: NativeError) -> ScriptError {
 
 fn to_script_error(error: HostError) -> Box<ScriptError> {
     error.error
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn listed(text: &str) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("a_test.rhai");
-        std::fs::write(&file, text).unwrap();
-        list_tests(&file)
-    }
-
-    #[test]
-    fn tests_are_listed_with_their_lines_and_nothing_runs() {
-        let text = "throw 1;\n// fn test_x() {}\nfn test_b() { throw 2; }\n\nprivate fn test_c() {}\n\
-                    fn cluster() { throw 3; }\nfn set_up(name) {}\nfn test_a() {}\n";
-        assert_eq!(
-            listed(text).unwrap(),
-            [("test_b".to_owned(), 3), ("test_a".to_owned(), 8)]
-        );
-        assert_eq!(listed("fn other() {}").unwrap(), []);
-    }
-
-    #[test]
-    fn an_invalid_list_of_tests_is_rejected_with_its_location() {
-        for (text, kind, line) in [
-            ("fn test_a() {}\nfn test_b(x) {}", "test.bad_function", 2),
-            ("\nfn tear_down_all(x) {}", "test.bad_function", 2),
-            ("\n\nfn test_a() { let }", "script.syntax", 3),
-        ] {
-            let error = listed(text).unwrap_err();
-            assert_eq!(
-                (error.kind.as_str(), error.location.unwrap().line),
-                (kind, line),
-                "{text}"
-            );
-        }
-    }
 }

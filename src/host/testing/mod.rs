@@ -19,14 +19,13 @@ pub(super) mod services;
 
 pub(crate) use agencysh_testing::{
     CheckNameError, Failure, FileResult, FileTags, Glob, KeptCluster, Observer, Selection, StopReason, TestEvent,
-    TestResult, TestRun, TestSettings, TestShard, Timeline, Verdict, find_files, validate_isolation_check,
+    TestResult, TestRun, TestSettings, TestShard, Timeline, Verdict, validate_isolation_check,
 };
 pub(crate) use cluster_source::TestTarget;
 pub use harness::Harness;
-pub use hosts::list_tests;
 #[cfg(feature = "emulator")]
 pub(crate) use launch_overrides::{IdleClusters, LaunchOverrides};
-pub(crate) use runner::{FileSettings, TestRunner};
-pub use runs::{check_test_run, collect_tests, run_tests};
+pub(crate) use runner::TestRunner;
+pub use runs::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests};
 
 pub(crate) use super::interrupt::TestRunCancelHandle;

@@ -11,13 +11,18 @@ use serde_json::{Map, Value};
 
 use super::TestRunCancelHandle;
 use super::cluster_source::TestTarget;
+use crate::host::project::{ProjectError, ProjectSettings};
 use crate::host::{HostBuilder, HostError};
 
 /// Runs test files.
 pub(crate) struct TestRunner {
     pub(super) builder: HostBuilder,
     /// The files that have settings of their own, spelled as in [`Self::run`].
-    pub(crate) file_settings: HashMap<PathBuf, FileSettings>,
+    pub(super) file_settings: HashMap<PathBuf, FileSettings>,
+    /// Numbers of servers that override those of the projects, as options of `cluster::launch`.
+    pub(crate) cluster_size: Map<String, Value>,
+    /// True if the tests are listed for another host, which may have more modules.
+    pub(super) accepts_any_namespace: bool,
     pub(super) target: TestTarget,
     settings: TestSettings,
     /// The first seed.
@@ -26,13 +31,13 @@ pub(crate) struct TestRunner {
 }
 
 /// Settings of one test file.
-pub(crate) struct FileSettings {
+pub(super) struct FileSettings {
     /// Replaces the builder of the runner.
-    pub(crate) builder: HostBuilder,
+    pub(super) builder: HostBuilder,
     /// Options of `cluster::launch`, in case the file has no `fn cluster()` and gets a cluster of its own.
-    pub(crate) cluster: Option<Map<String, Value>>,
+    pub(super) cluster: Option<Map<String, Value>>,
     /// As [`TestSettings::allow_unsupported`], for this file.
-    pub(crate) allow_unsupported: bool,
+    pub(super) allow_unsupported: bool,
 }
 
 impl TestRunner {
@@ -43,11 +48,27 @@ impl TestRunner {
         Self {
             builder,
             file_settings: HashMap::new(),
+            cluster_size: Map::new(),
+            accepts_any_namespace: false,
             target,
             settings,
             seed,
             cancel: TestRunCancelHandle::default(),
         }
+    }
+
+    /// Gives each file the settings of its project.
+    pub(crate) fn read_projects(&mut self, files: &[PathBuf]) -> Result<(), ProjectError> {
+        for file in files {
+            let project = ProjectSettings::of(file, &self.builder)?;
+            let settings = FileSettings {
+                builder: project.modules.apply(self.builder.clone()),
+                cluster: project.cluster,
+                allow_unsupported: project.allow_unsupported,
+            };
+            self.file_settings.insert(file.clone(), settings);
+        }
+        Ok(())
     }
 
     /// Runs the selected tests of these files: files concurrently, the tests of a file one after the other.
@@ -110,7 +131,13 @@ impl TestRunner {
         self.file_settings.get(file).map_or(&self.builder, |own| &own.builder)
     }
 
-    pub(super) fn runner(&self) -> Runner<'_> {
+    /// The names of the test functions of a file; none if it cannot be read.
+    #[cfg(feature = "cli")]
+    pub(crate) fn test_names(&self, file: &Path) -> Vec<String> {
+        self.runner().test_names(file).unwrap_or_default()
+    }
+
+    fn runner(&self) -> Runner<'_> {
         Runner::new(self, &self.settings, self.seed)
     }
 }

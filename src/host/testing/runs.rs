@@ -1,15 +1,15 @@
 //! The test runs that a host starts.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::path::PathBuf;
-use std::time::Duration;
+use std::path::{Path, PathBuf};
 
 use agencysh_control::{Stop, is_work_cancelled};
-use agencysh_testing::{DiscoveryError, StopReason, Verdict};
+use agencysh_testing::{DiscoveryError, FileResult, FoundFiles, SearchSettings, StopReason, Verdict, find_files};
 
-use super::{Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget, find_files};
+use super::{Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget};
 use crate::host::error::RunEnding;
-use crate::{Host, HostError, TestOptions};
+use crate::host::project::ProjectSettings;
+use crate::{Host, HostBuilder, HostError, TestOptions};
 
 impl From<DiscoveryError> for HostError {
     fn from(error: DiscoveryError) -> Self {
@@ -18,7 +18,8 @@ impl From<DiscoveryError> for HostError {
 }
 
 impl Host {
-    /// Runs the tests in script files, and in the files `*_test.rhai` below directories.
+    /// Runs the tests in script files, and in the test files below directories. The files, and their settings from
+    /// `agencysh.toml`, are the same as for `agencysh test`.
     ///
     /// If the target starts servers, each file gets its own; running servers are shared by all files, which then run
     /// one at a time. Output, log messages and errors are part of the result and not passed to the callbacks of the
@@ -41,7 +42,7 @@ impl Host {
     ///
     /// # Errors
     /// `test.run_failed` unless the run has [succeeded](crate::TestRun::succeeded); [`HostError::test_run`] then has
-    /// the results. A path does not exist, or a thread cannot be started.
+    /// the results. A path does not exist, a project file is invalid, or a thread cannot be started.
     ///
     /// # Panics
     /// Propagates a panic in the hook of [`HostBuilder::while_waiting`](crate::HostBuilder::while_waiting) after
@@ -110,10 +111,62 @@ pub fn run_tests(
         return Err(HostError::busy());
     }
 
-    let files = find_files(paths)?;
-    host.builder.pinned_permissions().pin_found_scripts(paths, &files);
+    let found = find_tests(paths, &host.builder)?;
+    for note in &found.notes {
+        host.builder.write_note(note);
+    }
+    let runner = runner_of(host, &found.files, settings)?;
+    run_in(
+        host,
+        &runner,
+        &found.files,
+        &with_named_files(selection, paths),
+        observer,
+    )
+}
+
+/// Finds the test files at these paths, and lets the hosts of `builder` read them.
+///
+/// # Errors
+/// `test.not_found`
+pub fn find_tests(paths: &[PathBuf], builder: &HostBuilder) -> Result<FoundFiles, HostError> {
+    let found = find_files(paths, &|folder: &Path| {
+        // An invalid project file is reported only if it applies to a test, when that gets its settings.
+        let project = ProjectSettings::of(&folder.join("script"), builder).unwrap_or_default();
+        SearchSettings {
+            exclusions: project.exclusions,
+            module_path: [builder.module_folders.clone(), project.modules.module_path].concat(),
+        }
+    })?;
+    builder.pinned_permissions().pin_found_scripts(paths, &found.files);
+    Ok(found)
+}
+
+/// A runner for these files with the settings and the target of a host.
+pub(super) fn runner_of(host: &Host, files: &[PathBuf], settings: TestSettings) -> Result<TestRunner, HostError> {
     let target = TestTarget::from_target(&host.builder.target);
-    let runner = TestRunner::new(host.builder.clone(), target, settings);
+    let mut runner = TestRunner::new(host.builder.clone(), target, settings);
+    runner.read_projects(files)?;
+    Ok(runner)
+}
+
+/// Marks the files among `paths` as named, so that they run even with the tag `nightly`.
+pub(super) fn with_named_files(selection: &Selection, paths: &[PathBuf]) -> Selection {
+    let mut selection = selection.clone();
+    selection
+        .named
+        .extend(paths.iter().filter(|path| path.is_file()).cloned());
+    selection
+}
+
+/// Runs test files so that the interrupts of a host, and the cancel tokens of this thread, end them.
+pub(super) fn run_in(
+    host: &Host,
+    runner: &TestRunner,
+    files: &[PathBuf],
+    selection: &Selection,
+    observer: &dyn Observer,
+) -> Result<TestRun, HostError> {
     host.interrupt_handle.add_test_run(&runner.cancel);
     // The tests have threads of their own, which do not see the token of this one.
     let pass_on_cancellation = || {
@@ -125,7 +178,7 @@ pub fn run_tests(
 
     // The host remains usable after a panic, so the test run has to be removed from it in that case too.
     let run = catch_unwind(AssertUnwindSafe(|| {
-        runner.run_while(&files, selection, observer, || {
+        runner.run_while(files, selection, observer, || {
             pass_on_cancellation();
             host.context.control.run_wait_hook();
         })
@@ -134,21 +187,66 @@ pub fn run_tests(
     run.unwrap_or_else(|panic| resume_unwind(panic))
 }
 
-/// Lists the tests of a file as a run in which all are skipped. The code that adds suites runs, but no hook does.
-pub fn collect_tests(host: &Host, file: PathBuf) -> TestRun {
-    let target = TestTarget::from_target(&host.builder.target);
-    let runner = TestRunner::new(host.builder.clone(), target, TestSettings::default());
-    let selection = Selection {
-        named: [file.clone()].into(),
-        ..Selection::default()
-    };
+/// Interrupts the tests and hooks that are running now. Their test run continues.
+pub fn interrupt_running_tests(host: &crate::InterruptHandle) {
+    host.interrupt_running_tests();
+}
+
+/// Lists the tests of a file, all as skipped. The code that adds suites runs, but no hook does. The file may use
+/// namespaces that this host lacks, since another host will run it.
+///
+/// # Errors
+/// A project file is invalid.
+pub fn list_tests(host: &Host, file: PathBuf) -> Result<FileResult, HostError> {
+    let files = [file];
+    let mut runner = runner_of(host, &files, TestSettings::default())?;
+    runner.accepts_any_namespace = true;
 
     host.interrupt_handle.add_test_run(&runner.cancel);
-    let files = runner.list(&[file], &selection);
+    let mut listed = runner.list(&files, &with_named_files(&Selection::default(), &files));
     host.interrupt_handle.remove_test_run(&runner.cancel);
-    TestRun {
-        files,
-        duration: Duration::ZERO,
-        stopped: None,
+    Ok(listed.pop().unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn listed(text: &str) -> FileResult {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("a_test.rhai");
+        std::fs::write(&file, text).unwrap();
+        list_tests(&Host::builder().build().unwrap(), file).unwrap()
+    }
+
+    #[test]
+    fn test_functions_are_listed_with_their_lines_and_nothing_runs() {
+        let file = listed(
+            "throw 1;\n// fn test_x() {}\nfn test_b() { throw 2; }\n\nprivate fn test_c() {}\n\
+             fn set_up(name) {}\nfn test_a() { rig::deploy() }\n",
+        );
+        let tests = file
+            .tests
+            .iter()
+            .map(|test| (test.name.as_str(), file.lines[&test.name]));
+        assert_eq!(tests.collect::<Vec<_>>(), [("test_b", 3), ("test_a", 7)]);
+        assert!(file.failures.is_empty());
+        assert_eq!(listed("fn other() {}").failures[0].error.kind, "test.no_tests");
+    }
+
+    #[test]
+    fn an_invalid_list_of_tests_is_rejected_with_its_location() {
+        for (text, kind, line) in [
+            ("fn test_a() {}\nfn test_b(x) {}", "test.bad_function", 2),
+            ("\nfn tear_down_all(x) {}", "test.bad_function", 2),
+            ("\n\nfn test_a() { let }", "script.syntax", 3),
+        ] {
+            let error = listed(text).failures.remove(0).error;
+            assert_eq!(
+                (error.kind.as_str(), error.location.unwrap().line),
+                (kind, line),
+                "{text}"
+            );
+        }
     }
 }

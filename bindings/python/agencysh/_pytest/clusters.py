@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 
 MARKER = "agency_cluster"
 
+_SIZES = ("agents", "dbservers", "coordinators")
+
 _CLUSTER = pytest.StashKey["TestCluster"]()
 
 
@@ -42,10 +44,10 @@ class TestCluster(StartedServers):
 
 def options_of(item: pytest.Item) -> dict[str, Any]:
     """Returns the options of a test's cluster: those of the command line, overridden by the markers."""
-    return _with_common_options(item.config, _marked_options(item))
+    return _with_common_options(item.config, marked_options(item))
 
 
-def _marked_options(item: pytest.Item) -> dict[str, Any]:
+def marked_options(item: pytest.Item) -> dict[str, Any]:
     marked: dict[str, Any] = {}
     for mark in reversed(list(item.iter_markers(MARKER))):
         marked.update(mark.kwargs)
@@ -61,6 +63,13 @@ def _with_common_options(config: pytest.Config, options: dict[str, Any]) -> dict
     return target.seeded({**common, **options})
 
 
+def skip_if_too_small(cluster: Cluster, options: dict[str, Any]) -> None:
+    """Skips a test whose ``options`` ask for more servers than a running cluster has."""
+    for name in _SIZES:
+        if name in options and len(cluster.servers(name[:-1])) < options[name]:
+            pytest.skip(f"needs {options[name]} {name}, and the given cluster has fewer")
+
+
 @contextlib.contextmanager
 def _given_cluster(node: Any, options: dict[str, Any], fixture: str | None) -> Iterator[Cluster]:
     """Provides the running servers that the options of pytest name. Skips a test whose ``options`` they do not meet."""
@@ -70,10 +79,9 @@ def _given_cluster(node: Any, options: dict[str, Any], fixture: str | None) -> I
     servers = session.shared()
     with Shell(permissions="all", **session.target.shell()) as shell:
         for name, value in options.items():
-            if name not in ("agents", "dbservers", "coordinators"):
+            if name not in _SIZES:
                 pytest.skip(f"needs servers that are started with {name}={value!r}, but running ones are given")
-            if len(shell.cluster.servers(name[:-1])) < value:
-                pytest.skip(f"needs {value} {name}, and the given cluster has fewer")
+        skip_if_too_small(shell.cluster, options)
 
         with dumps.registered(node, servers, fixture), unsupported.watched(node.config, shell, fixture):
             yield shell.cluster
@@ -85,7 +93,7 @@ def provide_cluster(item: pytest.Item) -> Iterator[Cluster]:
     from agencysh import AgencyshError, Cluster
 
     if not session_of(item.config).target.is_own:
-        with _given_cluster(item, _marked_options(item), None) as given:
+        with _given_cluster(item, marked_options(item), None) as given:
             yield given
         return
 

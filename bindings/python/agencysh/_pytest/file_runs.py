@@ -1,16 +1,32 @@
-"""Runs the tests of one script file on a background thread, each on request."""
+"""Runs the tests of one script file, each on request.
+
+pytest and agencysh's runner each want to own the loop over the tests, so the runner has a thread of its own. The
+harness's functions still run on pytest's thread, which executes them while it waits for a result.
+"""
 
 from __future__ import annotations
 
+import functools
 import threading
+import unittest
+from collections.abc import Callable, Mapping
+from concurrent.futures import Future
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional
 
+import pytest
+
+from agencysh import _errors, _harness
+
 if TYPE_CHECKING:
-    from agencysh import Shell, TestRun
+    from agencysh import TestRun
 
 # Default timeout of a test, in seconds; --agencysh-deadline overrides it.
 TEST_TIMEOUT = 900.0
+
+# The exceptions that end one test, rather than the session. pytest-timeout raises that of `pytest.fail`.
+_SKIPS = (pytest.skip.Exception, unittest.SkipTest)
+_OUTCOMES = (*_SKIPS, pytest.fail.Exception)
 
 
 class FileRun:
@@ -20,14 +36,18 @@ class FileRun:
     finishes, and skips tests that were not requested. So ``set_up_all`` and ``tear_down_all`` run once, and no test
     runs before pytest requests it.
 
-    A jsunity file creates its tests by code, so it may have some on these servers that pytest has not ``collected``.
-    They run when their turn comes, because nobody would ever request them.
+    A file that creates its tests by code may have some on these servers that pytest has not ``collected``. They run
+    when their turn comes, because nobody would ever request them. ``settings`` are those of `agencysh.Shell`.
     """
 
-    def __init__(self, path: Path, shell: Shell, deadline: Optional[float], dumps: Path, collected: set[str]) -> None:
+    def __init__(
+        self, path: Path, settings: Mapping[str, Any], deadline: Optional[float], dumps: Path, collected: set[str]
+    ) -> None:
+        from agencysh import Shell
+
         self._collected = collected
         self._path = path
-        self._shell = shell
+        self._shell = Shell(**{**settings, "functions": self._relayed(settings.get("functions"))})
         self._settings: dict[str, Any] = {
             "timeout": deadline or TEST_TIMEOUT,
             "dumps": dumps,
@@ -38,7 +58,10 @@ class FileRun:
         # guards the state below, which both threads use
         self._changed = threading.Condition()
         self._requested: Optional[str] = None
+        self._running: Optional[str] = None
+        self._calls: list[tuple[Callable[[], Any], Future[Any]]] = []
         self._results: dict[str, dict[str, Any]] = {}
+        self._skips: dict[Optional[str], str] = {}
         self._visited: set[str] = set()
         self._rejected: set[str] = set()
         self._finished_tests: set[str] = set()
@@ -58,20 +81,30 @@ class FileRun:
     def result(self, test: str) -> Optional[dict[str, Any]]:
         """Runs the test and returns its result as in `agencysh.TestRun`, or None if the run has ended without it.
 
-        Errors: exceptions of the run itself. A signal aborts the run.
+        Errors: exceptions of the run itself, and of signal handlers.
         """
+        with self._changed:
+            self._requested = test
+            self._changed.notify_all()
+
         try:
+            self._serve_until(lambda: test in self._results)
+        except _OUTCOMES:
+            # A time limit has fired while the script was running. Its `tear_down` still belongs to this test.
             with self._changed:
-                self._requested = test
-                self._changed.notify_all()
-                self._changed.wait_for(lambda: test in self._results or self._is_over())
-                if test in self._results:
-                    # removed, so that a second request runs it again
-                    return self._results.pop(test)
+                self._requested = None
+                if test not in self._results:
+                    self._shell._interrupt_test()
+            self._serve_until(lambda: self._running is None)
+            raise
         except BaseException:
             self._shell.interrupt()
             raise
 
+        with self._changed:
+            if test in self._results:
+                # removed, so that a second request runs it again
+                return self._results.pop(test)
         if self._error is not None:
             self._has_raised = True
             raise self._error
@@ -84,13 +117,15 @@ class FileRun:
             self._changed.notify_all()
 
         try:
-            self._thread.join()
+            self._serve_until(self._is_over)
         except BaseException:
             self._shell.interrupt()
-            self._thread.join()
+            self._serve_until(self._is_over)
             raise
         finally:
-            self._shell.close()
+            if self._is_over():
+                self._thread.join()
+                self._shell.close()
 
         if self._error is not None and not self._has_raised:
             raise self._error
@@ -99,6 +134,65 @@ class FileRun:
 
     def _is_over(self) -> bool:
         return self._run is not None or self._error is not None
+
+    def _serve_until(self, is_done: Callable[[], bool]) -> None:
+        """On pytest's thread, executes the runner's calls until a condition holds or the run is over."""
+        while True:
+            with self._changed:
+                self._changed.wait_for(lambda: is_done() or self._is_over() or self._calls)
+                if is_done() or self._is_over():
+                    return
+                # The call stays in the list, so that a signal at this point cannot lose it.
+                function, answer = self._calls[0]
+
+            if answer.running():
+                # A signal has come between the call and its answer. The function must not run twice.
+                answer.set_exception(_errors.TestEnded("interrupted", "run.interrupted"))
+            if not answer.done():
+                answer.set_running_or_notify_cancel()
+                try:
+                    value = function()
+                except BaseException as error:
+                    if _errors.ends_run(error) and not isinstance(error, _OUTCOMES):
+                        # Ctrl-C and `pytest.exit` are for pytest, and the caller interrupts the run.
+                        answer.set_exception(_errors.TestEnded("interrupted", "run.interrupted"))
+                        raise
+                    answer.set_exception(error)
+                else:
+                    answer.set_result(value)
+            del self._calls[0]
+
+    def _relay(self, function: Callable[..., Any], *arguments: Any) -> Any:
+        """On the runner's thread, has pytest's thread call a function of the harness."""
+        answer: Future[Any] = Future()
+        with self._changed:
+            self._calls.append((functools.partial(function, *arguments), answer))
+            self._changed.notify_all()
+
+        try:
+            return answer.result()
+        except _SKIPS as skip:
+            raise _errors.TestEnded(str(skip), "test.skipped") from None
+        except pytest.fail.Exception as failure:
+            raise _errors.TestEnded(str(failure), f"python.{type(failure).__name__}") from None
+
+    def _relayed(self, functions: Any) -> Any:
+        """Wraps the functions in a dict of modules. The shell reports whatever has another shape."""
+        if isinstance(functions, Mapping):
+            return {name: self._relayed(member) for name, member in functions.items()}
+        return functools.partial(self._relay, functions) if callable(functions) else functions
+
+    def _relay_action(self, action: Callable[[str], object], server: str) -> object:
+        """To a script, an outcome in an action is an error that it may catch. So a failure also interrupts it."""
+        try:
+            return self._relay(action, server)
+        except _errors.TestEnded as ended:
+            if ended.kind == "test.skipped":
+                self._skips[self._running] = ended.message
+            else:
+                self._shell._interrupt_test()
+                print(f"the harness's action for {server} has failed: {ended.message}")
+            raise
 
     def _work(self) -> None:
         from agencysh import TestsFailed
@@ -122,15 +216,24 @@ class FileRun:
 
     def _on_event(self, event: dict[str, Any]) -> Optional[bool]:
         with self._changed:
+            if event["event"] == "file_began":
+                _harness.RELAYS[threading.get_ident()] = self._relay_action
+            if event["event"] == "file_ended":
+                del _harness.RELAYS[threading.get_ident()]
             if event["event"] == "test_began":
-                return self._admits(event["test"])
+                self._running = event["test"] if self._admits(event["test"]) else None
+                return self._running is not None
             if event["event"] == "test_ended":
+                self._running = None
                 self._store(event)
                 self._changed.notify_all()
         return None
 
     def _store(self, result: dict[str, Any]) -> None:
         """Stores the result of a test, unless it was not requested."""
+        kinds = [failure["kind"] for failure in result["failures"]]
+        if result["test"] in self._skips and kinds == ["cluster.harness_failed"]:
+            result = {**result, "verdict": "skipped", "failures": [], "skip_reason": self._skips[result["test"]]}
         if result["test"] not in self._finished_tests | self._rejected:
             self._finished_tests.add(result["test"])
             self._results[result["test"]] = result

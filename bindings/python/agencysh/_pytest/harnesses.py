@@ -7,12 +7,13 @@ from typing import TYPE_CHECKING, Optional
 
 import pytest
 
-from . import dumps, private_api, unsupported
-from .servers import ClusterServers
+from . import clusters, dumps, private_api, unsupported
+from .servers import ClusterServers, RunningServers
 from .session import session_of
 
 if TYPE_CHECKING:
     from agencysh import Cluster
+    from agencysh._agencysh import ServerWatch
 
 FIXTURE = "agency_cluster"
 SETTINGS = "agency_shell_settings"
@@ -61,3 +62,38 @@ def watch(request: pytest.FixtureRequest, cluster: object) -> None:
     request.addfinalizer(stack.close)
     stack.enter_context(dumps.registered(request.node, servers, FIXTURE))
     stack.enter_context(unsupported.watched(request.config, servers.shell(), FIXTURE))
+
+
+def _clusters_of(item: pytest.Item) -> list[Cluster]:
+    """Returns the clusters of a test's fixtures, each once."""
+    from agencysh import Cluster
+
+    values = private_api.fixture_values(item)
+    found = [value for value in values.values() if isinstance(value, Cluster)]
+    if not found and "_agencysh_servers" in values:
+        servers, _ = values["_agencysh_servers"]
+        if isinstance(servers, RunningServers):
+            found.append(servers.cluster)
+    return list({cluster._script_value.cluster_number: cluster for cluster in found}.values())
+
+
+def watch_servers(item: pytest.Item) -> list[ServerWatch]:
+    """Starts to watch the attached servers of a test."""
+    from agencysh import AgencyshError
+    from agencysh._agencysh import ServerWatch
+
+    watches = []
+    for cluster in _clusters_of(item):
+        # an earlier test may have closed it
+        with contextlib.suppress(AgencyshError):
+            watches.append(ServerWatch(cluster))
+    return watches
+
+
+def check_marker(item: pytest.Item) -> None:
+    """Skips a test whose marker asks for more servers than the cluster of its harness has."""
+    from agencysh import Cluster
+
+    cluster = private_api.fixture_values(item).get(FIXTURE)
+    if isinstance(cluster, Cluster) and overrides(item, FIXTURE):
+        clusters.skip_if_too_small(cluster, clusters.marked_options(item))

@@ -21,6 +21,14 @@ def used_fixtures(item: pytest.Item) -> Collection[str]:
     return getattr(getattr(item, "_request", None) or item, "fixturenames", ())
 
 
+def fixture_values(item: Any) -> dict[str, Any]:
+    """The values of a test's fixtures by name, with ``agency_cluster`` even if that was requested later."""
+    values = dict(getattr(item, "funcargs", None) or {})
+    if "agency_cluster" in used_fixtures(item) and "agency_cluster" not in values:
+        values["agency_cluster"] = item._request.getfixturevalue("agency_cluster")
+    return values
+
+
 def parameters_of(item: pytest.Item) -> dict[str, int]:
     """The index of the parameter that each parametrised fixture has in a test."""
     callspec = getattr(item, "callspec", None)

@@ -1,4 +1,4 @@
-"""Tests in scripts for pytest: the functions ``test_…`` in ``test_*.rhai`` and ``*_test.rhai``, and jsunity suites."""
+"""Tests in scripts for pytest. agencysh's runner says which files are tests, and which tests they have."""
 
 from __future__ import annotations
 
@@ -20,10 +20,19 @@ from .servers import shell_settings
 from .session import session_of
 
 if TYPE_CHECKING:
-    from agencysh import Cluster, Shell
+    from agencysh import Cluster
 
-# The one test of a jsunity file that cannot be loaded without its harness.
+# The one test of a file whose tests cannot be listed.
 _WHOLE_FILE = "all"
+
+# The errors that no servers can change. As in a Python file, they are errors of the collection.
+_COMPILE_ERRORS = ("script.syntax", "test.bad_function")
+
+# The test files of each tested directory.
+_FOUND = pytest.StashKey["dict[Path, set[Path]]"]()
+
+# What the runner has to say about files that it leaves out.
+NOTES = pytest.StashKey["list[str]"]()
 
 # The file whose run has been started last.
 _CURRENT_FILE = pytest.StashKey["ScriptFile"]()
@@ -45,12 +54,30 @@ _ARCHIVES = pytest.StashKey["list[Path]"]()
 
 
 def is_test_file(path: Path, parent: pytest.Collector) -> bool:
-    """Returns whether a script may contain tests. JavaScript has to be named or configured."""
-    if path.suffix == ".rhai":
-        return path.name.startswith("test_") or path.stem.endswith("_test")
+    """Returns whether to collect a script. A harness has other JavaScript, so that has to be named or configured."""
+    from agencysh._agencysh import find_tests
 
-    patterns = parent.config.getini(options.JS_FILES)
-    return parent.session.isinitpath(path) or any(_matches(path, pattern) for pattern in patterns)
+    session = parent.session
+    if session.isinitpath(path):
+        return True
+    if path.suffix == ".js" and not any(_matches(path, pattern) for pattern in parent.config.getini(options.JS_FILES)):
+        return False
+
+    # Unlike pytest, the runner does not follow links to directories. pytest also asks about the siblings of the files
+    # that are named, which are in no tested directory.
+    if not any(session.isinitpath(folder) for folder in path.parents):
+        return False
+    folder = next(folder for folder in path.parents if session.isinitpath(folder) or folder.is_symlink())
+
+    found = parent.config.stash.setdefault(_FOUND, {})
+    if folder not in found:
+        files, notes = find_tests(folder)
+        found[folder] = {Path(file) for file in files}
+        parent.config.stash.setdefault(NOTES, []).extend(notes)
+    if path.suffix == ".js" and found[folder].isdisjoint([path, path.with_suffix(".rhai")]):
+        note = f"note: {path} is excluded, or does not look like a suite; it runs only if you name it"
+        parent.config.stash[NOTES].append(note)
+    return path in found[folder]
 
 
 def _matches(path: Path, pattern: str) -> bool:
@@ -81,10 +108,9 @@ class ScriptFile(pytest.Module):
         self.obj.__file__ = str(self.path)
 
         from agencysh import AgencyshError
-        from agencysh._agencysh import tests_of
 
         try:
-            tests = tests_of(self.path) if self.path.suffix == ".rhai" else self._tests_of_suites()
+            tests = self._listed_tests()
         except AgencyshError as error:
             raise self.CollectError(failures.rendered(vars(error))) from None
 
@@ -117,24 +143,33 @@ class ScriptFile(pytest.Module):
         vars(test)["__test__"] = True
         return test
 
-    def _tests_of_suites(self) -> list[tuple[str, int]]:
-        """Loads the file with its servers, because code creates the suites. Their lines are unknown.
+    def _listed_tests(self) -> list[tuple[str, int]]:
+        """Asks the runner for the names and lines of the tests. It loads a file that may create some by code.
 
         No fixture exists yet. So for a harness, the emulator only suggests names, and its own servers decide later.
         """
-        with self._exclusive(), self._shell(None, {}) as shell:
-            files = shell._collect_tests(self.path).files
+        from agencysh import Shell
 
-        tests = [(test["test"], 1) for file in files for test in file["tests"]]
-        if harnesses.overrides(self, harnesses.FIXTURE) or harnesses.overrides(self, harnesses.SETTINGS):
-            return tests or [(_WHOLE_FILE, 1)]
+        # all workers of xdist have to get the same names
+        settings: dict[str, Any] = {"seed": session_of(self.config).target.seed or 0}
+        has_settings = harnesses.overrides(self, harnesses.SETTINGS)
+        if has_settings and self.path.suffix == ".rhai":
+            settings["permissions"] = "none"
+        with self._exclusive(), Shell(**self._shell_settings(None, settings)) as shell:
+            try:
+                file = shell._list_tests(self.path)
+            except PermissionError:
+                # The harness may permit the directories that the project file names.
+                return [(_WHOLE_FILE, 1)]
 
-        for file in files:
-            if file["failures"]:
+        self.stash[unsupported.IS_ALLOWED] = file["allows_unsupported"]
+        tests = [(test["test"], file["lines"].get(test["test"], 1)) for test in file["tests"]]
+        is_final = not has_settings and not harnesses.overrides(self, harnesses.FIXTURE)
+        # An error of the collection keeps all other files from running, so most are left to the run of this one.
+        for failure in file["failures"]:
+            if failure["kind"] in _COMPILE_ERRORS or (is_final and self.config.getoption("collectonly")):
                 raise self.CollectError(failures.rendered_all(file["failures"]))
-            if file["skip_reason"]:
-                pytest.skip(file["skip_reason"], allow_module_level=True)
-        return tests
+        return tests or [(_WHOLE_FILE, 1)]
 
     def _is_selected(self) -> bool:
         """Returns whether the command line selects this file or its marker."""
@@ -150,7 +185,7 @@ class ScriptFile(pytest.Module):
             if self._run is not None and not (self._run.can_run(name) and self._fits(item)):
                 outside.extend(self._end())
             if self._run is None:
-                self._run = self._start(item, self._shell(cluster, settings))
+                self._run = self._start(item, self._shell_settings(cluster, settings))
 
             result = self._run.result(name)
             # if the run has ended before this test, the failures of the file tell why
@@ -170,7 +205,7 @@ class ScriptFile(pytest.Module):
         verdicts = {test["verdict"] for test in file.get("tests", ())}
         if file.get("skip_reason"):
             pytest.skip(file["skip_reason"])
-        if not verdicts or self.path.suffix == ".rhai":
+        if not verdicts:
             pytest.fail(f"{self.nodeid} has not run this test", pytrace=False)
         if name != _WHOLE_FILE or verdicts == {"skipped"}:
             pytest.skip("the file does not run this test on these servers")
@@ -182,20 +217,18 @@ class ScriptFile(pytest.Module):
             harnesses.FIXTURE in self._fixtures
         )
 
-    def _start(self, item: pytest.Item, shell: Shell) -> FileRun:
+    def _start(self, item: pytest.Item, settings: Mapping[str, Any]) -> FileRun:
         self._parameters = private_api.parameters_of(item)
         self._fixtures = set(private_api.used_fixtures(item))
         self.config.stash[_CURRENT_FILE] = self
         folder = dumps.folder_of(self.config, self.nodeid)
-        return FileRun(self.path, shell, session_of(self.config).deadline, folder, self._collected)
+        return FileRun(self.path, settings, session_of(self.config).deadline, folder, self._collected)
 
-    def _shell(self, cluster: Optional[Cluster], settings: Mapping[str, Any]) -> Shell:
-        from agencysh import Shell
-
+    def _shell_settings(self, cluster: Optional[Cluster], settings: Mapping[str, Any]) -> dict[str, Any]:
         target = session_of(self.config).target
         servers = target.script_shell() if cluster is None else {"cluster": cluster, **target.route}
         self.seed = settings.get("seed", _random_seed() if target.seed is None else target.seed)
-        return Shell(**shell_settings({"seed": self.seed, **servers}, settings))
+        return shell_settings({"seed": self.seed, **servers}, settings)
 
     @contextlib.contextmanager
     def _exclusive(self) -> Iterator[bool]:
@@ -283,6 +316,8 @@ def _report(item: pytest.Item, result: dict[str, Any], outside: list[dict[str, A
         unsupported.keep_failure(item.config)
 
     failed = outside if result["verdict"] == "flaky" else [*result["failures"], *outside]
+    if failed and all(failure["kind"] == "python.XFailed" for failure in failed):
+        pytest.xfail(failed[0]["message"])
     if failed:
         pytest.fail(failures.rendered_all(failed), pytrace=False)
     if result["verdict"] == "skipped":

@@ -124,5 +124,10 @@ class RunningServers(Servers):
     def agency(self) -> Agency:
         return self._shell.agency
 
+    @property
+    def cluster(self) -> Cluster:
+        """The servers that the agency knows."""
+        return self._shell.cluster
+
     def close(self) -> None:
         self._shell.close()

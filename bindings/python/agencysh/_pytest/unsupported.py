@@ -22,6 +22,9 @@ if TYPE_CHECKING:
 
 _CATEGORY = "unsupported"
 
+# Whether the project file of a script allows unsupported tests.
+IS_ALLOWED = pytest.StashKey[bool]()
+
 # The attribute of a report with the text for the summary; xdist passes it on.
 _TEXT = "agencysh_unsupported"
 
@@ -42,6 +45,8 @@ class _Record:
     is_reported: bool = False
     #: whether the next report has a failure that the emulator's limits do not explain
     keeps_failure: bool = False
+    #: whether that failure is the crash of a server
+    has_crash: bool = False
 
     def take(self, fixtures: Collection[str]) -> set[str]:
         """Returns what the servers of these fixtures have lacked since the last call."""
@@ -62,9 +67,10 @@ def record(config: pytest.Config, features: Iterable[str]) -> None:
     _record_of(config).of_test.update(features)
 
 
-def keep_failure(config: pytest.Config) -> None:
+def keep_failure(config: pytest.Config, is_crash: bool = False) -> None:
     """Lets the next report fail even if the test is unsupported, as after a crash."""
     _record_of(config).keeps_failure = True
+    _record_of(config).has_crash |= is_crash
 
 
 @contextlib.contextmanager
@@ -110,6 +116,11 @@ def apply_to(item: pytest.Item, report: pytest.TestReport) -> None:
 
     if state.of_test and is_final and not state.keeps_failure:
         _change_outcome(item, report, sorted(state.of_test))
+    if state.has_crash:
+        # a crash is not the failure that `xfail` expects
+        vars(report).pop("wasxfail", None)
+        report.outcome = "failed"
+    state.has_crash = False
     state.is_reported |= report.failed or (is_final and bool(state.of_test))
     state.keeps_failure = False
 
@@ -128,7 +139,8 @@ def _change_outcome(item: pytest.Item, report: pytest.TestReport, features: list
     # an expected failure has not been tested either
     vars(report).pop("wasxfail", None)
 
-    if PluginOptions(item.config).allows_unsupported():
+    is_allowed_by_project = item.parent is not None and item.parent.stash.get(IS_ALLOWED, False)
+    if is_allowed_by_project or PluginOptions(item.config).allows_unsupported():
         report.outcome = "skipped"
         report.longrepr = (str(item.path), (item.location[1] or 0) + 1, message)
     else:

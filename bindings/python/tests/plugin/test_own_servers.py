@@ -100,3 +100,87 @@ def test_a_test_that_exists_only_on_the_servers_of_the_harness_is_not_lost(suite
     result = suite.run("suite.js")
     assert result.ret == 1
     result.stdout.fnmatch_lines(["*testHidden*found it*"])
+
+
+FUNCTIONS = """
+    import signal, threading, time
+
+    def log(text):
+        assert threading.current_thread() is threading.main_thread()
+        with open("log", "a") as file:
+            file.write(text + " ")
+
+    def limit():
+        signal.signal(signal.SIGALRM, lambda *_: pytest.fail("too slow"))
+        signal.setitimer(signal.ITIMER_REAL, 0.2)
+
+    def broken_helper():
+        return {}["licence"]
+
+    @pytest.fixture(scope="session")
+    def agency_shell_settings():
+        rig = dict(log=log, limit=limit, block=time.sleep, broken=broken_helper)
+        return {"functions": {"rig": dict(rig, skip=pytest.skip, fail=pytest.fail, xfail=pytest.xfail)}}
+"""
+
+
+def test_an_outcome_in_a_function_ends_one_test(suite):
+    suite.python(FUNCTIONS, "conftest.py")
+    suite.script("""
+        fn cluster() { #{ agents: 1 } }
+        fn tear_down(name) { rig::log(name); }
+        fn test_a() { try { rig::skip("no licence"); } catch {} }
+        fn test_b() { try { rig::fail("wrong"); } catch {} }
+        fn test_c() { rig::xfail("known"); }
+        fn test_d() { rig::limit(); rig::block(600); }
+        fn test_e() { rig::limit(); loop {} }
+        fn test_f() { rig::broken(); }
+        fn test_g() {}
+    """)
+    result = suite.passes(passed=1, skipped=1, xfailed=1, failed=4)
+    result.stdout.fnmatch_lines(["*conftest.py*in broken_helper"])
+    assert (suite.path / "log").read_text().split() == [f"test_{letter}" for letter in "abcdefg"]
+
+
+ATTACHED = """
+    import threading, types
+
+    @pytest.fixture
+    def own():
+        with agencysh.Cluster(agents=1, dbservers=1) as cluster:
+            yield cluster
+
+    @pytest.fixture
+    def agency_cluster(own):
+        def kill(name):
+            assert threading.current_thread() is threading.main_thread()
+            own.find(name).kill()
+
+        servers = {"agents": [own.find("agent1").url], "dbservers": [own.find("dbserver1").url]}
+        with agencysh.Cluster.attach(servers, types.SimpleNamespace(kill=kill)) as cluster:
+            yield cluster
+
+    @pytest.fixture
+    def agency_shell_settings(own):
+        return {"functions": {"rig": {"crash": lambda: own.find("dbserver1").kill()}}}
+"""
+
+
+def test_a_server_that_is_gone_fails_the_test_unless_that_is_intended(suite):
+    suite.python(ATTACHED, "conftest.py")
+    suite.python("""
+        def test_crash(agency, own): own.find("dbserver1").kill()
+        def test_requested(agency_cluster): agency_cluster.find("dbserver1").kill()
+        def test_announced(agency_cluster, own):
+            agency_cluster.find("dbserver1").expect_down()
+            own.find("dbserver1").kill()
+        @pytest.mark.agency_cluster(agents=5)
+        def test_larger(agency): pass
+    """)
+    suite.script("""
+        fn test_crash() { rig::crash(); }
+        fn test_requested() { cluster::current().find("dbserver1").kill(); }
+        fn test_announced() { cluster::current().find("dbserver1").expect_down(); rig::crash(); }
+    """)
+    suite.passes("-k", "not crash", passed=4, skipped=1)
+    suite.passes("-k", "crash", passed=0, failed=2).stdout.fnmatch_lines(["*dbserver1 was running and is stopped*"] * 2)

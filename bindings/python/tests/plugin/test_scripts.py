@@ -1,9 +1,11 @@
 """Rhai tests as pytest items."""
 
+import json
 import signal
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 import pytest
 
@@ -93,7 +95,6 @@ def test_files_are_collected_by_both_patterns(suite):
     suite.script("fn test_b() {}", "deep/er/two_test.rhai")
     suite.script("throw 1;", "three.rhai")
     suite.script("throw 1;", "testing.rhai")
-    suite.script("fn helper() {}", "test_none.rhai")
 
     result = suite.passes("--collect-only", "-q", passed=0)
     lines = [line for line in result.outlines if "::" in line]
@@ -242,10 +243,10 @@ def test_errors_of_tear_down_all_belong_to_the_last_test(suite):
     )
 
 
-def test_invalid_cluster_functions_fail_the_tests_of_the_file(suite):
+def test_an_invalid_cluster_function_is_an_error_of_the_file(suite):
     suite.script("fn cluster() { #{ agnts: 1 } }\nfn test_a() {}")
     result = suite.run()
-    result.assert_outcomes(failed=1)
+    result.assert_outcomes(errors=1)
     result.stdout.fnmatch_lines(["*did you mean 'agents'?*"])
 
 
@@ -323,7 +324,26 @@ def test_jsunity_files_are_collected_if_they_are_named_or_configured(suite):
     result = suite.passes("js/shop.js", passed=1, failed=1)
     result.stdout.fnmatch_lines(["*--> *shop.js:7:*"])
     suite.passes("js/shop.js::test_ready", passed=1)
-    suite.passes("web/app_test.js", passed=0, errors=1)
+    suite.passes("web/app_test.js", passed=0, failed=1)
 
     suite.ini("agencysh_js_files = js/*.js")
     suite.passes("-m", "jsunity", "-k", "Ready", passed=1)
+
+
+def test_names_and_verdicts_are_those_of_the_other_runners(suite):
+    path = next(path for folder in Path(__file__).parents for path in folder.glob("tests/embedding/three_runners.json"))
+    table = json.loads(path.read_text())
+    for name, text in table["files"].items():
+        suite.script(text, name)
+    suite.ini("agencysh_js_files = *.js")
+
+    result = suite.run("-rpf")
+    assert table["note"] in result.stdout.str()
+    for verdict in ("passed", "failed"):
+        names = [line.split()[1] for line in result.outlines if line.startswith(verdict.upper())]
+        assert sorted(name.removesuffix("::all") for name in names) == table[verdict]
+
+
+def test_the_project_of_init_passes(suite):
+    subprocess.run([sys.executable, "-m", "agencysh", "init"], cwd=suite.path, check=True)
+    suite.passes(passed=1)

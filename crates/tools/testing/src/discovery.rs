@@ -1,22 +1,19 @@
 //! Finds test files.
 //!
-//! Native tests are recognized by their name, `*_test.rhai`. *Ported suites* are ArangoDB's jsunity and mocha tests,
-//! in JavaScript or translated to Rhai. Their names do not tell them from helper modules, so their contents are
-//! inspected, without running them.
+//! This is the only search for tests: the command line, pytest and `cargo test` all use it. A Rhai file is a test file
+//! if it has the name of one, or defines tests. *Ported suites* are ArangoDB's jsunity and mocha tests, in JavaScript
+//! or translated to Rhai. Contents are only inspected here, so that no other script is ever run.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_syntax::index::ScriptIndex;
+use agencysh_syntax::test_file::{TEST_PREFIX, has_test_name, may_define_tests};
 
-use crate::PortHeader;
 use crate::protocols::TEST_MODULE_PREFIX;
-
-/// Prefix of the names of test functions.
-pub const TEST_PREFIX: &str = "test_";
-
-const TEST_SUFFIX: &str = "_test.rhai";
+use crate::{Glob, PortHeader};
 
 /// The module for ported suites.
 const JSUNITY_MODULE: &str = "arangosh/jsunity";
@@ -39,22 +36,63 @@ pub struct DiscoveryError {
     pub source: io::Error,
 }
 
-/// Finds test scripts and returns them sorted, each once. Files are taken as named, and directories are searched for
-/// `*_test.rhai` and jsunity suites. If a JavaScript suite has its translation next to it, only the translation is
-/// taken. If the JavaScript has changed since, both are taken, as either may have tests that the other lacks. Hidden
-/// directories, `target` and `node_modules` are skipped.
+/// An entry of `exclude` in a project file.
+#[derive(Debug, Clone)]
+pub struct Exclusion {
+    /// The canonical directory of the project file.
+    pub folder: PathBuf,
+    /// The pattern for the paths of files and directories, relative to `folder`.
+    pub pattern: Glob,
+}
+
+impl Exclusion {
+    fn matches(&self, path: &Path) -> bool {
+        path.strip_prefix(&self.folder)
+            .is_ok_and(|below| self.pattern.matches(&below.to_string_lossy()))
+    }
+}
+
+/// The settings for the scripts of one directory that concern the search.
+#[derive(Debug, Default)]
+pub struct SearchSettings {
+    /// What is not searched.
+    pub exclusions: Vec<Exclusion>,
+    /// Where imports are found, apart from the directory itself.
+    pub module_path: Vec<PathBuf>,
+}
+
+/// Returns the settings for a directory.
+type SettingsOf<'a> = &'a dyn Fn(&Path) -> SearchSettings;
+
+/// The result of [`find_files`].
+#[derive(Debug, Default)]
+pub struct FoundFiles {
+    /// The test files, each once.
+    pub files: Vec<PathBuf>,
+    /// A line for each file that has tests but is left out. A run has to show these.
+    pub notes: Vec<String>,
+}
+
+/// Finds test files. Files are taken as named, and those in a directory are sorted.
+///
+/// If a JavaScript suite has its translation next to it, only the translation is taken. If the JavaScript has changed
+/// since, both are taken, as either may have tests that the other lacks. Hidden directories, `target`, `node_modules`
+/// and exclusions are skipped. So is a file that another test imports, unless it has the name of a test.
 ///
 /// # Errors
 /// A path does not exist, or a directory cannot be read.
-pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
+pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<FoundFiles, DiscoveryError> {
     let mut files = Vec::new();
+    let mut left_out = BTreeMap::new();
     for path in paths {
         match std::fs::metadata(path) {
             Ok(data) if data.is_dir() => {
                 let mut below = Vec::new();
-                collect(path, &mut below)?;
+                collect(path, settings_of, &mut below)?;
                 below.sort();
-                files.extend(below);
+                let modules = modules_among(&below, settings_of);
+                files.extend(below.into_iter().filter(|file| !modules.contains_key(file)));
+                left_out.extend(modules);
             }
             Ok(_) => files.push(path.clone()),
             Err(source) => {
@@ -66,14 +104,73 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
         }
     }
 
-    let mut seen = std::collections::HashSet::new();
-    files.retain(|file| seen.insert(file.canonicalize().unwrap_or_else(|_| file.clone())));
-    Ok(files)
+    let mut seen = BTreeSet::new();
+    files.retain(|file| seen.insert(canonical(file)));
+    left_out.retain(|module, _| seen.insert(canonical(module)));
+    let notes = left_out.iter().map(|(module, importer)| {
+        format!(
+            "note: {} is not run as a test file, because {} imports it; name it *_test.rhai to run it, or add it to \
+             `exclude` in agencysh.toml",
+            module.display(),
+            importer.display()
+        )
+    });
+    Ok(FoundFiles {
+        files,
+        notes: notes.collect(),
+    })
+}
+
+fn canonical(path: &Path) -> PathBuf {
+    path.canonicalize().unwrap_or_else(|_| path.to_owned())
+}
+
+/// Returns those of the `files` that are only modules of the others, each with a file that imports it.
+fn modules_among(files: &[PathBuf], settings_of: SettingsOf<'_>) -> BTreeMap<PathBuf, PathBuf> {
+    let scripts = || files.iter().filter(|file| has_extension(file, "rhai"));
+    let unnamed = scripts().filter(|file| !has_test_name(file));
+    let candidates: BTreeMap<PathBuf, &PathBuf> = unnamed.map(|file| (canonical(file), file)).collect();
+
+    let mut modules = BTreeMap::new();
+    if candidates.is_empty() {
+        return modules;
+    }
+    for importer in scripts() {
+        for imported in imported_files(importer, settings_of) {
+            let Some(&module) = candidates.get(&imported) else {
+                continue;
+            };
+            // Of files that import each other, one has to run.
+            let mut importers = std::iter::successors(Some(importer), |file| modules.get(*file));
+            if !importers.any(|file| file == module) {
+                modules.insert(module.clone(), importer.clone());
+            }
+        }
+    }
+    modules
+}
+
+/// The canonical paths of the Rhai files that a script imports or requires by a fixed name.
+fn imported_files(script: &Path, settings_of: SettingsOf<'_>) -> Vec<PathBuf> {
+    let mut own_folder = canonical(script);
+    own_folder.pop();
+    let mut folders = settings_of(&own_folder).module_path;
+    folders.insert(0, own_folder);
+
+    let index = ScriptIndex::new(text_of(script).unwrap_or_default());
+    let mut files = Vec::new();
+    for (name, _) in index.imports().chain(index.requires()) {
+        let name = format!("{}.rhai", name.trim_end_matches(".rhai").trim_end_matches(".js"));
+        files.extend(folders.iter().find_map(|folder| folder.join(&name).canonicalize().ok()));
+    }
+    files
 }
 
 /// Appends the test files in a folder and its subfolders, in no particular order.
 #[expect(clippy::disallowed_methods, reason = "the user names the tests")]
-fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
+fn collect(folder: &Path, settings_of: SettingsOf<'_>, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
+    let exclusions = settings_of(folder).exclusions;
+    let real_folder = canonical(folder);
     let unreadable = |source| DiscoveryError {
         path: folder.to_owned(),
         source,
@@ -82,6 +179,12 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
     for entry in std::fs::read_dir(folder).map_err(unreadable)? {
         let entry = entry.map_err(unreadable)?;
         let name = entry.file_name().to_string_lossy().into_owned();
+        if exclusions
+            .iter()
+            .any(|exclusion| exclusion.matches(&real_folder.join(&name)))
+        {
+            continue;
+        }
         // Leave out `./`, as the path becomes the name of the file in reports and filters.
         let path = if folder == Path::new(".") {
             PathBuf::from(&name)
@@ -92,14 +195,26 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
         // Links to directories are not followed, because they may form a cycle.
         if entry.file_type().map_err(unreadable)?.is_dir() {
             if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
-                collect(&path, files)?;
+                collect(&path, settings_of, files)?;
             }
-        } else if path.is_file() && (name.ends_with(TEST_SUFFIX) || is_suite_to_run(&path)) {
+        } else if path.is_file() && (has_test_name(&path) || is_suite_to_run(&path) || defines_tests(&path)) {
             files.push(path);
         }
     }
 
     Ok(())
+}
+
+fn defines_tests(path: &Path) -> bool {
+    if !has_extension(path, "rhai") || is_loaded_part(path) {
+        return false;
+    }
+    text_of(path).is_some_and(|text| may_define_tests(&text) && ScriptIndex::new(text).defines_tests())
+}
+
+/// The translation of an include file (`NAME.inc`) may have tests too, but runs them only when a suite loads it.
+fn is_loaded_part(script: &Path) -> bool {
+    has_extension(&script.with_extension(""), "inc")
 }
 
 /// Returns whether a file is a ported suite that is not replaced by its translation.
@@ -129,15 +244,13 @@ pub fn is_ported_suite(path: &Path) -> bool {
         return false;
     }
 
-    // An include file (`NAME.inc`) may run tests too, but only when a suite loads it.
-    let is_loaded_part = is_script && has_extension(&path.with_extension(""), "inc");
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     // A translation is judged by the JavaScript beside it first, and by its own text otherwise.
     match text_of(&path.with_extension("js")) {
         // The file is included so that it is visibly refused instead of being overlooked.
         Some(_) if name.starts_with(TEST_MODULE_PREFIX) => true,
         Some(source) if is_javascript_suite(&source) || is_mocha_spec(path, &source) => true,
-        _ => is_script && !is_loaded_part && text_of(path).is_some_and(is_rhai_suite),
+        _ => is_script && !is_loaded_part(path) && text_of(path).is_some_and(is_rhai_suite),
     }
 }
 
@@ -195,23 +308,59 @@ fn is_rhai_suite(text: String) -> bool {
     let index = ScriptIndex::new(text);
     let imports_framework = index.imports().any(|(path, _)| FRAMEWORK_MODULES.contains(&path));
     let has_tests = index.functions().any(|function| function.name.starts_with(TEST_PREFIX));
-    imports_framework && (has_tests || (0..index.code.len()).any(|position| runs_tests_at(&index, position)))
+    let runs_tests = framework_calls(&index, &["run", "run_tests", "done"]).any(|offset| runs_at_load(&index, offset));
+    imports_framework && (has_tests || runs_tests)
 }
 
-/// Returns whether a call such as `jsunity::run` begins at this token, outside of all functions.
-fn runs_tests_at(index: &ScriptIndex, position: usize) -> bool {
-    let offset = index.token_range(position).start;
-    index.token(position + 1) == "::"
-        && ["run", "run_tests", "done"].contains(&index.token(position + 2))
-        && index
-            .import_path(index.token(position))
+/// The offsets of the calls of these functions of jsunity or mocha.
+pub(crate) fn framework_calls(index: &ScriptIndex, functions: &[&str]) -> impl Iterator<Item = usize> {
+    let is_framework = |alias| {
+        index
+            .import_path(alias)
             .is_some_and(|path| FRAMEWORK_MODULES.contains(&path))
-        && !index.functions().any(|function| function.full_range.contains(&offset))
+    };
+    (0..index.code.len())
+        .filter(move |at| {
+            index.token(at + 1) == "::" && functions.contains(&index.token(at + 2)) && is_framework(index.token(*at))
+        })
+        .map(|at| index.token_range(at).start)
+}
+
+/// Returns whether code is outside of all functions, or in one that such code calls, as with `main();`. A function of
+/// a helper module may run suites too, but only for others.
+fn runs_at_load(index: &ScriptIndex, offset: usize) -> bool {
+    let function_at = |offset| index.functions().find(|function| function.full_range.contains(&offset));
+    let Some(function) = function_at(offset) else {
+        return true;
+    };
+    (0..index.code.len()).any(|at| {
+        index.token(at) == function.name
+            && index.token(at + 1) == "("
+            && function_at(index.token_range(at).start).is_none()
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn find(paths: &[PathBuf]) -> Result<FoundFiles, DiscoveryError> {
+        find_files(paths, &|_| SearchSettings::default())
+    }
+
+    #[test]
+    fn an_imported_file_is_left_out_unless_it_has_the_name_of_a_test() {
+        let folder = tempfile::tempdir().unwrap();
+        let at = |name: &str| folder.path().join(format!("{name}.rhai"));
+        for (name, imported) in [("a", "b"), ("b", "a"), ("c", "./test_d"), ("test_d", "assert")] {
+            std::fs::write(at(name), format!("import {imported:?} as other; fn test_it() {{}}")).unwrap();
+        }
+
+        let found = find(&[folder.path().to_owned()]).unwrap();
+        assert_eq!(found.files, [at("a"), at("c"), at("test_d")]);
+        assert!(matches!(&found.notes[..], [note] if note.contains("b.rhai is not run")));
+        assert!(find(&[folder.path().to_owned(), at("b")]).unwrap().notes.is_empty());
+    }
 
     #[test]
     fn files_below_a_folder_are_sorted_and_given_files_are_used_once() {
@@ -228,10 +377,12 @@ mod tests {
             std::fs::write(at(name), "").unwrap();
         }
 
-        let found = find_files(&[at("b/other.rhai"), folder.path().to_owned(), at("b/z_test.rhai")]).unwrap();
+        let found = find(&[at("b/other.rhai"), folder.path().to_owned(), at("b/z_test.rhai")])
+            .unwrap()
+            .files;
         assert_eq!(found, [at("b/other.rhai"), at("b/a_test.rhai"), at("b/z_test.rhai")]);
 
-        let missing = find_files(&[at("c")]).unwrap_err();
+        let missing = find(&[at("c")]).unwrap_err();
         assert_eq!(
             (missing.path, missing.source.kind()),
             (at("c"), io::ErrorKind::NotFound)

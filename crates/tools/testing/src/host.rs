@@ -114,6 +114,9 @@ pub trait ScriptHost {
     /// Adds location, stack trace and hint to an error of the script with this name.
     fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError;
 
+    /// Withdraws an interrupt of a single test that has come too late for it, so that it does not hit the next one.
+    fn end_test_interrupt(&self);
+
     /// Returns output and log messages since the last call.
     fn take_output(&self) -> String;
 

@@ -1,6 +1,6 @@
 //! Finds and runs test scripts, and returns the results as data.
 //!
-//! A test script is a file `*_test.rhai` with functions `test_…`. Each file runs in its own host, with its own cluster
+//! A test script is a file with functions `test_…`. Each file runs in its own host, with its own cluster
 //! unless there is a shared one. Nothing is printed; an [`Observer`] receives the progress.
 //!
 //! * `host`: the [`HostFactory`] and its [`ScriptHost`]s, which the program provides
@@ -47,7 +47,8 @@ mod test_host;
 mod test_markers;
 mod timeline;
 
-pub use discovery::{DiscoveryError, TEST_PREFIX, find_files, is_ported_suite};
+pub use agencysh_syntax::test_file::TEST_PREFIX;
+pub use discovery::{DiscoveryError, Exclusion, FoundFiles, SearchSettings, find_files, is_ported_suite};
 pub use file_tags::FileTags;
 pub use host::{Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode};
 pub use isolation::{CheckNameError, ISOLATION_CHECKS, validate_isolation_check};
@@ -57,7 +58,6 @@ pub use results::{
     Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason, TestEvent, TestResult, TestRun, Verdict,
 };
 pub use runner::Runner;
-pub use script::tests_of;
-pub use selection::{Glob, ParseShardError, Selection, TestShard};
+pub use selection::{Glob, ParseShardError, Selection, TestFilter, TestShard};
 pub use settings::TestSettings;
 pub use timeline::{EntryKind, FailedElection, SourceLine, TestRequest, Timeline, TimelineEntry};

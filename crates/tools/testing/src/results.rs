@@ -4,6 +4,7 @@
 //! to a test, or to the file if it occurs outside of tests. "Not failed" does not imply "succeeded": an unsupported
 //! test is no failure, but by default it keeps its file from succeeding.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -242,6 +243,8 @@ pub struct FileResult {
     pub has_members: bool,
     /// Results of its tests in order.
     pub tests: Vec<TestResult>,
+    /// The first line of each test that is a function of the file, counted from 1.
+    pub lines: BTreeMap<String, usize>,
     /// Failures outside of tests in order. A failure of `set_up_all` is also listed at each test.
     pub failures: Vec<Failure>,
     /// The unsupported phases outside of tests, unless the tests already carry that verdict instead. Each has the name

@@ -43,9 +43,7 @@ impl TestFile {
 
     /// Returns whether only certain tests are selected.
     pub(crate) fn is_filtered(&self) -> bool {
-        let name = self.path.to_string_lossy();
-        let selects_whole_file = self.selection.only.as_ref().is_none_or(|only| only.contains(&*name));
-        !self.selection.filters.is_empty() || !selects_whole_file
+        !self.selection.selects_file(&self.path.to_string_lossy())
     }
 }
 
@@ -192,7 +190,9 @@ impl<'a> Runner<'a> {
 
     /// The result of a file before anything has run.
     pub(crate) fn empty_result(&self, file: &TestFile, seed: u64) -> FileResult {
+        let line_of = |test: &String| Some((test.clone(), file.script.as_ref().ok()?.function(test)?.location.line));
         FileResult {
+            lines: file.tests.iter().filter_map(line_of).collect(),
             file: file.path.clone(),
             seed,
             has_other_seeds: self.seed_count(file) > 1,

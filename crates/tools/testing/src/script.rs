@@ -15,6 +15,7 @@ use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::ScriptIndex;
 use rhai::AST;
 
+use crate::discovery::framework_calls;
 use crate::host::{HostFactory, HostResult, ScriptHost, TestCode};
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, is_ported_suite, isolation, protocols};
@@ -25,30 +26,11 @@ const CLUSTER_FUNCTION: &str = "cluster";
 /// Returns the names of checks to skip.
 const UNCHECKED_FUNCTION: &str = "unchecked";
 
-/// Calls that add suites while a file is loaded.
-const ADDING_CALLS: [[&str; 3]; 3] = [
-    ["test", "::", "add_suite"],
-    ["test", "::", "await_suite"],
-    ["jsunity", "::", "run"],
-];
-
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TestFunction {
     pub(crate) name: String,
     pub(crate) parameters: usize,
     pub(crate) location: Location,
-}
-
-/// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
-///
-/// # Errors
-/// The file cannot be read or compiled, or a test has parameters.
-pub fn tests_of(host: &dyn ScriptHost, path: &Path) -> HostResult<Vec<(String, usize)>> {
-    let (_, functions) = compile(host, path)?;
-    let tests = functions
-        .into_iter()
-        .filter(|function| function.name.starts_with(TEST_PREFIX));
-    Ok(tests.map(|test| (test.name, test.location.line)).collect())
 }
 
 /// Returns the text of a file and its functions, which the host can call afterwards.
@@ -151,8 +133,10 @@ impl TestScript {
         }
 
         let index = ScriptIndex::new(text.clone());
-        let adds_suites =
-            tests.is_empty() || ADDING_CALLS.iter().any(|call| index.has_tokens(call)) || imports_own_module(&index);
+        let adds_suites = tests.is_empty()
+            || index.mentions_adding_suites()
+            || framework_calls(&index, &["run"]).next().is_some()
+            || imports_own_module(&index);
         let runs_own_tests = is_ported && calls_run_tests(&index);
         let phases = requested_phases(&index);
 

@@ -6,8 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use super::discovery::TEST_PREFIX;
+use super::TEST_PREFIX;
 use super::file_tags::FileTags;
 
 /// A pattern for complete names: `*` matches any string, `?` one character.
@@ -121,6 +122,12 @@ fn path_suffixes(path: &str) -> impl Iterator<Item = &str> {
     path.match_indices('/').map(|(slash, _)| &path[slash + 1..])
 }
 
+/// Selects tests by the rules of another test program, including those that only running a file reveals.
+pub trait TestFilter: std::fmt::Debug + Send + Sync {
+    /// Returns whether a test is selected. An empty name stands for the file as a whole.
+    fn selects(&self, file: &str, test: &str) -> bool;
+}
+
 /// Selected tests; all by default.
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
@@ -129,6 +136,8 @@ pub struct Selection {
     pub filters: Vec<Glob>,
     /// Only these tests, as `file::test`, or `file` for all tests of a file.
     pub only: Option<BTreeSet<String>>,
+    /// Only the tests that this selects.
+    pub custom: Option<Arc<dyn TestFilter>>,
     /// Only the files of this shard.
     pub shard: Option<TestShard>,
     /// Selection by tags in file names.
@@ -156,7 +165,17 @@ impl Selection {
                 glob.matches(test) || glob.matches(&name) || path_suffixes(&name).any(|suffix| glob.matches(suffix))
             }
         });
-        is_listed && (self.filters.is_empty() || matches_filter)
+        is_listed && (self.filters.is_empty() || matches_filter) && self.passes_custom(file, test)
+    }
+
+    /// Returns whether a file is selected as a whole, rather than for some of its tests.
+    pub(crate) fn selects_file(&self, file: &str) -> bool {
+        let is_listed = self.only.as_ref().is_none_or(|only| only.contains(file));
+        is_listed && self.filters.is_empty() && self.passes_custom(file, "")
+    }
+
+    fn passes_custom(&self, file: &str, test: &str) -> bool {
+        self.custom.as_ref().is_none_or(|custom| custom.selects(file, test))
     }
 
     /// Reason to skip a file because of its tags.

@@ -7,10 +7,11 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use agencysh_cluster::ServerWatch;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::sequence::{self, TestStep};
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
-use agencysh_natives::{FailureNotes, with_causes};
+use agencysh_natives::{FailureNotes, ScriptOwner, with_causes};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::random::with_named_stream;
 use agencysh_runtime::script::debugger::Debugger;
@@ -27,11 +28,14 @@ impl FileHost<'_> {
     pub(crate) fn run_test(&mut self, name: &str, inherited: &BTreeSet<String>) -> TestResult {
         let mut result = TestResult::new(name, Verdict::Passed);
         loop {
+            // This also sees the servers that are back since the last test.
+            let mut incidents = self.lost_servers(ServerWatch::lost_servers);
             let begin = TestStart::now(&self.host);
             let passed = self.attempt_and_judge(name, inherited, &begin, &mut result);
 
             // A crash or an error of a sanitizer fails the test, without a retry.
-            let incidents = self.new_incidents();
+            incidents.extend(self.lost_servers(ServerWatch::end_test));
+            incidents.extend(self.new_incidents());
             let notes = FailureNotes::take(self.host.context());
             if !passed || !incidents.is_empty() {
                 result.notes.extend(notes);
@@ -149,6 +153,7 @@ impl FileHost<'_> {
             has_passed
         });
 
+        failures.extend(self.end_scripts(ScriptOwner::Test, &mut result.notes));
         let failures: Vec<Failure> = host.end_test().into_iter().chain(failures).collect();
         if settings.marks {
             let written = test_markers::write_end_marker(host, name);

@@ -190,7 +190,7 @@ impl TestHost {
 
     /// A handle that keeps the servers running after the end of this host.
     pub(crate) fn keep_cluster(&self) -> Option<KeptCluster> {
-        let cluster = detached(&self.cluster()?).restrict_hosts(None);
+        let cluster = detached(&self.cluster()?).owning().restrict_hosts(None);
         Some(KeptCluster {
             agents: endpoints(&cluster, Role::Agent)?,
             coordinators: endpoints(&cluster, Role::Coordinator)?,

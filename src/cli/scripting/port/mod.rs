@@ -30,8 +30,8 @@ use layout::OutputLayout;
 
 use super::script_files::files_below;
 use crate::cli::args::options;
-use crate::cli::args::project::{ModuleSettings, ProjectSettings};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, output};
+use crate::host::project::{ModuleSettings, ProjectSettings};
 use crate::host::{Host, HostBuilder};
 
 #[derive(Debug, Args)]

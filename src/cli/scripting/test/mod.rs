@@ -22,14 +22,11 @@ use std::path::{Path, PathBuf};
 use agencysh_natives::{NativeContext, with_causes};
 
 use super::watch::FileWatch;
-use crate::cli::args::project::ProjectSettings;
 use crate::cli::args::secrets;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::HostBuilder;
 use crate::host::target_choice::{RunKind, Servers};
-use crate::host::testing::{
-    FileResult, FileSettings, Observer, Selection, StopReason, TestEvent, TestRun, TestRunner, TestTarget,
-};
+use crate::host::testing::{FileResult, Observer, Selection, StopReason, TestEvent, TestRun, TestRunner, TestTarget};
 use jsonl::JsonLines;
 use paths::TestPaths;
 use repeat::RepeatCommand;
@@ -61,9 +58,12 @@ pub(crate) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
         report::remove_legacy_verdict(folder);
     }
 
-    let paths = TestPaths::parse(&args.paths)?;
-    let permissions = options.permissions()?;
-    let mut files = paths.files(&permissions)?;
+    let paths = TestPaths::parse(&args.paths, options.builder()?.notes(output::note))?;
+    let found = paths.find()?;
+    for note in &found.notes {
+        output::note(note);
+    }
+    let mut files = found.files;
     let failed = args.last_failed()?;
     let servers = args.servers(options)?;
     if !args.watch {
@@ -85,7 +85,7 @@ pub(crate) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
         run_files(options, args, &paths, builder, servers.clone(), &files, &selection)?;
 
         // The directory may have been removed.
-        match watch.wait(|| paths.files(&permissions).unwrap_or_default()) {
+        match watch.wait(|| paths.find().unwrap_or_default().files) {
             Some(changed) => files = changed,
             None => return Ok(ExitCode::INTERRUPTED),
         }
@@ -106,17 +106,25 @@ fn run_files(
     let settings = args.settings(options);
     let ends_at = settings.ends_at;
     interrupt::set_deadline(options.deadline);
-    let mut runner = TestRunner::new(builder.clone(), servers, settings);
-    for file in files {
-        let settings = file_settings(options, &builder, file)?;
-        runner.file_settings.insert(file.clone(), settings);
+    let mut runner = TestRunner::new(builder.notes(output::note), servers, settings);
+    runner.read_projects(files)?;
+    if let Some(size) = options.connection.cluster_size() {
+        let counts = [
+            ("agents", size.agents),
+            ("dbservers", size.dbservers),
+            ("coordinators", size.coordinators),
+        ];
+        runner
+            .cluster_size
+            .extend(counts.map(|(role, count)| (role.to_owned(), count.into())));
     }
 
     cancel_on_ctrl_c(&runner);
 
     if args.list {
         let listed = runner.list(files, selection);
-        return Ok(print_list(options, args, paths, files, &listed));
+        let missing = missing_tests(args, paths, &runner, files, &listed);
+        return Ok(print_list(options, &listed, &missing));
     }
 
     // A checkout could contain a link `out` that leads anywhere.
@@ -131,7 +139,7 @@ fn run_files(
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
     let missing = match run.stopped {
-        None => missing_tests(args, paths, files, &run.files),
+        None => missing_tests(args, paths, &runner, files, &run.files),
         // A run that was stopped early may not have reached a named test, so its absence proves nothing.
         Some(_) => Vec::new(),
     };
@@ -147,18 +155,11 @@ fn run_files(
 }
 
 /// Prints the result of `--list`, and an error for each named test that does not exist.
-fn print_list(
-    options: &GlobalOptions,
-    args: &TestArgs,
-    paths: &TestPaths,
-    files: &[PathBuf],
-    listed: &[FileResult],
-) -> ExitCode {
+fn print_list(options: &GlobalOptions, listed: &[FileResult], missing: &[String]) -> ExitCode {
     if interrupt::is_pressed() {
         return ExitCode::INTERRUPTED;
     }
-    let missing = missing_tests(args, paths, files, listed);
-    print_errors(options, &missing);
+    print_errors(options, missing);
     match list::print(options, listed) {
         ExitCode::OK if !missing.is_empty() => ExitCode::NO_TESTS,
         code => code,
@@ -256,42 +257,23 @@ fn write_reports(
 /// A message for each `FILE::TEST` that does not exist.
 ///
 /// There are none with options such as `--filter`, which may keep an existing test out of the results.
-fn missing_tests(args: &TestArgs, paths: &TestPaths, files: &[PathBuf], results: &[FileResult]) -> Vec<String> {
+fn missing_tests(
+    args: &TestArgs,
+    paths: &TestPaths,
+    runner: &TestRunner,
+    files: &[PathBuf],
+    results: &[FileResult],
+) -> Vec<String> {
     if args.has_selecting_options() {
         return Vec::new();
     }
-    paths.missing_tests(files, results)
+    paths.missing_tests(runner, files, results)
 }
 
 fn print_errors(options: &GlobalOptions, messages: &[String]) {
     for message in messages {
         options.reporter().message(message, None);
     }
-}
-
-/// The project settings for a file. Options on the command line take precedence.
-fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) -> CommandResult<FileSettings> {
-    let ProjectSettings {
-        modules,
-        mut cluster,
-        allow_unsupported,
-    } = ProjectSettings::of(file, builder)?;
-
-    if let Some(size) = options.connection.cluster_size() {
-        let counts = [
-            ("agents", size.agents),
-            ("dbservers", size.dbservers),
-            ("coordinators", size.coordinators),
-        ];
-        cluster
-            .get_or_insert_default()
-            .extend(counts.map(|(role, count)| (role.to_owned(), count.into())));
-    }
-    Ok(FileSettings {
-        builder: modules.apply(builder.clone()),
-        cluster,
-        allow_unsupported,
-    })
 }
 
 /// The exit code of a run that failed only because running servers were unreachable or rejected the credentials.

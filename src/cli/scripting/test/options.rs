@@ -211,6 +211,7 @@ impl TestArgs {
         Selection {
             filters,
             only,
+            custom: None,
             shard: self.shard,
             file_tags,
             named,

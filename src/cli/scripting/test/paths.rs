@@ -5,16 +5,18 @@ use std::path::{Path, PathBuf};
 
 use agencysh_natives::with_causes;
 use agencysh_runtime::nearest;
+use agencysh_testing::FoundFiles;
 
 use crate::cli::{CommandResult, UsageError};
-use crate::host::Permissions;
-use crate::host::testing::list_tests;
-use crate::host::testing::{FileResult, find_files};
+use crate::host::HostBuilder;
+use crate::host::testing::{FileResult, TestRunner, find_tests};
 
 /// The files, directories and tests named on the command line.
 pub(super) struct TestPaths {
     /// Files and directories in command-line order, each with a test name if only that test should run.
     entries: Vec<(PathBuf, Option<String>)>,
+    /// The settings for the search.
+    builder: HostBuilder,
 }
 
 impl TestPaths {
@@ -22,10 +24,11 @@ impl TestPaths {
     ///
     /// # Errors
     /// An argument is a bare word that is not a path.
-    pub(super) fn parse(arguments: &[PathBuf]) -> CommandResult<Self> {
+    pub(super) fn parse(arguments: &[PathBuf], builder: HostBuilder) -> CommandResult<Self> {
         if arguments.is_empty() {
             return Ok(Self {
                 entries: vec![(PathBuf::from("."), None)],
+                builder,
             });
         }
 
@@ -33,15 +36,13 @@ impl TestPaths {
             .iter()
             .map(|argument| parse_argument(argument))
             .collect::<Result<_, _>>()?;
-        Ok(Self { entries })
+        Ok(Self { entries, builder })
     }
 
     /// Finds the test files, and pins them in the permissions of the run.
-    pub(super) fn files(&self, permissions: &Permissions) -> CommandResult<Vec<PathBuf>> {
+    pub(super) fn find(&self) -> CommandResult<FoundFiles> {
         let paths: Vec<PathBuf> = self.entries.iter().map(|(path, _)| path.clone()).collect();
-        let files = find_files(&paths).map_err(|error| UsageError::option("PATH", with_causes(&error)))?;
-        permissions.pin_found_scripts(&paths, &files);
-        Ok(files)
+        find_tests(&paths, &self.builder).map_err(|error| UsageError::option("PATH", with_causes(&error)))
     }
 
     /// The files that were named directly, rather than found in a directory.
@@ -68,8 +69,9 @@ impl TestPaths {
         // A file runs as a whole if an argument without `::TEST` names it, or a directory that contains it.
         let plain_entries = self.entries.iter().filter(|(_, test)| test.is_none());
         let plain_paths: Vec<PathBuf> = plain_entries.map(|(path, _)| path.clone()).collect();
-        let whole_files: BTreeSet<PathBuf> = find_files(&plain_paths)
+        let whole_files: BTreeSet<PathBuf> = find_tests(&plain_paths, &self.builder)
             .unwrap_or_default()
+            .files
             .iter()
             .map(|file| canonical(file))
             .collect();
@@ -85,7 +87,7 @@ impl TestPaths {
     }
 
     /// A message for each `FILE::TEST` that is not in the results, so that a misspelt name does not go unnoticed.
-    pub(super) fn missing_tests(&self, files: &[PathBuf], results: &[FileResult]) -> Vec<String> {
+    pub(super) fn missing_tests(&self, runner: &TestRunner, files: &[PathBuf], results: &[FileResult]) -> Vec<String> {
         let mut messages = Vec::new();
         for file in files {
             let result = results.iter().find(|result| result.file == *file);
@@ -101,8 +103,8 @@ impl TestPaths {
                 .tests_in(file)
                 .filter(|name| tests.iter().all(|test| test.name != *name))
             {
-                let functions = list_tests(file).unwrap_or_default();
-                let remedy = match nearest(name, functions.iter().map(|(name, _)| name)) {
+                let functions = runner.test_names(file);
+                let remedy = match nearest(name, functions.iter()) {
                     Some(near) => format!("did you mean '{near}'?"),
                     None => "--list shows the names".to_owned(),
                 };

@@ -139,6 +139,8 @@ pub struct Clusters {
     launcher: Option<Arc<dyn ClusterLauncher>>,
     /// The clusters that scripts have started. They end with the run.
     launched: Mutex<Vec<Cluster>>,
+    /// The handles that keep `current` and `launched` running. All others of the run are borrowed.
+    owned: Mutex<Vec<Cluster>>,
     /// The clusters that were running already when the run attached to them, oldest first. They outlive the run.
     adopted: Mutex<Vec<Cluster>>,
     /// The cluster of the test harness, once it has been found. It is in `adopted` too.
@@ -151,7 +153,8 @@ impl Clusters {
     /// The clusters of a run. Its scripts can launch more if there is a `launcher`.
     pub fn new(current: Option<Cluster>, launcher: Option<Arc<dyn ClusterLauncher>>) -> Self {
         Self {
-            current,
+            owned: Mutex::new(current.iter().map(Cluster::owning).collect()),
+            current: current.as_ref().map(Cluster::borrowed),
             launcher,
             unsupported_taken: Mutex::new(Some(SystemTime::now())),
             ..Self::default()
@@ -190,8 +193,14 @@ impl Clusters {
     /// Starts a cluster with the options of `cluster::launch`. It stops with the run.
     pub fn launch(&self, run: &Run, options: &JsonMap<String, Value>) -> Result<Cluster> {
         let cluster = self.launcher()?.launch(run, options)?;
-        lock(&self.launched).push(cluster.clone());
-        Ok(cluster)
+        lock(&self.owned).push(cluster.clone());
+        lock(&self.launched).push(cluster.borrowed());
+        Ok(cluster.borrowed())
+    }
+
+    /// Stops the run's servers, unless the embedding program also owns them.
+    pub fn release(&self) {
+        lock(&self.owned).clear();
     }
 
     /// Attaches to a running cluster for the rest of the run.

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
-use agencysh_cluster::{IncidentKind, IncidentMonitor};
+use agencysh_cluster::{IncidentKind, IncidentMonitor, ServerWatch};
 use agencysh_natives::test::{SuiteCounts, TestSuite};
+use agencysh_natives::{ScriptOwner, end_scripts};
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::Sources;
 use serde_json::Value;
@@ -47,13 +48,20 @@ pub(crate) struct ClusterRecord {
     pub(super) first_seen: BTreeMap<String, String>,
     /// Tracks which crashes and sanitizer errors have been reported.
     pub(super) monitor: IncidentMonitor,
+    /// Notices the end of servers whose processes the monitor cannot see.
+    pub(super) watch: Option<ServerWatch>,
     /// Set once a crash has been reported.
     pub(super) has_crashed: bool,
 }
 
 impl ClusterRecord {
     /// Records the state of a cluster that the file has not used yet.
-    pub(super) fn start(host: &TestHost, hosts: &dyn HostFactory, settings: &TestSettings) -> Self {
+    pub(super) fn start(
+        host: &TestHost,
+        script: &TestScript,
+        hosts: &dyn HostFactory,
+        settings: &TestSettings,
+    ) -> Self {
         let state_before_file = cluster_checks::take_snapshot(host);
         let tree_before_file = if hosts.reuses_clusters() {
             cluster_checks::agency_tree(host)
@@ -67,7 +75,15 @@ impl ClusterRecord {
             monitor.ignore_past(&host.clusters());
         }
 
+        let mut skipped_checks = settings.skipped_checks.iter().chain(&script.skipped_checks);
+        let is_checked = hosts.shares_servers() && !skipped_checks.any(|check| check == "servers");
+        // Under ArangoDB's framework, suites stop servers by their process ids, and the framework watches them.
+        let watched = host
+            .cluster()
+            .filter(|cluster| is_checked && (cluster.backend().has_harness() || !script.is_ported));
+
         Self {
+            watch: watched.as_ref().map(ServerWatch::start),
             state_before_file,
             tree_before_file,
             state_before_test: None,
@@ -156,6 +172,28 @@ impl FileHost<'_> {
         let incidents = self.cluster.monitor.new_incidents(&self.host.clusters(), &interrupted);
         self.cluster.has_crashed |= incidents.iter().any(|incident| incident.kind == IncidentKind::Crash);
         incidents.into_iter().map(crash_analysis::failure).collect()
+    }
+
+    /// Returns a failure for each attached server that `check` finds to be gone.
+    pub(crate) fn lost_servers(&mut self, check: fn(&mut ServerWatch) -> Vec<String>) -> Vec<Failure> {
+        // Ctrl-C also reaches the servers of a harness.
+        if self.host.is_cancelled() || self.settings.has_ended() {
+            return Vec::new();
+        }
+        let lost = self.cluster.watch.as_mut().map(check).unwrap_or_default();
+        self.cluster.has_crashed |= !lost.is_empty();
+        let failure = |message| Failure::new(Phase::Cluster, ScriptError::new(crash_analysis::CRASHED_KIND, message));
+        lost.into_iter().map(failure).collect()
+    }
+
+    /// Ends the second clients of a test or of the file. Returns their failures, and notes those that were running.
+    pub(crate) fn end_scripts(&self, owner: ScriptOwner, notes: &mut Vec<String>) -> Vec<Failure> {
+        let ended = end_scripts(self.host.context(), owner);
+        for script in ended.unfinished {
+            notes.push(format!("{script} was still running, and has been ended"));
+        }
+        let failures = ended.failures.into_iter();
+        failures.map(|error| Failure::new(Phase::Check, error.into())).collect()
     }
 
     /// Notes the objects that have appeared during a test, so that a failure can name that test.

@@ -4,7 +4,8 @@
 //! it, or if this file has left its agency unchanged. Any other cluster is stopped here rather than just dropped, so
 //! that what its sanitizers report at exit still counts for this file.
 
-use agencysh_natives::{kill_children, with_causes};
+use agencysh_cluster::ServerWatch;
+use agencysh_natives::{ScriptOwner, kill_children, with_causes};
 
 use super::{FileHost, FileRun};
 use crate::isolation::StateSnapshot;
@@ -25,7 +26,7 @@ fn has_new_faults(host: &FileHost<'_>) -> bool {
 impl FileRun<'_> {
     /// Reports what the tests have left behind, and then keeps, passes on or stops the cluster.
     pub(super) fn finish_host(&mut self, host: &mut FileHost<'_>) {
-        self.result.failures.extend(host.new_incidents());
+        self.report_other_processes(host);
         let left_behind = self.check_leftovers(host);
         self.result.failures.extend(left_behind);
         self.result.output += &host.host.take_output();
@@ -49,6 +50,14 @@ impl FileRun<'_> {
             is_needed = true;
         }
         self.stop_servers(host, is_needed);
+    }
+
+    /// Reports the second clients and servers that have failed outside of a test.
+    pub(super) fn report_other_processes(&mut self, host: &mut FileHost<'_>) {
+        let of_scripts = host.end_scripts(ScriptOwner::File, &mut self.result.notes);
+        self.result.failures.extend(of_scripts);
+        self.result.failures.extend(host.lost_servers(ServerWatch::end_test));
+        self.result.failures.extend(host.new_incidents());
     }
 
     /// Undoes the faults and the maintenance of a file, however it has ended, if its servers outlast the run. Unlike

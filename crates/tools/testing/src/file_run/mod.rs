@@ -162,6 +162,7 @@ impl<'a> FileRun<'a> {
         let loaded = host.load(|_| Some(SuiteCounts::default()));
         kill_children(host.host.context());
         loaded?;
+        self.report_if_empty(&host);
         Ok(self.added_tests(script, &host.suites))
     }
 
@@ -217,6 +218,7 @@ impl<'a> FileRun<'a> {
             Err(failure) => {
                 self.end_after_load(&host, &std::mem::take(&mut tests), &failure);
                 if awaited == 0 {
+                    self.report_other_processes(&mut host);
                     kill_children(host.host.context());
                     self.undo_faults(&host);
                     return Vec::new();
@@ -285,13 +287,17 @@ impl<'a> FileRun<'a> {
 
     /// Skips and removes the `tests` whose suite the file has not run. Also reports a file that has no tests at all.
     fn skip_missing_tests(&mut self, host: &FileHost<'_>, tests: &mut Vec<String>) {
-        let script = host.script;
         let missing: Vec<String> = tests.extract_if(.., |test| !host.has_test(test)).collect();
         self.skip_all(
             &missing,
             &self.skip_reason().unwrap_or_else(|| SUITE_NOT_RUN.to_owned()),
         );
+        self.report_if_empty(host);
+    }
 
+    /// Fails a loaded file that has no tests at all. A suite for arangosh skips itself by running none.
+    fn report_if_empty(&mut self, host: &FileHost<'_>) {
+        let script = host.script;
         if !script.tests.is_empty() || !host.added_names.is_empty() || self.file.is_filtered() {
             return;
         }
@@ -326,10 +332,11 @@ impl<'a> FileRun<'a> {
     }
 }
 
-/// The failure for a `*_test.rhai` file without tests, whose function names are probably misspelt.
+/// The failure for a test file without tests, whose function names are probably misspelt.
 fn no_tests() -> Failure {
     let error = ScriptError::new("test.no_tests", "the file has no tests").with_hint(
-        "tests are functions whose names begin with test_; `test::skip(\"why\");` outside of functions skips the file",
+        "tests are functions whose names begin with test_; `test::skip(\"why\");` outside of functions skips the \
+         file, and `exclude` in agencysh.toml leaves it out",
     );
     Failure::new(Phase::Load, error)
 }

@@ -36,7 +36,7 @@ impl<'a> FileRun<'a> {
             return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
         }
 
-        let cluster = ClusterRecord::start(&host, self.runner.hosts, settings);
+        let cluster = ClusterRecord::start(&host, script, self.runner.hosts, settings);
         Ok(FileHost {
             host,
             path: &self.file.path,

@@ -102,6 +102,7 @@ impl<'a> FileRun<'a> {
             host.record_new_objects(name);
         }
         self.report(result);
+        host.host.end_test_interrupt();
         is_usable
     }
 
