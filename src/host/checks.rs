@@ -121,17 +121,22 @@ impl Host {
     }
 
     /// Passes the warnings for a script and its imports to the sink, unless they have been reported before.
-    fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
+    pub(super) fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
         let Some(sink) = &self.builder.warnings else {
             return Ok(());
         };
 
         let warnings = self.warnings(name, text, |name, text| sink.mark_reported(name, text))?;
+        self.send_warnings(warnings);
+        Ok(())
+    }
+
+    pub(super) fn send_warnings(&self, warnings: Vec<ScriptError>) {
+        let Some(sink) = &self.builder.warnings else { return };
         // A breakpoint is intended in a run that may pause at it.
         for warning in warnings.into_iter().filter(|warning| warning.kind != BREAKPOINT_KIND) {
             (sink.report)(&warning.into());
         }
-        Ok(())
     }
 
     /// Returns the warnings for a script and its imports. `wanted` selects files by their name and source code.

@@ -98,7 +98,7 @@ fn leak_data(scope: Scope<'_>) {
 /// Returns whether a value is plain data. A cluster is not, for example, because dropping it stops its servers.
 ///
 /// Each visited value uses up one unit of `budget`. Once none is left, the answer is false, so the value is dropped.
-fn is_data(value: &Dynamic, budget: &mut usize) -> bool {
+pub(super) fn is_data(value: &Dynamic, budget: &mut usize) -> bool {
     *budget = budget.saturating_sub(1);
     if *budget == 0 {
         return false;
@@ -411,6 +411,9 @@ impl Host {
             script: file.map(Path::to_owned),
             arguments: script.arguments.unwrap_or_else(|| self.builder.arguments.clone()),
         });
+        if file.is_some() {
+            self.interpreter.resolver.forget_instances();
+        }
         self.start_run(file, script.timeout.or(self.timeout));
 
         let text = &match script.text {

@@ -3,19 +3,21 @@
 //! Each input is compiled as a script of its own. All inputs share one scope for their variables. The functions of
 //! earlier inputs are merged into each new one, and their modules are linked to it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::{AgencyClient, ClientOptions};
-use agencysh_natives::NativeError;
+use agencysh_lint::Linter;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::js::loader::globals;
 use agencysh_natives::target::TargetSettings;
+use agencysh_natives::{NativeError, to_plain};
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
+use agencysh_runtime::printing::compact;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -23,6 +25,7 @@ use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
+use super::run::is_data;
 use super::target::first_connection;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
 
@@ -85,6 +88,23 @@ struct ParsedInput {
     needed_variables: Vec<&'static str>,
     /// The first error that remains once they are declared.
     error: Option<ParseError>,
+}
+
+/// The linter is told that a variable has plain data only if that can be seen in so many values.
+const MAX_INSPECTED_VALUES: usize = 100_000;
+
+/// A variable with an array or a map, as it was before an entry in JavaScript.
+pub(crate) struct SavedVariable {
+    name: String,
+    is_constant: bool,
+    value: Dynamic,
+    /// The [`content_of`] the value after its conversion.
+    content: String,
+}
+
+/// A text that changes with the content of an object. The plain form lacks functions, and the printed one secrets.
+fn content_of(object: &Dynamic) -> String {
+    format!("{:?} {}", to_plain(object), compact(object))
 }
 
 /// A REPL session.
@@ -256,8 +276,88 @@ impl ReplSession {
     pub(crate) fn eval(&mut self, text: &str) -> RunResult {
         let name = self.next_input_name();
         self.input_count += 1;
+        self.report_warnings(&name, text)?;
         self.run(&name, text, None)
             .inspect(|outcome| self.set_last_value(outcome))
+    }
+
+    /// Reports the warnings about an input in Rhai, and about the files that it imports.
+    fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
+        if self.uses_javascript || self.host.interpreter.sources.is_translated(name) {
+            return Ok(());
+        }
+        self.host.start_run(None, self.host.timeout);
+        for (name, text) in self.host.linter().imported_files(name, text) {
+            self.host.report_warnings(&name, &text)?;
+        }
+
+        let declarations = self.declarations_for(text);
+        let (name, text, scope) = (name.to_owned(), text.to_owned(), Arc::clone(&self.scope));
+        let warnings = self.host.run_on_script_stack(move |interpreter| {
+            Linter::new(interpreter).entry_warnings(&name, &text, &lock(&scope), &declarations)
+        })?;
+        self.host.send_warnings(warnings);
+        Ok(())
+    }
+
+    /// Returns code that tells the linter what the modules and variables in an input are. It is never run.
+    fn declarations_for(&self, text: &str) -> String {
+        let mut code = String::new();
+        let words: BTreeSet<&str> = tokenize(text).iter().map(|token| token.text(text)).collect();
+        for word in words {
+            if let Some(module) = self.modules.get(word) {
+                code += &format!("import {:?} as {word}; ", module.path);
+            }
+            let scope = lock(&self.scope);
+            let Some(value) = scope.get(word) else { continue };
+            let mut budget = MAX_INSPECTED_VALUES;
+            let similar = match self.type_name(value) {
+                "Agency" => "agency::current()",
+                "Cluster" => "cluster::current()",
+                "Server" => "cluster::current().leader()",
+                _ if is_data(value, &mut budget) => "json::parse(``)",
+                _ => continue,
+            };
+            code += &format!("let {word} = {similar}; ");
+        }
+        code
+    }
+
+    /// Saves the arrays and maps that an entry in JavaScript mentions, since it converts them to shared objects.
+    pub(crate) fn save_data(&mut self, text: &str) -> Vec<SavedVariable> {
+        let names = self.names();
+        let used: BTreeSet<&String> = names.rhai_data.iter().filter(|name| text.contains(*name)).collect();
+        let mut saved = Vec::new();
+        for name in used {
+            if let (Some(value), Ok(converted)) = (self.variable(name), self.eval_aside(&format!("js::value({name})")))
+            {
+                saved.push(SavedVariable {
+                    name: name.clone(),
+                    is_constant: names.constants.contains(name),
+                    value,
+                    content: content_of(&converted.value),
+                });
+            }
+        }
+        saved
+    }
+
+    /// Undoes the conversion of a variable that JavaScript has not changed. Returns the code that does so in a script.
+    pub(crate) fn restore_data(&self, saved: SavedVariable) -> Option<String> {
+        let SavedVariable { name, value, .. } = saved;
+        let now = self.variable(&name)?;
+        if !now.is_variant() || content_of(&now) != saved.content {
+            return None;
+        }
+
+        let mut scope = lock(&self.scope);
+        if saved.is_constant {
+            scope.push_constant_dynamic(&name, value);
+            return Some(format!("const {name} = js::plain({name});"));
+        }
+        // This also reaches the closures that have captured the variable.
+        *scope.get_mut(&name)?.write_lock::<Dynamic>()? = value;
+        Some(format!("{name} = js::plain({name});"))
     }
 
     /// Runs code on behalf of the shell. It does not count as an input, and `_` keeps its value.
@@ -278,6 +378,8 @@ impl ReplSession {
     /// # Errors
     /// Fails if the code does. Definitions that it made before the error are kept.
     pub(crate) fn run_file(&mut self, path: &Path, text: &str) -> RunResult {
+        self.host.start_run(Some(path), self.host.timeout);
+        self.host.report_warnings(&path.to_string_lossy(), text)?;
         let result = self.run(&path.to_string_lossy(), text, Some(path));
         result.inspect(|outcome| self.set_last_value(outcome))
     }

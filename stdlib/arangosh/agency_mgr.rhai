@@ -603,6 +603,6 @@ private fn warn_on_error(warning, action) {
 private fn check_of(log, problem_of) {
     || {
         let problem = problem_of.call(log);
-        if problem == () { true } else { js::error(`${log}: ${problem}`) }
+        if problem == () { true } else { js::error(`${log.to_string()}: ${problem}`) }
     }
 }

@@ -17,7 +17,7 @@ import "<stdlib>/arangosh/support/values" as values;
 const LOST = ["http.broken", "http.closed", "http.timeout", "http.truncated"];
 
 // Holds the `secret` set by `setJwtSecret`.
-const STATE = js::object();
+const STATE = shared_map::create(#{ secret: () });
 
 /// Sends a GET request and returns the parsed body.
 ///
@@ -127,7 +127,7 @@ fn SEND_FILE(path, file, headers) { POST(path, fs::read_blob(file), headers) }
 ///
 /// `arango::setJwtSecret(secret: string) -> boolean`
 fn setJwtSecret(secret) {
-    js::assign(global::STATE, #{ secret: secret });
+    global::STATE.secret = secret;
     true
 }
 

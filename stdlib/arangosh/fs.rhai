@@ -107,7 +107,7 @@ fn listTree(path) { js::list([""] + if fs::is_dir(path) { fs::list_tree(path) } 
 /// Reads a file.
 ///
 /// `fs::read(path: string) -> string`
-fn read(path) { fs::read(path) }
+fn read(path) { fs::read(path, #{ lossy: true }) }
 
 /// Reads a file as a string or as a buffer.
 ///
@@ -134,7 +134,8 @@ fn read64(path) { crypto::base64_encode(fs::read_blob(path)) }
 ///
 /// `fs::readGzip(path: string) -> string`
 fn readGzip(path) {
-    if crypto::hex_encode(fs::read_blob(path).extract(0, 2)) == "1f8b" { fs::read_gzip(path) } else { fs::read(path) }
+    let is_compressed = crypto::hex_encode(fs::read_blob(path).extract(0, 2)) == "1f8b";
+    if is_compressed { fs::read_gzip(path, #{ lossy: true }) } else { read(path) }
 }
 
 /// Writes a file; with `flush` it waits until the data is on disk.

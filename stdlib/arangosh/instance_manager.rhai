@@ -17,7 +17,7 @@ import "<stdlib>/arangosh/support/servers" as servers;
 export const agencyMgr = js::require("arangosh/agency_mgr");
 
 // `handle` and `database` of the connection that `rememberConnection` has saved.
-const REMEMBERED = js::object();
+const REMEMBERED = shared_map::create(#{});
 
 /// The servers: agents, DB-servers, coordinators; or the single server.
 ///
@@ -81,7 +81,8 @@ fn reconnect() { servers::frontends()[0].connect() }
 ///
 /// `instance_manager::rememberConnection() -> ()`
 fn rememberConnection() {
-    js::assign(global::REMEMBERED, #{ handle: arango::handle(), database: arango::database() });
+    global::REMEMBERED.handle = arango::handle();
+    global::REMEMBERED.database = arango::database();
     arango::set_database("_system");
 }
 

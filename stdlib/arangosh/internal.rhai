@@ -203,7 +203,7 @@ fn processCsvFile(path, action, options) {
 ///
 /// Errors: those of `fs::read_lines`; a SyntaxError for a line that is not JSON.
 fn processJsonFile(path, action) {
-    for (line, index) in fs::read_lines(path).filter(|line| line.trimStart() != "") {
+    for (line, index) in fs::read_lines(path, #{ lossy: true }).filter(|line| line.trimStart() != "") {
         js::invoke(action, js::parse(line), index);
     }
 }

@@ -164,7 +164,7 @@ private fn run_javascript_file(path) {
     let body = if "test-module-" in path.split("/")[-1] {
         `return require(${js::stringify(fs::absolute(path))}).run({ getOptions, runSetup });`
     } else {
-        fs::read(path)
+        fs::read(path, #{ lossy: true })
     };
 
     // The file starts on the first line, so that errors have its line numbers.

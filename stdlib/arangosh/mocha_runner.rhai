@@ -28,7 +28,8 @@ fn mocha_runner(files, details, filter) {
         for path in paths {
             // Unlike a suite of jsunity, a spec is a module in arangosh.
             let own = js::object(#{ id: path, filename: path, exports: js::object() });
-            let spec = js::execute_script("(function (module, exports) {" + fs::read(path) + "\n})", path);
+            let text = fs::read(path, #{ lossy: true });
+            let spec = js::execute_script("(function (module, exports) {" + text + "\n})", path);
             js::invoke(spec, own, own.exports);
         }
         mocha::run(filter)

@@ -190,3 +190,10 @@ fn test_a_thrown_value_has_the_kind_that_a_report_shows() {
         assert::throws(|| throw value, "script.thrown");
     }
 }
+
+fn test_not_equal_compares_content() {
+    assert::not_equal(js::list([1]), js::list([2]));
+    for pair in [[js::list([1]), js::list([1])], [#{ a: 1 }, js::object(#{ a: 1.0 })], [[17], ["17"]], [(), ()]] {
+        assert::throws(|| assert::not_equal(pair[0], pair[1]), "assert.not_equal");
+    }
+}

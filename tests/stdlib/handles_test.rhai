@@ -113,7 +113,7 @@ fn test_a_handle_stands_for_its_name_or_id() {
 
     assert(shard == shard.name && shard.name == shard && shard != "s0");
     assert(shard in orders.count(true));
-    assert(js::identical(shard, shard.name) && js::text(orders) == "collection orders");
+    assert(js::identical(shard, shard.name) && js::text(orders) == "orders");
     assert::equal(#{ collection: orders }.to_json(), `{"collection":"orders"}`);
     assert(orders in db::collections() && orders == db::collection("orders"));
     assert::equal(json::stringify([shard, shard.leader()]), json::stringify([shard.name, shard.leader().id]));

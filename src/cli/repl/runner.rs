@@ -433,7 +433,14 @@ impl<'o> EntryRunner<'o> {
         let exact = translated.script.text.clone();
         let name = self.session.borrow().next_input_name();
         self.session.borrow().host().add_translation(&name, translated.script);
-        self.run_entry(&exact, Saved::Rhai(rhai), show)
+        let saved = self.session.borrow_mut().save_data(&exact);
+        let flow = self.run_entry(&exact, Saved::Rhai(rhai), show);
+        for variable in saved {
+            if let Some(code) = self.session.borrow().restore_data(variable) {
+                self.transcript.add_code(&code, true);
+            }
+        }
+        flow
     }
 
     /// Prints the Rhai for an entry in JavaScript to stderr. The first time, a note explains what it is.

@@ -78,8 +78,8 @@ fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError
 
 /// Returns whether a file is meant for `agencysh test`. `run` would succeed without running any of its tests.
 fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
-    // A pipe can be read only once; ported suites run their tests themselves, as in arangosh.
-    if !file.is_file() || options.is_javascript(file) || is_ported_suite(file) {
+    // A pipe can be read only once.
+    if !file.is_file() || options.is_javascript(file) {
         return false;
     }
     let Ok(bytes) = read_script_bytes(file) else {
@@ -92,6 +92,10 @@ fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
     }
     let index = ScriptIndex::new(text.into_owned());
 
+    // A ported suite runs its tests itself, as in arangosh. But `jsunity::run` omits a function that was added later.
+    if is_ported_suite(file) {
+        return index.has_test_functions() && !index.runs_own_tests();
+    }
     // A file with another name is an ordinary script, unless it has no top-level call.
     index.defines_tests() && (has_test_name(file) || !index.has_top_level_call())
 }
@@ -423,7 +427,7 @@ pub(crate) fn eval(
     arguments: &[String],
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
 ) -> CommandResult {
-    let script = Script::snippet(code).arguments(arguments);
+    let script = Script::text("<eval>", code).arguments(arguments);
     let result = match source {
         SourceOptions { dump: None, at: None } => run_code(options, script)?,
         _ => run_code_on_dump(options, source, script)?,

@@ -11,7 +11,7 @@ import "<stdlib>/arangosh/support/requests" as requests;
 export const API_VERSION = "3.12.0";
 
 // The facts of the `program` beside the shell, and those of each server by its endpoint.
-const CACHE = js::object();
+const CACHE = shared_map::create(#{});
 
 /// Returns the facts as strings by their names, such as `failure-tests`.
 ///
@@ -38,7 +38,7 @@ fn details() {
 private fn of_program() {
     let cache = global::CACHE;
     if "program" !in cache {
-        cache.program = ask_program();
+        cache.program = js::value(ask_program());
     }
     cache.program
 }
@@ -80,5 +80,5 @@ private fn of_server() {
         let version = requests::send("GET", "/_api/version?details=true");
         cache[endpoint] = js::assign(js::pick(version, ["license"]), version.details);
     }
-    cache[endpoint]
+    cache.get(endpoint)
 }

@@ -8,7 +8,7 @@
 //! assert::equal(env::get("COLOUR"), "green");
 //! ```
 
-const STATE = js::object();
+const STATE = shared_map::create(#{});
 
 /// Returns the environment variables, always the same object.
 ///

@@ -7,7 +7,7 @@
 //! ```
 
 // Holds the `file` that `current` returns. The members of an object can change even though it is a constant.
-const STATE = js::object();
+const STATE = shared_map::create(#{ file: () });
 
 // The framework does not treat these members of a file's result as tests.
 const RESERVED_NAMES = [

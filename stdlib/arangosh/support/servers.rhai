@@ -13,7 +13,7 @@ import "<stdlib>/arangosh/support/values" as values;
 const HANDLES = js::object();
 
 // The `details` of the servers' version, which are requested once.
-const BUILD = js::object();
+const BUILD = shared_map::create(#{});
 
 /// Returns the agency of the run's cluster.
 ///
@@ -135,7 +135,7 @@ private fn build_details() {
         }
         build.details = json::parse(instance.request("GET", "/_api/version?details=true").body).details ?? #{};
     }
-    js::plain(build.details)
+    build.details
 }
 
 /// Lists all servers. Unlike `cluster.servers`, arangosh keeps those that have been removed from the agency.

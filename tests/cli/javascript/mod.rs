@@ -1,6 +1,7 @@
 //! JavaScript files: running, testing and porting them.
 
 mod files;
+mod half_ported;
 mod limits;
 mod loading;
 mod natives;

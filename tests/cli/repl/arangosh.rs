@@ -169,3 +169,28 @@ fn handles_show_their_state_and_lists_of_them_are_tables() {
     );
     assert_contains(&repl.run(":vars"), "db: Object = [module arangosh/db]");
 }
+
+#[test]
+fn javascript_that_only_reads_a_variable_leaves_it_as_it_is() {
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.run("let plan = #{ a: 1.0 }; const fixed = [1]; let list = [1];");
+    repl.run("JSON.stringify([plan, fixed, list.push(2002)])");
+    repl.run("let backup = plan; plan.a = 2;");
+    assert!(
+        repl.run("`${backup.a} ${type_of(fixed)} ${list[1]}`")
+            .contains("1.0 array 2002")
+    );
+}
+
+#[test]
+fn an_entry_gets_the_warnings_of_a_script() {
+    let mut repl = Repl::start_with(&["--simulated=1,0,0"]);
+    repl.run(r#"let all = [#{ n: 1 }]; agency.set("P", #{ A: 1 });"#);
+    for (entry, is_lost) in [
+        (r#"agency.update("P", |p| { p.remove("A"); })"#, true),
+        ("for one in all { one.n = 2; }", true),
+        ("let copy = all; copy.push(1);", false),
+    ] {
+        assert_eq!(repl.run(entry).contains("warning.lost_change"), is_lost, "{entry}");
+    }
+}

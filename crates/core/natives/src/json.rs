@@ -84,7 +84,7 @@ fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> 
         return Ok(part);
     };
 
-    let value = if value.is::<crate::DataHandle>() {
+    let value = if crate::DataHandle::of(&value).is_some() {
         crate::into_plain(value)
     } else {
         open_tree(value)

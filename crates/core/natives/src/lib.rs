@@ -43,6 +43,7 @@ pub mod reference;
 mod regex;
 mod required_permissions;
 mod response;
+mod shared_map;
 mod signature;
 mod table;
 pub mod target;
@@ -147,6 +148,7 @@ namespaces! {
     "regex": regex;
     "server": cluster::server;
     "shard": cluster::shard;
+    "shared_map": shared_map;
     "term": term;
     "test": test;
     "time": time;

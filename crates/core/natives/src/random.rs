@@ -65,7 +65,7 @@ pub(super) mod natives {
     /// `random::range(min: integer, max: integer) -> integer`
     ///
     /// Errors: `argument.invalid` when `min` is above `max`; `random.unavailable`.
-    /// arangosh equivalent: `Math.floor(Math.random() * n)`.
+    /// arangosh equivalent: `_.random(min, max)`; `Math.floor(Math.random() * n)` is `random::range(0, n - 1)`.
     ///
     /// ```rhai
     /// let shards = random::range(1, 9);

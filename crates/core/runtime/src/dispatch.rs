@@ -232,7 +232,7 @@ fn to_argument(value: Dynamic, expected: TypeId) -> Dynamic {
     let value = open_tree(value.flatten());
     if expected == TypeId::of::<Ordered>() {
         Dynamic::from(Ordered(value))
-    } else if value.is::<DataHandle>() {
+    } else if DataHandle::of(&value).is_some() {
         into_plain(value)
     } else {
         // The handles inside an array or map keep their identity, since the function may return them.

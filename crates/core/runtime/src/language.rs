@@ -29,6 +29,9 @@ pub trait Language: Send + Sync {
     /// Returns the files that an import of `path` may mean, the preferred one first.
     fn module_files(&self, path: &Path, is_importer_translated: bool) -> Vec<PathBuf>;
 
+    /// Returns the file in this language that a Rhai module with this text stands for, if that still exists.
+    fn original_of(&self, script: &Path, text: &str) -> Option<Original>;
+
     /// Returns the Rhai code for a module that the run is permitted to read.
     ///
     /// # Errors
@@ -40,6 +43,15 @@ pub trait Language: Send + Sync {
     /// # Errors
     /// The file must not continue.
     fn check_imports(&self, call: &Call, file: &File) -> EngineResult<()>;
+}
+
+/// The file that a module has been ported from.
+#[derive(Debug, Clone)]
+pub struct Original {
+    /// Its canonical path.
+    pub path: PathBuf,
+    /// Whether the two mean the same, because neither has changed since.
+    pub is_equivalent: bool,
 }
 
 /// Relates a translated source to the source that the user has written.

@@ -5,6 +5,7 @@
 
 use crate::difference::brief;
 use crate::prelude::*;
+use crate::shared_map::SharedMap;
 use crate::{nearest, tree};
 
 /// The kind of the error.
@@ -40,6 +41,15 @@ pub(crate) fn first_keys(container: &Dynamic) -> Option<Vec<String>> {
     if let Ok(map) = container.as_map_ref() {
         return Some(map.keys().take(MAX_SEARCHED_KEYS).map(ToString::to_string).collect());
     }
+    if let Some(map) = SharedMap::of(container) {
+        return Some(
+            map.keys()
+                .iter()
+                .take(MAX_SEARCHED_KEYS)
+                .map(ToString::to_string)
+                .collect(),
+        );
+    }
     let json = tree::of_tree(container)?;
     Some(
         json.as_object()?
@@ -53,10 +63,10 @@ pub(crate) fn first_keys(container: &Dynamic) -> Option<Vec<String>> {
 impl MissingKey<'_> {
     pub(crate) fn to_error(&self) -> NativeError {
         let message = format!(
-            "the map has no key {}{}\n  if the key may be missing, write {}",
+            "the map has no key {}{}\n  {}",
             quoted(self.key),
             self.proposal(),
-            self.remedy()
+            self.advice()
         );
         NativeError::plain(KIND, message).with_context("key", self.key.to_owned())
     }
@@ -81,6 +91,19 @@ impl MissingKey<'_> {
             }
             _ => String::new(),
         }
+    }
+
+    fn advice(&self) -> String {
+        // The keys of a call's result are not known.
+        let may_be_process = self
+            .known_keys
+            .as_ref()
+            .is_none_or(|keys| keys.iter().any(|key| key == "pid"));
+        if matches!(self.key, "stdout" | "stderr") && may_be_process {
+            let capture = "process::run returns the output only with the option `capture: true`";
+            return format!("{capture}; in another map, write {}", self.remedy());
+        }
+        format!("if the key may be missing, write {}", self.remedy())
     }
 
     /// Returns the code that would read the key without failing if it is missing.

@@ -103,15 +103,19 @@ pub fn parse_ordered(text: &[u8]) -> serde_json::Result<serde_json::Value> {
 
 /// Converts UTF-16 with a byte order mark, which PowerShell writes, to UTF-8; returns other text unchanged.
 pub fn utf16_to_utf8(text: Vec<u8>) -> Vec<u8> {
+    utf16_units(&text).map_or(text, |units| String::from_utf16_lossy(&units).into_bytes())
+}
+
+/// Returns the code units after the byte order mark of UTF-16, or `None` for a text without that mark.
+pub fn utf16_units(text: &[u8]) -> Option<Vec<u16>> {
     let decode = match text.get(..2) {
         Some([0xff, 0xfe]) => u16::from_le_bytes,
         Some([0xfe, 0xff]) => u16::from_be_bytes,
-        _ => return text,
+        _ => return None,
     };
 
     let (pairs, _) = text[2..].as_chunks();
-    let units: Vec<u16> = pairs.iter().map(|pair| decode(*pair)).collect();
-    String::from_utf16_lossy(&units).into_bytes()
+    Some(pairs.iter().map(|pair| decode(*pair)).collect())
 }
 
 /// Size of a JSON text that has not been parsed.

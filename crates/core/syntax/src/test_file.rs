@@ -24,8 +24,17 @@ pub fn may_define_tests(text: &str) -> bool {
 impl ScriptIndex {
     /// Returns whether the script has a test function, or may add a suite when it is loaded.
     pub fn defines_tests(&self) -> bool {
+        self.has_test_functions() || (self.mentions_adding_suites() && self.has_top_level_call())
+    }
+
+    /// Returns whether the script has a function `test_…()` that only a test runner would call.
+    pub fn has_test_functions(&self) -> bool {
         self.functions().any(|function| self.is_test_function(function))
-            || (self.mentions_adding_suites() && self.has_top_level_call())
+    }
+
+    /// Returns whether the script calls jsunity's `run_tests`, as a function of a module or as a method.
+    pub fn runs_own_tests(&self) -> bool {
+        self.has_tokens(&["::", "run_tests", "("]) || self.has_tokens(&[".", "run_tests", "("])
     }
 
     /// Returns whether the script calls `test::add_suite` or `test::await_suite` anywhere.

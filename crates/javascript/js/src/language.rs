@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use agencysh_runtime::language::Language;
+use agencysh_runtime::language::{Language, Original};
 use agencysh_runtime::link::File;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::SyntaxTree;
@@ -12,7 +12,7 @@ use rhai::Engine;
 
 use crate::loader::lookup::script_path;
 use crate::loader::translation::Form;
-use crate::loader::{self, replacements};
+use crate::loader::{self, PortHeader, replacements};
 use crate::rules::Rules;
 
 pub(crate) struct JavaScript(pub(crate) Rules);
@@ -43,6 +43,20 @@ impl Language for JavaScript {
         } else {
             vec![script_path(path), source]
         }
+    }
+
+    fn original_of(&self, script: &Path, text: &str) -> Option<Original> {
+        let (source, is_equivalent) = match PortHeader::read(script, text) {
+            Some(header) => (
+                header.source.clone(),
+                !header.is_edited && header.outdated_error(script).is_none(),
+            ),
+            None => (script.with_extension("js"), false),
+        };
+        Some(Original {
+            path: source.canonicalize().ok()?,
+            is_equivalent,
+        })
     }
 
     fn translate_module(&self, resolver: &Resolver, file: &Path) -> Result<String> {

@@ -254,7 +254,7 @@ fn top_level_offset(scopes: &Scopes<'_>, name: &str) -> Option<usize> {
 }
 
 /// Returns whether a variable is a `const` with a primitive literal as its value.
-fn is_literal_constant(scopes: &Scopes<'_>, id: BindingId) -> bool {
+pub(crate) fn is_literal_constant(scopes: &Scopes<'_>, id: BindingId) -> bool {
     let binding = &scopes.bindings[id];
     binding.kind == BindingKind::Const && matches!(binding.sources[0], ValueSource::Value(value) if value.is_literal())
 }

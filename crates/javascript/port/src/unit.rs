@@ -15,10 +15,12 @@ use foldhash::HashSet;
 use crate::emit::{self, Audience};
 use crate::exports::{self, Cycle, Exports};
 use crate::paths::Path;
+use crate::plan::is_literal_constant;
 use crate::requires::{self, RequireCall, RequireTarget, Required};
 use crate::scopes::{BindingId, BindingKind, FILE, Scopes, ValueSource};
 use crate::source::JsSource;
 use crate::suites::{self, FlattenedSuite};
+use crate::syntax::has_return;
 use crate::{Text, TranslateError, Translation, entry, eval, specs};
 
 /// The members of arangosh's objects that run JavaScript.
@@ -131,10 +133,23 @@ impl Unit {
     /// Returns whether the top-level names are global. arangosh runs a test file inside of a function.
     fn is_global(&self) -> bool {
         match self.form {
+            Form::Main if self.returns_at_top_level() => false,
             Form::Main | Form::Entry => !self.exports.is_module() && self.suite.is_none(),
             Form::Script | Form::GlobalEval => true,
             Form::Module | Form::LocalEval(_) => false,
         }
+    }
+
+    /// `return jsunity.done();` is a syntax error in a script, so such a file can only be run inside of a function.
+    fn returns_at_top_level(&self) -> bool {
+        // The statements of a wrapper, `(function () { … })()`, have been moved to the top level.
+        let is_in_wrapper = |at| {
+            self.source
+                .wrapper
+                .is_some_and(|wrapper| (wrapper.start..wrapper.end).contains(&at))
+        };
+        let mut statements = self.source.program.body.iter();
+        statements.any(|stmt| has_return(stmt) && !is_in_wrapper(stmt.span.start))
     }
 
     /// Adds what follows from the other code of a run. `scopes` must already know how its `requests` are translated.
@@ -207,11 +222,13 @@ impl Unit {
         let shared = outermost.filter(|id| self.is_shared(scopes, *id, &global_uses));
 
         // A name for one of arangosh's modules stays an alias, so that its members are still checked. So does a
-        // constant for an import, since no other code can change it.
+        // constant for an import, since no other code can change it. For the same reason, a ported script keeps a
+        // constant for a literal.
         (scopes.shared_aliases, scopes.shared) = shared.partition(|id| match scopes.alias(*id) {
             Some(Path::Module(module)) => {
                 module.interface.is_library || scopes.bindings[*id].kind == BindingKind::Const
             }
+            None if scopes.is_ported && self.form == Form::Main => is_literal_constant(scopes, *id),
             alias => matches!(alias, Some(Path::Builtin(_))),
         });
         // Other code may assign anything to them, so nothing may be inferred from this file's assignments.

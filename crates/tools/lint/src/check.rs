@@ -12,7 +12,7 @@ use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
-use rhai::{EvalAltResult, Position};
+use rhai::{EvalAltResult, Position, Scope};
 
 use crate::diagnostic::{Diagnostic, IndexedSource};
 use crate::names::KnownNames;
@@ -58,6 +58,32 @@ impl Linter<'_> {
             .into_iter()
             .map(|diagnostic| diagnostic.error)
             .collect()
+    }
+
+    /// Returns the warnings about an entry of the REPL. `scope` has the variables of the session.
+    ///
+    /// The rules learn about a value from its declaration. So `declarations` is one line of code that stands for the
+    /// earlier entries, and that is analyzed before the entry.
+    pub fn entry_warnings(&self, name: &str, text: &str, scope: &Scope<'_>, declarations: &str) -> Vec<ScriptError> {
+        let text = format!("{declarations}\n{text}");
+        let parse = || self.interpreter.resolver.parser.parse(scope, &text);
+        let Ok(tree) = self.interpreter.repl_input.while_compiling(&text, parse) else {
+            return Vec::new();
+        };
+        let source = IndexedSource::new(name, &text);
+        let mut script = AnalyzedScript::new(&source, &tree.into_written());
+        script.is_entry = true;
+
+        let mut warnings = Vec::new();
+        for Diagnostic { mut error, .. } in sort_and_suppress(rules::warnings(&script, self), &text) {
+            if let Some(location) = &mut error.location
+                && location.line > 1
+            {
+                location.line -= 1;
+                warnings.push(error);
+            }
+        }
+        warnings
     }
 
     /// Returns the name and text of each file that a script imports or requires, directly or indirectly.

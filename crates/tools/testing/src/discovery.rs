@@ -8,12 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use agencysh_natives::js::loader::PortHeader;
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::test_file::{TEST_PREFIX, has_test_name, may_define_tests};
 
+use crate::Glob;
 use crate::protocols::TEST_MODULE_PREFIX;
-use crate::{Glob, PortHeader};
 
 /// The module for ported suites.
 const JSUNITY_MODULE: &str = "arangosh/jsunity";

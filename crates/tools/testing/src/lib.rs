@@ -9,7 +9,6 @@
 //! * `runner`, `file_run`, `test_execution`, `test_host`: all files, one file, one test, and one call
 //! * `deployment`: the kind of servers that the tests run on
 //! * `protocols`: `getOptions` and `runSetup` of suites for arangosh
-//! * `port_header`: whether the source of a ported file has changed
 //! * `false_passes`: tests that have checked nothing
 //! * `cluster_checks`, `isolation`, `healing`: what a file or a failed test leaves behind
 //! * `timeline`, `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what explains a failure
@@ -31,7 +30,6 @@ mod file_tags;
 mod healing;
 mod host;
 mod isolation;
-mod port_header;
 mod protocols;
 #[cfg(feature = "reports")]
 pub mod reports;
@@ -52,7 +50,6 @@ pub use discovery::{DiscoveryError, Exclusion, FoundFiles, SearchSettings, find_
 pub use file_tags::FileTags;
 pub use host::{Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode};
 pub use isolation::{CheckNameError, ISOLATION_CHECKS, validate_isolation_check};
-pub use port_header::PortHeader;
 pub use requirements::ClusterRequirements;
 pub use results::{
     Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason, TestEvent, TestResult, TestRun, Verdict,

@@ -137,7 +137,7 @@ impl TestScript {
             || index.mentions_adding_suites()
             || framework_calls(&index, &["run"]).next().is_some()
             || imports_own_module(&index);
-        let runs_own_tests = is_ported && calls_run_tests(&index);
+        let runs_own_tests = is_ported && index.runs_own_tests();
         let phases = requested_phases(&index);
 
         Ok(Self {
@@ -162,11 +162,6 @@ impl TestScript {
     pub(crate) fn function(&self, name: &str) -> Option<&TestFunction> {
         self.functions.iter().find(|function| function.name == name)
     }
-}
-
-/// Returns whether a script calls `run_tests`, as a function of a module or as a method.
-fn calls_run_tests(index: &ScriptIndex) -> bool {
-    index.has_tokens(&["::", "run_tests", "("]) || index.has_tokens(&[".", "run_tests", "("])
 }
 
 /// The phases that a script names in calls such as `test::in_phase("getOptions")`.

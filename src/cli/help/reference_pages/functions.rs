@@ -37,6 +37,10 @@ const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("regex", "Searches and replaces with regular expressions."),
     ("server", "The methods of one server of a cluster."),
     ("shard", "The methods of a shard."),
+    (
+        "shared_map",
+        "State that the functions of a module, or hooks and tests, share.",
+    ),
     ("term", "Formatted output, colours and terminal input."),
     ("test", "Functions for the running test."),
     ("time", "Clocks, timestamps, pauses and deadlines."),

@@ -17,13 +17,13 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use agencysh_natives::js::loader::PortHeader;
 use agencysh_natives::js::loader::lookup::CheckedFiles;
 use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
 use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
-use agencysh_testing::PortHeader;
 use clap::Args;
 use error::PortError;
 use layout::OutputLayout;

@@ -9,7 +9,7 @@ use agencysh_runtime::argument::as_float;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::failures::{ErrorId, Failures};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::{CONVERSION, FailedComparison, Operands};
+use agencysh_runtime::rewrite::{CONVERSION, FailedComparison, Operands, differ_only_in_form};
 use agencysh_runtime::{EngineError, into_plain, nearest, to_plain};
 use rhai::EvalAltResult;
 
@@ -85,6 +85,24 @@ pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<
     let headline = format!("{} is not the expected {}", brief(actual), brief(expected));
     let failure = FailedClaim::new(differences.below(&headline));
     Ok(Some(failure.with("actual", actual).with("expected", expected)))
+}
+
+pub(super) fn not_equal(ctx: &Call, actual: &Dynamic, other: &Dynamic) -> Result<Option<FailedClaim>> {
+    if differences(ctx, actual, other)?.is_empty() {
+        return Ok(Some(rejected(
+            actual,
+            "is equal to the value that it should differ from",
+        )));
+    }
+    let problem = format!(
+        "differs from {} only as a number does from a string; {CONVERSION}",
+        brief(other)
+    );
+    Ok(reject_unless(
+        actual,
+        !differ_only_in_form(&to_plain(actual), &to_plain(other)),
+        &problem,
+    ))
 }
 
 pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -> Result<Option<FailedClaim>> {

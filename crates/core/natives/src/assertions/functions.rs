@@ -25,6 +25,21 @@ pub(crate) mod natives {
         conclude(ctx, message, claims::equal(ctx, &actual, &expected)?)
     }
 
+    /// Fails if two values have the same content, even if they are different lists or objects of `js`.
+    ///
+    /// `assert::not_equal(actual: any, other: any, message?: string) -> ()`
+    ///
+    /// Values are compared as by `assert::equal`. It also fails if they differ only as `17` does from `"17"`.
+    /// Errors: `assert.not_equal`.
+    /// arangosh equivalent: `jsunity.jsUnity.assertions.assertNotEqual`.
+    ///
+    /// ```rhai
+    /// assert::not_equal(["A", "B"], ["B", "A"]);
+    /// ```
+    fn not_equal(ctx: &Call, actual: Dynamic, other: Dynamic, message: Message) -> Result<()> {
+        conclude(ctx, message, claims::not_equal(ctx, &actual, &other)?)
+    }
+
     /// Fails unless a number differs from the expected one by at most a tolerance.
     ///
     /// `assert::close(actual: number, expected: number, tolerance: number, message?: string) -> ()`

@@ -4,7 +4,7 @@ use std::io::{BufReader, Read};
 use std::path::Path;
 
 use agencysh_runtime::prelude::*;
-use agencysh_store::json::utf16_to_utf8;
+use agencysh_store::json::{utf16_to_utf8, utf16_units};
 
 use super::files::{DeadlineFile, DeadlineReader};
 use super::{BUFFER_BYTES, fs_error, io_error, resolve};
@@ -33,15 +33,37 @@ fn read_all(action: &str, path: &Path, reader: impl Read, expected_bytes: u64) -
     Ok(bytes)
 }
 
+/// Decodes the contents of a file. Replacing invalid bytes would silently change a hash or a copy of the file.
+fn to_text(bytes: Vec<u8>, path: &str, options: &CallOptions) -> Result<String> {
+    if options.is_set("lossy")? {
+        return Ok(lossy_string(utf16_to_utf8(bytes)));
+    }
+    let text = match utf16_units(&bytes) {
+        Some(units) => String::from_utf16(&units)
+            .ok()
+            .filter(|_| bytes.len().is_multiple_of(2)),
+        None => String::from_utf8(bytes).ok(),
+    };
+    text.ok_or_else(|| {
+        let message = format!(
+            "'{path}' is not valid text: fs::read_blob returns its bytes, and the option `lossy: true` replaces the \
+             invalid ones"
+        );
+        NativeError::plain("fs.invalid_text", message).with_context("path", path.to_owned())
+    })
+}
+
 #[natives("fs")]
 pub(crate) mod natives {
     /// Reads a file as a string.
     ///
-    /// `fs::read(path: string) -> string`
+    /// `fs::read(path: string, options?: map) -> string`
     ///
-    /// At most 1073741824 bytes; a larger file is an error. UTF-16 with a byte order mark is converted, and invalid
-    /// UTF-8 replaced.
-    /// Errors: `fs.not_found` (14); `fs.failed` (2), also for a directory; `fs.too_large` (2); `deadline.script` (36)
+    /// At most 1073741824 bytes; a larger file is an error. UTF-16 with a byte order mark is converted. Use
+    /// `fs::read_blob` for a file that is not text.
+    /// Option `lossy: boolean = false`: replaces invalid text with U+FFFD, as arangosh does.
+    /// Errors: `fs.invalid_text`;
+    /// `fs.not_found` (14); `fs.failed` (2), also for a directory; `fs.too_large` (2); `deadline.script` (36)
     /// while a pipe has no data; `permission.files` (11).
     /// arangosh equivalent: `SYS_READ`, `FS_READ`, `fs.read(path)`.
     ///
@@ -50,8 +72,8 @@ pub(crate) mod natives {
     /// fs::write(path, "hello");
     /// assert::equal(fs::read(path), "hello");
     /// ```
-    fn read(run: &Run, path: &str) -> Result<String> {
-        read_blob(run, path).map(utf16_to_utf8).map(lossy_string)
+    fn read(run: &Run, path: &str, options: CallOptions) -> Result<String> {
+        to_text(read_blob(run, path)?, path, &options)
     }
 
     /// Reads a file as bytes, at most 1073741824.
@@ -78,24 +100,27 @@ pub(crate) mod natives {
 
     /// Reads the lines of a file, without newlines and carriage returns.
     ///
-    /// `fs::read_lines(path: string) -> array`
+    /// `fs::read_lines(path: string, options?: map) -> array`
     ///
-    /// Errors: `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
+    /// Options of `read`.
+    /// Errors: `fs.invalid_text`; `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
     ///
     /// ```rhai
     /// let path = fs::temp_dir() + "/notes.txt";
     /// fs::write(path, "a\r\nb");
     /// assert::equal(fs::read_lines(path), ["a", "b"]);
     /// ```
-    fn read_lines(run: &Run, path: &str) -> Result<Array> {
-        Ok(read(run, path)?.lines().map(Into::into).collect())
+    fn read_lines(run: &Run, path: &str, options: CallOptions) -> Result<Array> {
+        Ok(read(run, path, options)?.lines().map(Into::into).collect())
     }
 
     /// Reads a gzip file as a string, at most 1073741824 bytes.
     ///
-    /// `fs::read_gzip(path: string) -> string`
+    /// `fs::read_gzip(path: string, options?: map) -> string`
     ///
-    /// Errors: `fs.not_found` (14); `fs.failed` (2), also for a file that is not gzip; `fs.too_large` (2);
+    /// Options of `read`.
+    /// Errors: `fs.invalid_text`;
+    /// `fs.not_found` (14); `fs.failed` (2), also for a file that is not gzip; `fs.too_large` (2);
     /// `permission.files` (11).
     /// arangosh equivalent: `SYS_READ_GZIP`, `fs.readGzip(path)`.
     ///
@@ -104,12 +129,13 @@ pub(crate) mod natives {
     /// fs::write_gzip(path, "started");
     /// assert::equal(fs::read_gzip(path), "started");
     /// ```
-    fn read_gzip(run: &Run, path: &str) -> Result<String> {
+    fn read_gzip(run: &Run, path: &str, options: CallOptions) -> Result<String> {
+        let name = path;
         let path = &resolve(run, path)?;
         let compressed = DeadlineFile::open(path, &run.control)?;
         // A small file can expand enormously, so the decompressed stream checks the deadline too.
         let reader = DeadlineReader::new(flate2::read::MultiGzDecoder::new(compressed), &run.control);
-        read_all("unpacking", path, reader, 0).map(lossy_string)
+        to_text(read_all("unpacking", path, reader, 0)?, name, &options)
     }
 
     /// Computes the Adler-32 checksum of a file, 0 to 4294967295.

@@ -192,14 +192,15 @@ fn adler32_matches_a_known_checksum() {
 
 /// Spec: F1
 #[test]
-fn invalid_utf8_is_replaced_and_invalid_paths_are_errors() {
+fn invalid_utf8_is_replaced_on_request_and_invalid_paths_are_errors() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
             let b = blob(2, 0xff);
             b[1] = 65;
             fs::write(dir + "/b", b);
-            fs::read(dir + "/b") == "\ufffdA" && fs::read_blob(dir + "/b") == b
+            assert::throws(|| fs::read(dir + "/b"), "fs.invalid_text");
+            fs::read(dir + "/b", #{ lossy: true }) == "\ufffdA" && fs::read_blob(dir + "/b") == b
         "#,
     );
 

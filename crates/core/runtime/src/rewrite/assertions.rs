@@ -263,7 +263,7 @@ impl Claim {
 }
 
 /// Returns whether two unequal values would be equal if each number were the string of its digits.
-fn differ_only_in_form(left: &Dynamic, right: &Dynamic) -> bool {
+pub fn differ_only_in_form(left: &Dynamic, right: &Dynamic) -> bool {
     if let (Ok(left), Ok(right)) = (left.as_array_ref(), right.as_array_ref()) {
         return left.len() == right.len() && left.iter().zip(right.iter()).all(|(a, b)| differ_only_in_form(a, b));
     }

@@ -15,6 +15,7 @@ use super::node::{self, evaluate};
 use super::visit::{self, ChainStep, Part};
 use crate::missing_key::{MissingKey, first_keys};
 use crate::prelude::*;
+use crate::shared_map::SharedMap;
 
 pub(super) struct MissingKeyRule<'a> {
     /// The positions of the tokens `?[`. Rhai's parser forgets that one is optional if a dot follows its index.
@@ -227,7 +228,10 @@ impl AssignedKey {
         let Ok(key) = key.as_immutable_string_ref() else {
             return Ok(());
         };
-        let lacks_key = |container: &Dynamic| container.as_map_ref().is_ok_and(|map| !map.contains_key(key.as_str()));
+        let lacks_key = |container: &Dynamic| match SharedMap::of(container) {
+            Some(map) => !map.contains(&key),
+            None => container.as_map_ref().is_ok_and(|map| !map.contains_key(key.as_str())),
+        };
         if self.place.read(context, path, &lacks_key) != Some(true) {
             return Ok(());
         }

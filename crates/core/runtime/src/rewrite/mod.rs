@@ -45,7 +45,7 @@ use visit::{Code, Part};
 
 pub(crate) use analysis::BREAKPOINT;
 pub use analysis::{Analysis, NameAndArity, Names};
-pub use assertions::{FailedComparison, Operands};
+pub use assertions::{FailedComparison, Operands, differ_only_in_form};
 pub use map_literals::{MAX_POSITION, MapLiterals};
 pub use ordering::CONVERSION;
 pub use secrets::has_secret_argument;

@@ -4,6 +4,7 @@
 //! it; the result of the search is cached for the run. `Resolver::load_once` then compiles and runs the module, whose
 //! exports are cached across runs. A stack of the modules that are being loaded reveals import cycles.
 
+mod instances;
 mod lazy;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -128,6 +129,7 @@ pub struct Resolver {
     /// Scripts being loaded, outermost first.
     loading: Mutex<Vec<ModuleSource>>,
     run: Mutex<RunCache>,
+    instances: Mutex<instances::Instances>,
 }
 
 impl Resolver {
@@ -147,6 +149,7 @@ impl Resolver {
             loaded: Mutex::default(),
             loading: Mutex::default(),
             run: Mutex::default(),
+            instances: Mutex::default(),
         }
     }
 
@@ -200,6 +203,7 @@ impl Resolver {
 
         // The test runner calls each test separately, but they all belong to the run of their file.
         if script.is_some() || !self.linker.runs_tests() {
+            lock(&self.instances).forget_substitutes();
             let mut run = lock(&self.run);
             *run = RunCache {
                 number: run.number + 1,
@@ -244,7 +248,7 @@ impl Resolver {
             return Some(module);
         }
 
-        let module = self.locate(importer, path).ok()?;
+        let module = self.instance_of(self.locate(importer, path).ok()?).ok()?;
         lock(&self.loaded)
             .get(&module.id)
             .map(|loaded| self.linker.view(&loaded.module))
@@ -520,6 +524,7 @@ impl Resolver {
             return Ok(module);
         }
 
+        let source = self.instance_of(source).map_err(at_import)?;
         self.check_not_loading(&source).map_err(at_import)?;
         Ok(self.linker.view(&self.load_once(engine, source, position)?))
     }
@@ -537,6 +542,10 @@ impl Resolver {
         {
             return Ok(script);
         }
+
+        // JavaScript often has a `catch` around a `require`, for a module that may be missing.
+        let source = self.instance_of(source);
+        let source = source.map_err(|error| super::abort(call, error.kind(), error.message()))?;
 
         // A file keeps the name under which it was first found.
         let loading = lock(&self.loading)

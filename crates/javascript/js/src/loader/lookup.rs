@@ -211,8 +211,7 @@ pub enum Inclusion {
 pub struct Importer {
     /// Whether it is in Rhai. It then gets the ported version of a file, if there is one.
     pub is_rhai: bool,
-    /// Whether the script of the run is in Rhai. JavaScript then gets the ported version of a module, too. Otherwise
-    /// both versions would be loaded, each with a state of its own.
+    /// Whether the script of the run is in Rhai. JavaScript then gets the ported version of a module, too.
     pub is_in_rhai_run: bool,
     /// Whether it runs as a module, and not as a script.
     pub is_module: bool,

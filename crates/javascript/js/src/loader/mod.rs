@@ -6,12 +6,14 @@
 //! * `require`, [`lookup`]: load modules, and search for their files
 //! * `cache`: the modules that a run has found
 //! * [`translation`]: a translated script, with its mapping back to the JavaScript
+//! * `port_header`: whether a ported file or its source has changed
 //! * `replacements`: members of modules that a script has replaced
 
 mod cache;
 pub mod globals;
 pub mod lookup;
 pub mod modules;
+mod port_header;
 pub(crate) mod replacements;
 mod require;
 pub mod translation;
@@ -30,6 +32,7 @@ use lookup::{CheckedFiles, Importer, Inclusion, Lookup, ResolvedModule, SourceFi
 use translation::{Form, TranslatedScript};
 
 pub use cache::FoundModules;
+pub use port_header::PortHeader;
 pub use require::read_required;
 pub(crate) use require::{INSTALLED_PREFIX, RequiredModule, is_installed, require};
 

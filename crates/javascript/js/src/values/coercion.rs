@@ -227,6 +227,8 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
 
     match value.read_lock::<FnPtr>() {
         Some(function) => format!("function {}() {{ … }}", function_name(&function)).into(),
+        // Ported code expects an id where Rhai passes a server, for example, and builds agency paths from it.
+        None if let Some(key) = handle::key(value) => key.to_string().into(),
         None => handle::label(value).unwrap_or_else(|| value.to_string()).into(),
     }
 }

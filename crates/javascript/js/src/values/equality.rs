@@ -17,8 +17,8 @@ pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
     if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>()) {
         return *a == *b;
     }
-    if let (Some(a), Some(b)) = (a.read_lock::<DataHandle>(), b.read_lock::<DataHandle>()) {
-        return *a == *b;
+    if let (Some(a), Some(b)) = (DataHandle::of(a), DataHandle::of(b)) {
+        return a == b;
     }
     if let (Some(a), Some(b)) = (a.read_lock::<FnPtr>(), b.read_lock::<FnPtr>()) {
         return is_same_function(&a, &b);

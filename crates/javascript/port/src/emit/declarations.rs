@@ -341,7 +341,11 @@ impl<'a> Emitter<'a> {
             return self.push_assign(rhai::Expr::Name(name), value);
         }
 
-        self.push_declaration(id, name, value);
+        self.push_declaration(id, name.clone(), value);
+        if self.scopes.shared_aliases.contains(&id) {
+            let global = rhai::Expr::name(&self.plan.shared_name).member(&self.scopes.bindings[id].name);
+            self.push_assign(global, rhai::Expr::Name(name));
+        }
     }
 
     /// Adds the `let` or `const` of a new variable, and an `export` for each other name under which it is exported.

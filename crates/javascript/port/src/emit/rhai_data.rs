@@ -23,7 +23,7 @@ const ITERATIONS: [&str; 8] = [
 ];
 
 impl<'a> Emitter<'a> {
-    /// Converts the session variables that the entry uses. They stay converted, so that changes to them last.
+    /// Converts the session variables that the entry uses. The REPL restores those that it does not change.
     pub(super) fn convert_session_variables(&mut self) {
         let scopes = self.scopes;
         let Some(session) = scopes.session else { return };

@@ -185,7 +185,7 @@ pub(crate) struct Scopes<'a> {
     pub(crate) known_globals: HashSet<String>,
     /// The variables that are members of the global object, or of the caller of `eval`.
     pub(crate) shared: BTreeSet<BindingId>,
-    /// The aliases whose values are also given to the global object.
+    /// The aliases and constants whose values are also given to the global object.
     pub(crate) shared_aliases: BTreeSet<BindingId>,
     /// The variables that have the value of a predefined global until they are assigned.
     pub(crate) inherited: Vec<BindingId>,

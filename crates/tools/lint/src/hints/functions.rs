@@ -85,6 +85,7 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
         .or_else(|| rounding_hint(call))
         .or_else(|| built_in_hint(call, names))
         .or_else(|| javascript::construct_hint(&names.source.index, call.offset))
+        .or_else(|| other_name_hint(call, names))
         .or_else(|| module_hint(call, names))
         .or_else(|| similar_name_hint(call, names))
 }
@@ -93,10 +94,13 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
 /// in place of a key.
 fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     if let Some((module, name)) = call.name.split_once("::") {
-        return method_as_function_hint(call, module, name, names);
+        return handles::current_hint(module, name).or_else(|| method_as_function_hint(call, module, name, names));
     }
 
     match call.types {
+        ["SharedMap", ..] if call.is_method => Some(Hint::new(
+            "a shared map has get, contains, remove, keys, values, len, is_empty, clear and to_map, which copies it",
+        )),
         ["map", key, ..] if ["get", "remove", "set"].contains(&call.name) => handles::key_hint(type_named(key)?),
         // `item in handle` calls `contains`
         [receiver, ..] if call.is_method || call.name == "contains" => {
@@ -178,10 +182,11 @@ fn assertion_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint>
 
     let text = match call.name {
         "assert_eq" => "write assert::equal(actual, expected)",
+        "assert_ne" => "write assert::not_equal(actual, other)",
         "assert" => "it is assert(condition: boolean, message?: string)",
         name if names.host_functions().contains_key(name) => return None,
         name => {
-            // The most similar name may mean the opposite: a guess for `not_equal` would be `equal`.
+            // The most similar name may mean the opposite: a guess for `not_close` would be `close`.
             let first_word = name.strip_prefix("assert::")?.split('_').next()?;
             if !["is", "not", "has", "less", "greater"].contains(&first_word) {
                 return None;
@@ -324,6 +329,20 @@ fn signature_hint(signatures: Vec<String>) -> Option<Hint> {
     Some(Hint::new(format!("it is {}", signatures.join("\nor "))))
 }
 
+/// Returns the hint for a function that exists under a name whose spelling is not similar.
+fn other_name_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
+    let intended = match call.name.split_once("::")? {
+        ("cluster", "create" | "new" | "start" | "up") => "cluster::launch".to_owned(),
+        // The first word may be the namespace: `crypto::jwt_encode` is `jwt::encode`.
+        (_, written) => javascript::snake_case(written).replacen('_', "::", 1),
+    };
+    let exists = |name: &str| names.functions().any(|function| function == name);
+    if exists(call.name) || !intended.contains("::") || !exists(&intended) {
+        return None;
+    }
+    Some(Hint::did_you_mean(names.source.range_at(call.offset), &intended))
+}
+
 /// Returns the hint for a name that its module does not have. Only the functions of that module are proposed, since a
 /// similar name in another one, such as `env::remove` for `fs::remove`, does something else.
 fn module_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
@@ -445,7 +464,7 @@ mod tests {
             ("let f = |x| x; fn g() { f(1) } g()", "not visible here"),
             ("fn f(a, b) {} f(1)", "it is f(a, b)"),
             ("fn shout(s) {} \"x\".shout()", "first argument: shout(s)"),
-            ("agency::get(\"x\")", "agency.get(path"),
+            ("agency::get(\"x\")", "agency::current().get("),
             ("\"a\".sub_string(1.5)", "string.sub_string("),
             ("let m = #{ list: () }; m.list.push(1)", "`m.list` is ()"),
             ("fs::remove(1)", "'fs::remove_dir_all' or 'fs::remove_file'?"),

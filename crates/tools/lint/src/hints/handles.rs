@@ -8,6 +8,17 @@ use agencysh_natives::reference::methods_of;
 use super::javascript;
 use crate::diagnostic::{Fix, Hint};
 
+/// Returns the hint for a method of the run's agency or cluster that is called on the namespace of that name.
+pub(crate) fn current_hint(namespace: &str, method: &str) -> Option<Hint> {
+    let handle = agencysh_natives::handle::type_named(namespace)?;
+    if !matches!(namespace, "agency" | "cluster") || !method_names(handle).contains(&method) {
+        return None;
+    }
+    Some(Hint::new(format!(
+        "'{method}' is a method: write {namespace}::current().{method}(…)"
+    )))
+}
+
 /// Returns the hint for a call that matches no method of a handle. `range` is the location of the name.
 pub(crate) fn method_hint(handle: &HandleType, name: &str, range: Range<usize>) -> Hint {
     if let Some(method) = methods_of(handle).find(|method| method.name == name) {

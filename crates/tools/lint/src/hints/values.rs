@@ -118,7 +118,8 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>)
         EvalAltResult::ErrorArrayBounds(..) => "list.get(index) returns () in place of an error",
         EvalAltResult::ErrorFor(_) => return Some(loop_hint(offset, &names.source.index)),
         EvalAltResult::ErrorNonPureMethodCallOnConstant(..) | EvalAltResult::ErrorAssignmentToConstant(..) => {
-            "the parts of a constant cannot be changed either: declare it with let"
+            "the parts of a constant cannot be changed either: declare it with let; for state that functions change, \
+             write const state = shared_map::create(#{ … }); and assign to its members"
         }
         EvalAltResult::ErrorArithmetic(message, _) if message.contains("negative power") => {
             "use a float for this power: 10.0 ** -2, x.to_float() ** n"

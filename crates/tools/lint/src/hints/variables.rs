@@ -3,7 +3,7 @@
 use agencysh_runtime::nearest;
 use agencysh_syntax::index::DeclarationKind;
 
-use super::javascript;
+use super::{handles, javascript};
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::names::KnownNames;
 
@@ -80,8 +80,16 @@ fn scope_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Option<Hint>
         format!("it is declared later, in line {line}")
     } else if declaration.full_range.contains(&offset) {
         format!("it does not exist yet: declare it first, let {name} = (); in a closure of a map, the map is `this`")
+    } else if declaration.is_global && index.token(declaration.value.start) == "#{" {
+        format!(
+            "functions see only their parameters: pass '{name}' of line {line} as one\nto share it, write \
+             const {name} = shared_map::create(#{{ … }}); and use global::{name}"
+        )
     } else if declaration.is_global {
-        format!("functions see only their parameters: pass '{name}' of line {line} as one")
+        format!(
+            "functions see only their parameters: pass '{name}' of line {line} as one\nto share it, write \
+             const state = shared_map::create(#{{ {name}: … }}); and use global::state.{name}"
+        )
     } else {
         format!("'{name}' of line {line} is out of scope: it ends with its block")
     };
@@ -94,6 +102,11 @@ fn undeclared_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Hint {
     let index = &names.source.index;
     let next = index.token_at(offset) + 1;
 
+    if index.token(next) == "."
+        && let Some(hint) = handles::current_hint(name, index.token(next + 1))
+    {
+        return hint;
+    }
     if index.token(next) == "." && names.modules().contains(name) {
         let fix = Fix::replace(index.token_range(next), "::");
         return Hint::new(format!("'{name}' is a namespace: write {name}::")).with_fix(fix);
@@ -148,6 +161,12 @@ mod tests {
     fn hints_say_why_a_variable_is_not_visible() {
         assert_hints(&[
             ("let limit = 1;\nfn f() { limit }", "pass 'limit' of line 1"),
+            ("let count = 0; fn set_up() { count += 1; }", "shared_map::create"),
+            ("const all = []; all.push(1);", "shared_map::create"),
+            ("fn f() { agency.get(`A`) }", "agency::current().get("),
+            ("agency::get(`A`)", "agency::current().get("),
+            ("cluster::start(#{})", "cluster::launch"),
+            ("crypto::jwt_encode(1)", "jwt::encode"),
             ("{ let inner = 1; } inner", "out of scope"),
             ("late;\nlet late = 1;", "declared later, in line 2"),
             ("let m = #{ get: || m.x };", "`this`"),

@@ -2,6 +2,8 @@
 //!
 //! If nothing reads the copy after the change, the author presumably meant to change the original.
 
+use agencysh_natives::handle;
+
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
 
@@ -20,7 +22,8 @@ pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
     // An importer may read the variable.
     let index = &usage.script.source.index;
     let is_exported = index.exported_variables().any(|name| name == variable.name());
-    if is_repetition || is_exported {
+    let outlives_entry = usage.script.is_entry && variable.is_top_level();
+    if is_repetition || is_exported || outlives_entry {
         return None;
     }
 
@@ -56,20 +59,51 @@ fn describe_original(variable: Variable<'_>, change: Mutation<'_>) -> Option<(St
         ),
         // Assigning to the whole variable is not an attempt to change the original.
         NodeKind::Let if change.depth > 0 => {
-            let value = declaration.child(0);
-            if !matches!(
-                value.kind(),
-                NodeKind::Variable(_) | NodeKind::Member(_) | NodeKind::Index
-            ) {
-                return None;
-            }
-            let original = value.root().variable()?.name();
+            let original = copied_from(declaration.child(0)).or_else(|| stored_in(variable, change))?;
             (
                 format!("'{original}'"),
                 format!("change '{original}' itself, or store the copy in it afterwards"),
             )
         }
         _ => return None,
+    })
+}
+
+/// Returns the variable of which a value is a copy, in whole or in part.
+fn copied_from(value: Node<'_>) -> Option<&str> {
+    match value.kind() {
+        NodeKind::Method(name) if name == "find" || name == "get" => value.holder(),
+        NodeKind::Method(_) => None,
+        _ if value.is_plain_copy() => value.child(0).holder(),
+        _ => value.holder(),
+    }
+}
+
+/// Returns the variable in which a copy was stored before the change, such as `all` after `all.push(one)`.
+fn stored_in<'a>(variable: Variable<'a>, change: Mutation<'a>) -> Option<&'a str> {
+    // Nobody means to empty the copy that they have just stored.
+    if change.node.method() == Some("clear") {
+        return None;
+    }
+    let mut earlier = variable.uses().filter(|usage| change.node.is_after(*usage));
+    earlier.find_map(|usage| {
+        let user = usage
+            .ancestors()
+            .find(|node| !matches!(node.kind(), NodeKind::Array | NodeKind::Map(_)))?;
+        // In another branch, the copy may not have been stored.
+        if !user.parent()?.contains(change.node) {
+            return None;
+        }
+
+        // `backup = plan` is meant to be a copy, unlike a value that becomes a part of another one.
+        let target = user.child(0);
+        let container = match user.kind() {
+            NodeKind::Let if target != usage => user.declared().next()?.name(),
+            NodeKind::Assignment { operator: None } if target.variable().is_none() => target.holder()?,
+            NodeKind::Method(name) if name == "insert" || name == "push" => target.holder()?,
+            _ => return None,
+        };
+        Some(container).filter(|container| *container != variable.name())
     })
 }
 
@@ -90,8 +124,12 @@ fn skips_iteration(variable: Variable<'_>, change: Mutation<'_>) -> bool {
     is_counter(variable) && is_step && inside_loop.any(|node| matches!(node.kind(), NodeKind::If | NodeKind::Switch))
 }
 
-/// Returns whether nothing can read a variable after a change.
 fn is_lost(variable: Variable<'_>, change: Mutation<'_>) -> bool {
+    is_never_read(variable, change) && changes_copy(change.node.child(0).root(), change)
+}
+
+/// Returns whether nothing can read a variable after a change.
+pub(super) fn is_never_read(variable: Variable<'_>, change: Mutation<'_>) -> bool {
     let declaration = variable.declaration();
     // These are the nodes around the change that the variable outlives.
     let enclosing_nodes = || change.node.ancestors().take_while(|node| !node.contains(declaration));
@@ -115,14 +153,24 @@ fn is_lost(variable: Variable<'_>, change: Mutation<'_>) -> bool {
         .uses()
         .filter(|usage| !change.node.contains(*usage) && usage.change().is_none_or(is_read));
 
-    if reads.any(may_follow) {
-        return false;
-    }
+    !reads.any(may_follow)
+}
 
-    // An object of `js` is shared, so a change to it is not lost. What matters is the container that is changed,
-    // which is one level above the change: `a.b` in `a.b.c = 1`.
+/// Returns whether a change of a variable that holds `value` certainly reaches nothing that is shared.
+pub(super) fn changes_copy(value: Node<'_>, change: Mutation<'_>) -> bool {
+    // What matters is the container that is changed, which is one level above the change: `a.b` in `a.b.c = 1`.
     let container_depth = change.depth.saturating_sub(1);
-    change.node.child(0).root().is_plain(container_depth)
+    // `remove` is also a method of the agency, for example.
+    let may_be_of_handle = change.node.method().is_some_and(|method| {
+        handle::types()
+            .iter()
+            .any(|handle| handle.accepts(method, change.node.arguments().len()))
+    });
+    if may_be_of_handle {
+        value.is_data(container_depth)
+    } else {
+        value.is_plain(container_depth)
+    }
 }
 
 /// Returns whether a change also reads the variable, as `let last = list.pop();` does.
@@ -145,6 +193,15 @@ mod tests {
                 "let servers = [#{ n: 1 }]; for server in servers { if server.n > 0 { server.n = 0; } }",
                 r#"for server in agency::current().get("x").values() { server.remove("a"); }"#,
                 "for x in [1, 2] { x *= 2; }",
+                "const s = shared_map::create(#{ a: [#{}] }); fn f() { for x in global::s.a { x.n = 1; } }",
+                "let all = []; let one = #{}; all.push(one); one.n = 1; print(all);",
+                "let one = []; let all = #{ a: one }; one.push(1); print(all);",
+                "let all = [#{ n: 1 }]; let one = all.find(|x| x.n == 1); one.n = 2;",
+                "fn f(object) { let copy = js::plain(object); copy.n = 1; }",
+                "fn f(object) { js::plain(object).push(1); }",
+                "let m = #{ a: #{} }; for k in m.keys() { m[k] = #{ k: k, b: () }; } for x in m.values() { x.n = 1; }",
+                "let m = #{ a: #{ n: 0 } }; for k in m.keys() { m[k].n += k; } for x in m.values() { x.n = 1; }",
+                "const s = shared_map::create(#{ a: [] }); fn f() { let list = global::s.a; list.push(1); }",
                 r#"agency::current().update("Shop", |shop| { shop.coins = 5; });"#,
                 r#"print(["a"].reduce(|counts, key| { counts[key] = 1; }, #{}));"#,
                 "print([#{ n: 1 }].map(|server| { server.n = 0; }));",
@@ -167,6 +224,9 @@ mod tests {
             "let a = #{ b: [] }; let b = a.b; b.push(2); a.b = b;",
             "let a = [1]; export let b = a; b.push(2);",
             "let a = []; a.push(1);",
+            "let all = []; let row = [1]; all.push(row); row.clear(); print(all);",
+            "let before = []; let a = []; before = a; a.push(1); print(before);",
+            "const s = shared_map::create(#{ a: [] }); fn f(x) { global::s.a = x; let a = global::s.a; a.push(1); }",
             "for i in 0..9 { i += 1; print(i); }",
             "fn add(x) { this.push(x); } let a = []; a.add(1);",
         ]);
@@ -176,6 +236,9 @@ mod tests {
     fn values_that_may_be_shared_are_not_reported() {
         assert_silent(&[
             "fn add(list, x) { list.push(x); }",
+            "const s = shared_map::create(#{ a: [] }); fn f() { let same = global::s; same.a.push(1); }",
+            "fn add(state) { state.a.push(1); } add(shared_map::create(#{ a: [] }));",
+            "fn clear(store) { store.remove(`a`); } clear(agency::current());",
             "fn add(list, x) { list.push(x); } add(js::value([]), 1);",
             "let all = []; all.push(js::value(#{})); for object in all { object.a = 1; }",
             "let a = #{ b: js::value([]) }; let b = a.b; b.push(1);",

@@ -15,6 +15,7 @@ mod impossible_state;
 mod integer_division;
 mod loop_closure;
 mod lost_change;
+mod lost_in_module;
 mod reduce_start;
 mod response_status;
 mod string_subtraction;
@@ -65,6 +66,7 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
 pub(crate) fn warnings(script: &AnalyzedScript<'_>, linter: &Linter<'_>) -> Vec<Diagnostic> {
     let mut diagnostics = escape::check(script);
     diagnostics.extend(test_function::check(script.source));
+    diagnostics.extend(lost_in_module::check(script, linter));
     for node in script.nodes() {
         diagnostics.extend(WARNINGS.iter().filter_map(|rule| rule(node)));
         diagnostics.extend(closure_call::check(node, linter));

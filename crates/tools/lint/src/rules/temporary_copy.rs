@@ -17,7 +17,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     if !is_temporary(receiver) {
         return None;
     }
-    let is_copy = receiver.is_data() || (has_literal_default(receiver) && !call.script.uses_js());
+    let is_copy = receiver.is_data(0) || (has_literal_default(receiver) && !call.script.uses_js());
     if !is_copy {
         return None;
     }

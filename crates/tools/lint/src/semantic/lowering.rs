@@ -25,6 +25,7 @@ pub(super) fn lower<'a>(source: &'a IndexedSource, ast: &AST) -> AnalyzedScript<
     let mut lowering = Lowering {
         script: AnalyzedScript {
             source,
+            is_entry: false,
             nodes: Vec::new(),
             variables: Vec::new(),
             functions: HashMap::new(),

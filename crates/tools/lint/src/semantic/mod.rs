@@ -117,6 +117,8 @@ struct VariableEntry {
 /// Owns all nodes and variables of a script. Their ids are indexes into its vectors.
 pub(crate) struct AnalyzedScript<'a> {
     pub(crate) source: &'a IndexedSource,
+    /// True for an entry of the REPL, whose variables later entries may read.
+    pub(crate) is_entry: bool,
     nodes: Vec<NodeEntry>,
     variables: Vec<VariableEntry>,
     functions: HashMap<Name, Vec<NodeId>>,
@@ -263,6 +265,14 @@ impl<'a> Node<'a> {
         }
     }
 
+    /// Returns the name of the variable or constant with which a chain begins.
+    pub(crate) fn holder(self) -> Option<&'a str> {
+        match self.root().kind() {
+            NodeKind::ModuleVariable { name, .. } => Some(name),
+            _ => Some(self.root().variable()?.name()),
+        }
+    }
+
     /// Returns the name of the called method.
     pub(crate) fn method(self) -> Option<&'a str> {
         match self.kind() {
@@ -370,6 +380,11 @@ impl<'a> Variable<'a> {
             script: self.script,
             id: self.entry().declaration,
         }
+    }
+
+    /// Returns whether it is declared by `let` or `const` outside of all blocks.
+    pub(crate) fn is_top_level(self) -> bool {
+        *self.declaration().kind() == NodeKind::Let && self.declaration().ancestors().count() == 1
     }
 
     /// Returns the variable's index among the parameters of its function or the variables of its loop.

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor, ServerWatch};
+use agencysh_natives::js::loader::PortHeader;
 use agencysh_natives::test::{SuiteCounts, TestSuite};
 use agencysh_natives::{ScriptOwner, end_scripts};
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::Sources;
 use serde_json::Value;
 
-use crate::PortHeader;
 use crate::isolation::StateSnapshot;
 use crate::script::TestScript;
 use crate::test_host::TestHost;

@@ -5,7 +5,7 @@
 //! // Hashes: source 5f1c0e6a9b3d2c47, translation 0a8e41d7c2b96f35
 //! ```
 //!
-//! Modification times would not work, because a checkout resets them. The comment has no effect on a run.
+//! Modification times would not work, because a checkout resets them.
 
 use std::path::{Path, PathBuf};
 
@@ -100,7 +100,7 @@ impl PortHeader {
 
     /// Returns an error if the source of the file `script` has changed. A source that is gone has not changed: the
     /// script has replaced it.
-    pub(crate) fn outdated_error(&self, script: &Path) -> Option<ScriptError> {
+    pub fn outdated_error(&self, script: &Path) -> Option<ScriptError> {
         if !self.source.is_file() {
             return None;
         }
