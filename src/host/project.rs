@@ -61,7 +61,7 @@ pub(crate) struct ProjectSettings {
     pub(crate) cluster: Option<Map<String, Value>>,
     /// As `test --allow-unsupported`.
     pub(crate) allow_unsupported: bool,
-    /// What the search for tests leaves out. Unlike the other settings, those of all files apply.
+    /// The paths that test discovery excludes. Unlike the other settings, those of all files apply.
     pub(crate) exclusions: Vec<Exclusion>,
 }
 

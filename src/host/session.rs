@@ -292,7 +292,9 @@ impl ReplSession {
         }
 
         let declarations = self.declarations_for(text);
-        let (name, text, scope) = (name.to_owned(), text.to_owned(), Arc::clone(&self.scope));
+        let name = name.to_owned();
+        let text = text.to_owned();
+        let scope = Arc::clone(&self.scope);
         let warnings = self.host.run_on_script_stack(move |interpreter| {
             Linter::new(interpreter).entry_warnings(&name, &text, &lock(&scope), &declarations)
         })?;

@@ -56,7 +56,7 @@ impl Exclusion {
 /// The settings for the scripts of one directory that concern the search.
 #[derive(Debug, Default)]
 pub struct SearchSettings {
-    /// What is not searched.
+    /// The paths that test discovery excludes.
     pub exclusions: Vec<Exclusion>,
     /// Where imports are found, apart from the directory itself.
     pub module_path: Vec<PathBuf>,

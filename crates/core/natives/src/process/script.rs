@@ -154,7 +154,7 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
     Ok(())
 }
 
-/// What a second client ends with.
+/// The owner of a second client. The client is stopped when its owner ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ScriptOwner {
     /// The running test, with its `set_up` and `tear_down`.

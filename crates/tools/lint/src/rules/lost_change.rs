@@ -158,7 +158,7 @@ pub(super) fn is_never_read(variable: Variable<'_>, change: Mutation<'_>) -> boo
 
 /// Returns whether a change of a variable that holds `value` certainly reaches nothing that is shared.
 pub(super) fn changes_copy(value: Node<'_>, change: Mutation<'_>) -> bool {
-    // What matters is the container that is changed, which is one level above the change: `a.b` in `a.b.c = 1`.
+    // The changed container is one level above the change: `a.b` in `a.b.c = 1`.
     let container_depth = change.depth.saturating_sub(1);
     // `remove` is also a method of the agency, for example.
     let may_be_of_handle = change.node.method().is_some_and(|method| {

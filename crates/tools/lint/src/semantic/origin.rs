@@ -58,8 +58,10 @@ impl Node<'_> {
             _ => self.variable(),
         };
         let value = variable?.initial_value()?;
-        let is_shared_map = value.built_in_call() == Some((Some("shared_map"), "create"));
-        value.arguments().next().filter(|_| is_shared_map)
+        if value.built_in_call() != Some((Some("shared_map"), "create")) {
+            return None;
+        }
+        value.arguments().next()
     }
 }
 
