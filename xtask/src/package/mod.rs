@@ -48,7 +48,7 @@ enum Part {
     Program,
     /// The C library with its header; needs pkg-config
     Library,
-    /// The Python package; needs Python 3.9 or newer and PyPI
+    /// The Python package, as a wheel and as a source package; needs Python 3.9 or newer and PyPI
     Wheel,
 }
 
@@ -167,7 +167,8 @@ impl Packager<'_> {
     /// Unpacks an archive into a new directory, and returns its path.
     fn unpack(&self, archive: &Path, name: &str) -> Result<PathBuf> {
         let folder = self.sh.create_dir(self.work.join(name))?;
-        cmd!(self.sh, "tar -C {folder} --strip-components 1 -xzf {archive}").run()?;
+        // Packed files have a fixed date. Without `-m`, Cargo would consider the sources among them unchanged.
+        cmd!(self.sh, "tar -C {folder} --strip-components 1 -xzmf {archive}").run()?;
         Ok(folder)
     }
 

@@ -1,11 +1,15 @@
-//! The Python package, `agencysh-VERSION-….whl`. Its extension module contains agencysh's command line.
+//! The Python package: the source package `agencysh-VERSION.tar.gz`, and the wheel `agencysh-VERSION-….whl`. Its
+//! extension module contains agencysh's command line.
+//!
+//! The wheel is built from the source package, as pip does on a system that no wheel fits. That tests the source
+//! package without a second build.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use xshell::cmd;
 
-use super::Packager;
+use super::{Packager, licenses};
 use crate::python::VirtualEnvironment;
 use crate::workspace;
 
@@ -23,21 +27,39 @@ pub(super) fn package(packager: &Packager, python: &Path) -> Result<()> {
     let install = ["install", "--requirement", "xtask/package/requirements.txt"];
     tools.pip(packager.sh).args(install).run()?;
 
-    let wheel = build(packager, &tools)?;
-    check(packager, &tools, &wheel)?;
+    let source = pack_source(packager, &tools)?;
+    let wheel = build(packager, &tools, &source)?;
+    check(packager, &tools, &source, &wheel)?;
     test(packager, python, &wheel)?;
+
+    packager.sh.copy_file(source, &packager.output)?;
     Ok(packager.sh.copy_file(wheel, &packager.output)?)
 }
 
-fn build(packager: &Packager, tools: &VirtualEnvironment) -> Result<PathBuf> {
+fn pack_source(packager: &Packager, tools: &VirtualEnvironment) -> Result<PathBuf> {
     let sh = packager.sh;
+    let maturin = tools.program("maturin");
+    let folder = packager.work.join("sdist");
+    cmd!(
+        sh,
+        "{maturin} sdist --manifest-path bindings/python/Cargo.toml --out {folder}"
+    )
+    .run()?;
+
+    sh.read_dir(folder)?.pop().context("maturin wrote no source package")
+}
+
+fn build(packager: &Packager, tools: &VirtualEnvironment, source: &Path) -> Result<PathBuf> {
+    let sh = packager.sh;
+    let unpacked = packager.unpack(source, "source")?;
+    // Unlike the source package, the wheel contains the code of the dependencies.
+    licenses::write(sh, "agencysh-python", &unpacked)?;
+
     let profile = packager.profile;
     let maturin = tools.program("maturin");
     let folder = packager.work.join("wheels");
-    let mut build = cmd!(
-        sh,
-        "{maturin} build --manifest-path bindings/python/Cargo.toml --profile {profile} --out {folder}"
-    );
+    let _directory = sh.push_dir(unpacked);
+    let mut build = cmd!(sh, "{maturin} build --profile {profile} --out {folder}");
 
     // Zig links against the symbols of an old glibc, whichever this machine has
     if packager.platform.is_linux() {
@@ -50,11 +72,11 @@ fn build(packager: &Packager, tools: &VirtualEnvironment) -> Result<PathBuf> {
     sh.read_dir(folder)?.pop().context("maturin wrote no wheel")
 }
 
-/// Checks what PyPI demands of a wheel.
-fn check(packager: &Packager, tools: &VirtualEnvironment, wheel: &Path) -> Result<()> {
+/// Checks the requirements of PyPI.
+fn check(packager: &Packager, tools: &VirtualEnvironment, source: &Path, wheel: &Path) -> Result<()> {
     let sh = packager.sh;
     let python = tools.python();
-    cmd!(sh, "{python} -m twine check --strict {wheel}").run()?;
+    cmd!(sh, "{python} -m twine check --strict {source} {wheel}").run()?;
     if !packager.platform.is_linux() {
         return Ok(());
     }
