@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use anyhow::{Result, ensure};
-use serde::Deserialize;
 use xshell::{Shell, cmd};
 
 use crate::workspace::{self, VERSION};
@@ -14,19 +13,6 @@ const EXPECTED_OUTPUT: &str = "3";
 
 /// The directory of the unpacked packages, within the new crate.
 const PACKAGES: &str = "packages";
-
-/// The output of `cargo metadata`, as far as it is needed.
-#[derive(Deserialize)]
-struct Metadata {
-    packages: Vec<Package>,
-}
-
-#[derive(Deserialize)]
-struct Package {
-    name: String,
-    /// The registries that may have the package; `None` stands for all.
-    publish: Option<Vec<String>>,
-}
 
 pub(crate) fn run() -> Result<()> {
     let sh = workspace::shell()?;
@@ -63,8 +49,7 @@ pub(crate) fn run() -> Result<()> {
 }
 
 fn publishable_crates(sh: &Shell) -> Result<Vec<String>> {
-    let metadata = cmd!(sh, "cargo metadata --format-version 1 --no-deps").read()?;
-    let packages = serde_json::from_str::<Metadata>(&metadata)?.packages.into_iter();
+    let packages = workspace::packages(sh)?.into_iter();
     let publishable = packages.filter(|package| package.publish.is_none());
     Ok(publishable.map(|package| package.name).collect())
 }

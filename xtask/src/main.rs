@@ -17,6 +17,7 @@ mod links;
 mod package;
 mod python;
 mod real;
+mod release_notes;
 mod upstream;
 mod vscode;
 mod width;
@@ -58,6 +59,8 @@ enum Task {
     ///
     /// Needs crates.io, and publishes nothing. The packages are in target/package.
     Crates,
+    /// Check the version of the crates, and print its section of the changelog
+    ReleaseNotes(release_notes::Options),
     /// Pack the extension for Visual Studio Code
     ///
     /// Needs Node.js 20 or newer with npm.
@@ -115,6 +118,7 @@ fn run() -> Result<()> {
         Task::Python(options) => python::run(&options),
         Task::Package(options) => package::run(&options),
         Task::Crates => crates::run(),
+        Task::ReleaseNotes(options) => release_notes::run(&options),
         Task::Vscode(options) => vscode::run(&options),
         Task::Compatibility(options) => compatibility::run(&options),
         Task::Real(options) => real::run(&options),

@@ -4,6 +4,7 @@ use std::path::{self, Path, PathBuf};
 use std::{env, io};
 
 use anyhow::Result;
+use serde::Deserialize;
 use xshell::{Shell, cmd};
 
 /// The version of all crates and packages.
@@ -58,6 +59,26 @@ pub(crate) fn files(sh: &Shell) -> Result<Vec<PathBuf>> {
     // Git also lists files whose deletion is not staged yet
     let paths = list.split_terminator('\0').map(PathBuf::from);
     Ok(paths.filter(|path| path.is_file()).collect())
+}
+
+/// A member of the workspace, as `cargo metadata` describes it.
+#[derive(Deserialize)]
+pub(crate) struct Package {
+    pub(crate) name: String,
+    pub(crate) version: String,
+    /// The registries that may have the package; `None` stands for all.
+    pub(crate) publish: Option<Vec<String>>,
+}
+
+/// The members of the workspace.
+pub(crate) fn packages(sh: &Shell) -> Result<Vec<Package>> {
+    #[derive(Deserialize)]
+    struct Metadata {
+        packages: Vec<Package>,
+    }
+
+    let metadata = cmd!(sh, "cargo metadata --format-version 1 --no-deps").read()?;
+    Ok(serde_json::from_str::<Metadata>(&metadata)?.packages)
 }
 
 /// Builds the `agencysh` binary, and returns its path.
