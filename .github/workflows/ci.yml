@@ -6,7 +6,6 @@ on:
   pull_request:
   schedule:
     - cron: "17 3 * * 3"
-  workflow_call:
 
 permissions:
   contents: read
@@ -25,13 +24,7 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/rust
       - uses: Swatinem/rust-cache@v2
-      # The runner already has Chromium, node, npm, jq and the compilers.
-      - name: Install the tools that tests need, and allow debugging
-        run: |
-          sudo apt-get update
-          sudo apt-get install --yes gdb lldb microsocks neovim tinyproxy-bin valgrind
-          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-          sudo sysctl kernel.core_pattern=core kernel.yama.ptrace_scope=0
+      - uses: ./.github/actions/linux
       - run: .ci/run --require-tools
         env:
           # Development builds have no debug assertions, so the weekly run turns them on.
@@ -39,6 +32,8 @@ jobs:
 
   macos:
     runs-on: macos-latest
+    # The code has never been compiled on macOS. Remove this line once the job has passed.
+    continue-on-error: true
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5

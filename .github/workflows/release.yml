@@ -1,4 +1,7 @@
-# A tag makes a release. A run by hand builds the same files, and publishes nothing. See docs/CONTRIBUTING.md.
+# A tag makes a release for Linux on x86-64. A run by hand builds the same files, and publishes nothing.
+#
+# The release waits only for commands that also run in any checkout: `.ci/run` and `cargo xtask`. Other platforms, the
+# image and the registries cannot hold it up. See docs/CONTRIBUTING.md.
 name: Release
 
 on:
@@ -9,123 +12,81 @@ on:
 permissions:
   contents: read
 
-defaults:
-  run:
-    # with `pipefail`
-    shell: bash
-
 jobs:
-  version:
+  notes:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
-    outputs:
-      version: ${{ steps.version.outputs.version }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: ./.github/actions/rust
-
-      - id: version
-        name: Read the version and its section of the changelog
-        run: |
-          version=$(cargo metadata --format-version 1 --no-deps | jq -r '[.packages[].version] | unique | join(" ")')
-          if [[ $version == *" "* ]]; then
-            echo "::error::the crates have different versions: $version"
-            exit 1
-          fi
-
-          awk -v version="$version" '/^## / { is_inside = $2 == version; next } is_inside' docs/CHANGELOG.md > notes.md
-          if ! grep -q . notes.md; then
-            echo "::error::docs/CHANGELOG.md has no section for $version"
-            exit 1
-          fi
-
-          # a release has no folder for relative links
-          docs="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/v$version/docs"
-          sed -Ei "s|\]\(([a-zA-Z_/]+\.md)|]($docs/\1|g" notes.md
-          echo "version=$version" >> "$GITHUB_OUTPUT"
-
-      - name: Check the tag
-        if: github.event_name == 'push'
-        env:
-          VERSION: ${{ steps.version.outputs.version }}
-        run: |
-          if [[ $GITHUB_REF_NAME != "v$VERSION" ]]; then
-            echo "::error::the tag is $GITHUB_REF_NAME, but the version is $VERSION"
-            exit 1
-          fi
-          if grep -iF "## $VERSION (unreleased)" docs/CHANGELOG.md; then
-            echo "::error::docs/CHANGELOG.md has no date for $VERSION"
-            exit 1
-          fi
-
+      - env:
+          TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
+          DOCS: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}/docs
+        run: cargo xtask release-notes ${TAG:+--tag "$TAG"} --docs "$DOCS" > notes.md
       - uses: actions/upload-artifact@v6
         with:
           name: notes
           path: notes.md
 
-  packages:
-    needs: version
-    strategy:
-      fail-fast: false
-      matrix:
-        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest]
-    runs-on: ${{ matrix.runner }}
+  checks:
+    needs: notes
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: ./.github/actions/rust
+      - uses: ./.github/actions/linux
+      - run: .ci/run
 
-      - name: Install the tools that build and test the packages
-        if: runner.os == 'Linux'
-        run: |
-          sudo apt-get update
-          sudo apt-get install --yes binutils bubblewrap build-essential pkg-config python3-venv
-          # bubblewrap needs user namespaces
-          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-
-      - run: cargo xtask package
-
-      - name: Test the image
-        if: runner.os == 'Linux'
-        run: |
-          tar -xzf target/packages/agencysh-[0-9]*-linux.tar.gz -C target
-          docker build --file xtask/package/Dockerfile --tag agencysh target/agencysh-*-linux
-          docker run --rm agencysh eval 'assert(fs::is_dir(fs::temp_dir())); agency::current().set("x", 1)'
-
-      - uses: actions/upload-artifact@v6
-        with:
-          name: packages-${{ matrix.runner }}
-          # without SHA256SUMS: the release has one for the files of all systems
-          path: target/packages/agencysh*
-          if-no-files-found: error
-
-  extension:
-    needs: version
+  packages:
+    needs: notes
     runs-on: ubuntu-24.04
-    timeout-minutes: 15
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: ./.github/actions/rust
+      - uses: ./.github/actions/linux
+      # The extension comes first, because the second command writes the checksums of all files.
       - run: cargo xtask vscode
+      - run: cargo xtask package
       - uses: actions/upload-artifact@v6
         with:
-          name: packages-extension
-          path: target/packages/*.vsix
+          name: packages
+          path: target/packages
           if-no-files-found: error
 
-  ci:
-    needs: version
-    uses: ./.github/workflows/ci.yml
+  # These packages have never been built. They stay with the run, for those who want to try them.
+  untested-platforms:
+    needs: notes
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04-arm, macos-latest]
+    runs-on: ${{ matrix.runner }}
+    continue-on-error: true
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/rust
+      - uses: ./.github/actions/linux
+        if: runner.os == 'Linux'
+      - run: cargo xtask package
+      - uses: actions/upload-artifact@v6
+        with:
+          name: untested-${{ matrix.runner }}
+          path: target/packages
 
   github:
     if: github.event_name == 'push'
-    needs: [version, packages, extension, ci]
+    needs: [notes, checks, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -136,23 +97,19 @@ jobs:
           name: notes
       - uses: actions/download-artifact@v7
         with:
-          pattern: packages-*
-          merge-multiple: true
+          name: packages
           path: packages
-
-      - name: Write the checksums
-        working-directory: packages
-        run: sha256sum agencysh* > SHA256SUMS
-
       - name: Create the release
         env:
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
-          VERSION: ${{ needs.version.outputs.version }}
-        run: gh release create "v$VERSION" packages/* --verify-tag --title "agencysh $VERSION" --notes-file notes.md
+          TAG: ${{ github.ref_name }}
+        run: gh release create "$TAG" packages/* --verify-tag --title "agencysh ${TAG#v}" --notes-file notes.md
 
   image:
-    needs: [version, github]
+    needs: [packages, github]
+    # A run by hand skips the job `github`, but still tests the image.
+    if: ${{ !cancelled() && !failure() }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -164,30 +121,43 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v7
         with:
-          pattern: packages-ubuntu-*
-          merge-multiple: true
+          name: packages
+          path: packages
 
-      - name: Push the image for both architectures
+      - name: Build and test the image
+        run: |
+          mkdir files
+          tar -xzf packages/agencysh-[0-9]*-x86_64-linux.tar.gz --strip-components 1 -C files
+          docker build --file xtask/package/Dockerfile --tag agencysh files
+          docker run --rm agencysh eval 'assert(fs::is_dir(fs::temp_dir())); agency::current().set("x", 1)'
+
+      - name: Push the image
+        if: github.event_name == 'push'
         env:
           TOKEN: ${{ github.token }}
-          VERSION: ${{ needs.version.outputs.version }}
         run: |
           # names of images are in lower case
           image=ghcr.io/${GITHUB_REPOSITORY,,}
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-
-          for architecture in x86_64 aarch64; do
-            files=agencysh-$VERSION-$architecture-linux
-            tar -xzf "$files.tar.gz"
-            docker build --file xtask/package/Dockerfile --platform "linux/$architecture" \
-              --tag "$image:$VERSION-$architecture" --push "$files"
+          for tag in "${GITHUB_REF_NAME#v}" latest; do
+            docker tag agencysh "$image:$tag"
+            docker push "$image:$tag"
           done
-          docker buildx imagetools create --tag "$image:$VERSION" --tag "$image:latest" \
-            "$image:$VERSION-x86_64" "$image:$VERSION-aarch64"
+
+  crates:
+    if: vars.PUBLISH_TO_CRATES_IO == 'true'
+    needs: notes
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/rust
+      - run: cargo xtask crates
 
   crates-io:
-    if: vars.PUBLISH_TO_CRATES_IO == 'true'
-    needs: github
+    needs: [github, crates]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     environment: crates-io
@@ -196,7 +166,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/rust
-      # not verified, so that no build script sees the token: the job `ci` has built these packages
+      # not verified, so that no build script sees the token: the job `crates` has built these packages
       - run: cargo publish --workspace --locked --no-verify
         env:
           CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
@@ -212,7 +182,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v7
         with:
-          pattern: packages-*
-          merge-multiple: true
-      - run: mkdir dist && mv ./*.whl dist
+          name: packages
+      - name: Select the wheel and the source package
+        run: mkdir dist && mv ./*.whl "agencysh-${GITHUB_REF_NAME#v}.tar.gz" dist
       - uses: pypa/gh-action-pypi-publish@release/v1
