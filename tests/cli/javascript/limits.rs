@@ -1,5 +1,5 @@
-//! Exceeded limits and unsupported features of the `js` library abort the script. They cannot be caught, and never
-//! overflow the stack.
+//! Exceeded limits and unsupported features of the `js` library abort the script, and never overflow the stack. Only
+//! the limit on nested calls can be caught.
 
 use crate::support::agencysh;
 
@@ -44,4 +44,12 @@ fn no_catch_gets_a_limit_or_a_gap() {
             "{code}: {stderr}"
         );
     }
+}
+
+#[test]
+fn a_recursion_beyond_256_calls_throws_an_error_that_can_be_caught() {
+    let (stdout, stderr) = run("const depth = n => n === 0 ? 0 : depth(n - 1) + 1;
+        print(depth(200));
+        try { depth(300); } catch (error) { print(error.name); }");
+    assert_eq!(stdout, "200\nError\n", "{stderr}");
 }

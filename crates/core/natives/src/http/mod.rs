@@ -28,8 +28,9 @@ pub(super) mod natives {
     /// A server of the run's target gets the target's trust settings. It also gets its credentials, unless the call has
     /// its own or an empty `jwt_token`. Other servers are verified against the system's CAs. Unless the run has a
     /// proxy, the proxy environment variables apply to them. After a redirect, credentials go only to the same host or
-    /// to the target. Returns `code`, `message`, `headers`, `url` and `body` (at most 1 GiB; VelocyPack is converted to
-    /// JSON).
+    /// to the target, and of the call's `headers` only `Content-Type` is sent again. So pass a token as `jwt_token`,
+    /// not as an `Authorization` header. Returns `code`, `message`, `headers`, `url` and `body` (at most 1 GiB;
+    /// VelocyPack is converted to JSON).
     /// Option `json: any`: the body, as JSON.
     /// Option `body: string | blob`.
     /// Option `headers: map`.
