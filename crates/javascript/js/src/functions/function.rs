@@ -11,7 +11,7 @@ use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Map, Module};
 use crate::collections::array_like;
 use crate::functions::function_object::{self, ClosureIdentity};
 use crate::functions::native::Native;
-use crate::loader::modules::{self, ArangoshModule};
+use crate::loader::arangosh_module::{self, ArangoshModule};
 use crate::loader::translation::function_origin;
 use crate::objects::class::{Class, call_built_in_class, class_of};
 use crate::objects::methods::call_method;
@@ -168,7 +168,7 @@ fn is_skip(error: &EvalAltResult) -> bool {
 /// [`call`] for a function pointer of Rhai.
 fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut arguments: Vec<Dynamic>) -> Result {
     if let Some(linked) = LinkedFunction::find(ctx, pointer, arguments.len()) {
-        if let Some(fixed) = modules::parameters_before_rest(&linked)
+        if let Some(fixed) = arangosh_module::parameters_before_rest(&linked)
             && !pointer.is_anonymous()
         {
             collect_rest(&mut arguments, fixed);
@@ -323,7 +323,7 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
         Some(property) if property.is::<Accessor>() => value_of(ctx, &object.clone().into(), property),
         Some(value) => Ok(value),
         None => match properties::built_in(ctx, object, name)? {
-            value if value.is_unit() => modules::undeclared_property(ctx, object, name),
+            value if value.is_unit() => arangosh_module::undeclared_property(ctx, object, name),
             value => Ok(value),
         },
     }
@@ -332,7 +332,7 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
 /// Writes a property, or calls its setter.
 pub(crate) fn set_property(ctx: &Call, object: &JsObject, name: ImmutableString, value: Dynamic) -> Result<()> {
     let Some(accessor) = object.property(&name).and_then(Dynamic::try_cast::<Accessor>) else {
-        object.insert(name, modules::assigned_value(ctx, object, value)?);
+        object.insert(name, arangosh_module::assigned_value(ctx, object, value)?);
         return Ok(());
     };
 

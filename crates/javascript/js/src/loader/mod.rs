@@ -2,14 +2,18 @@
 //!
 //! * this file: calls the translator, and runs code that is not a module
 //! * [`globals`]: the global object, and `executeScript`, `load` and `eval`
-//! * [`modules`]: modules as CommonJS objects, and the conventions of `stdlib/arangosh`
+//! * [`modules`]: modules as CommonJS objects
+//! * `arangosh_module`: the conventions of `stdlib/arangosh`
+//! * `counterparts`: completes our version of a module from ArangoDB's, and the reverse
 //! * `require`, [`lookup`]: load modules, and search for their files
 //! * `cache`: the modules that a run has found
 //! * [`translation`]: a translated script, with its mapping back to the JavaScript
 //! * `port_header`: whether a ported file or its source has changed
 //! * `replacements`: members of modules that a script has replaced
 
+pub(crate) mod arangosh_module;
 mod cache;
+mod counterparts;
 pub mod globals;
 pub mod lookup;
 pub mod modules;

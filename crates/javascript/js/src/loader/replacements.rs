@@ -12,6 +12,7 @@ use agencysh_runtime::link::File;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 
+use crate::loader::arangosh_module::GETTER_PREFIX;
 use crate::values::equality::same_value_zero;
 use crate::{error, run_of};
 
@@ -76,7 +77,7 @@ fn check_sees_replacement(call: &Call, file: &File, module: &str, member: &str) 
 
     // In Rhai, the member `x` is called `x_` if `x` is a reserved word, and `get_x` if it is a computed property.
     let is_member = |name: &str| {
-        name == member || name.strip_suffix('_') == Some(member) || name.strip_prefix("get_") == Some(member)
+        name == member || name.strip_suffix('_') == Some(member) || name.strip_prefix(GETTER_PREFIX) == Some(member)
     };
 
     let aliases = file.aliases_of(module);

@@ -8,7 +8,7 @@ use rhai::{Dynamic, ImmutableString};
 use crate::builtins::replacement;
 use crate::collections::collection::{self, member, own_entries, own_keys, own_pairs, target_object};
 use crate::functions::function_object::holder;
-use crate::loader::modules::{has_own_property, has_property};
+use crate::loader::arangosh_module::{has_own_property, has_property};
 use crate::objects::class::class_name;
 use crate::objects::methods::call_method;
 use crate::objects::object::{Accessor, JsObject, ObjectKind, Properties, array_index, new_array, new_object};

@@ -26,7 +26,7 @@ use crate::collections::iteration::ITERATOR_KEY;
 use crate::collections::{array_like, array_methods, collection, entries, rhai_collections};
 use crate::functions::function::{Function, call, invoke};
 use crate::functions::{function_object, generator};
-use crate::loader::modules::{ArangoshModule, has_own_property};
+use crate::loader::arangosh_module::{ArangoshModule, has_own_property};
 use crate::objects::class::class_name;
 use crate::objects::object::{JsObject, ObjectKind, new_array, prototypes_of};
 use crate::objects::properties;

@@ -20,7 +20,7 @@ use crate::collections::entries::Entries;
 use crate::collections::iteration::ITERATOR_KEY;
 use crate::functions::function::Function;
 use crate::functions::generator::Generator;
-use crate::loader::modules::ArangoshModule;
+use crate::loader::arangosh_module::ArangoshModule;
 use crate::objects::object_registry;
 use crate::objects::ordered_map::OrderedMap;
 use crate::recursion::release;

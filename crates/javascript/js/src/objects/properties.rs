@@ -19,7 +19,7 @@ use crate::collections::iteration::PendingLoop;
 use crate::collections::{collection, rhai_collections};
 use crate::functions::function::{Function, get_property, invoke, set_property};
 use crate::functions::{function_members, function_object};
-use crate::loader::modules::has_property;
+use crate::loader::arangosh_module::has_property;
 use crate::objects::class::class_of;
 use crate::objects::constructors::{checked_length, too_long};
 use crate::objects::object::{JsObject, ObjectKind, array_index};

@@ -9,7 +9,7 @@ use agencysh_runtime::DataHandle;
 use rhai::{Dynamic, EvalAltResult, FuncRegistration, ImmutableString, Module, RhaiFunc, Shared};
 
 use crate::functions::function_object;
-use crate::loader::modules::ArangoshModule;
+use crate::loader::arangosh_module::ArangoshModule;
 use crate::objects::object::JsObject;
 use crate::objects::{private_members, properties};
 use crate::operators::{add, to_summand};

@@ -3,7 +3,7 @@
 use agencysh_runtime::printing::escape_control_characters;
 use rhai::Dynamic;
 
-use crate::loader::modules::ArangoshModule;
+use crate::loader::arangosh_module::ArangoshModule;
 use crate::objects::object::{Accessor, JsObject};
 use crate::objects::prototypes::BuiltinMethod;
 
@@ -43,7 +43,7 @@ pub(crate) fn label(object: &JsObject) -> Option<String> {
         return Some(format!("[module {}]", module.path));
     }
     // A handle with arbitrary members, such as the environment, holds data and is printed in full.
-    if module.member.is_some() {
+    if module.has_lookup_function() {
         return None;
     }
 

@@ -7,7 +7,7 @@ use rhai::{Dynamic, ImmutableString};
 
 use crate::functions::function::{get_property, invoke};
 use crate::functions::function_object;
-use crate::loader::modules::ArangoshModule;
+use crate::loader::arangosh_module::ArangoshModule;
 use crate::objects::object::{JsObject, ObjectKind};
 use crate::values::coercion::{as_exact_integer, primitive_to_string, to_string};
 use crate::values::convert::{is_function, printable, to_js};
