@@ -17,7 +17,7 @@ use agencysh_runtime::random::with_named_stream;
 use agencysh_runtime::script::debugger::Debugger;
 use rhai::{Dynamic, FnPtr};
 
-use crate::file_run::FileHost;
+use crate::file_run::{FileHost, SuiteId};
 use crate::host::TestCode;
 use crate::timeline::TestStart;
 use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
@@ -30,13 +30,13 @@ impl FileHost<'_> {
         loop {
             // This also sees the servers that are back since the last test.
             let mut incidents = self.lost_servers(ServerWatch::lost_servers);
-            let begin = TestStart::now(&self.host);
+            let begin = TestStart::now(&self.test_host);
             let passed = self.attempt_and_judge(name, inherited, &begin, &mut result);
 
             // A crash or an error of a sanitizer fails the test, without a retry.
             incidents.extend(self.lost_servers(ServerWatch::end_test));
             incidents.extend(self.new_incidents());
-            let notes = FailureNotes::take(self.host.context());
+            let notes = FailureNotes::take(self.test_host.context());
             if !passed || !incidents.is_empty() {
                 result.notes.extend(notes);
             }
@@ -72,11 +72,11 @@ impl FileHost<'_> {
     ) -> bool {
         let mut unsupported = inherited.clone();
         // A failure point of an earlier test counts even if this one clears it.
-        unsupported.extend(Clusters::take_unsupported(self.host.context()));
+        unsupported.extend(Clusters::take_unsupported(self.test_host.context()));
         let began_supported = unsupported.is_empty();
         // A test draws the same numbers in every attempt, and also when it runs alone.
-        let passed = with_named_stream(self.host.context(), name, || self.attempt(name, begin, result));
-        unsupported.extend(Clusters::take_unsupported(self.host.context()));
+        let passed = with_named_stream(self.test_host.context(), name, || self.attempt(name, begin, result));
+        unsupported.extend(Clusters::take_unsupported(self.test_host.context()));
 
         // A failure that came before the first unsupported feature cannot be blamed on the emulator.
         let is_genuine_failure =
@@ -87,7 +87,7 @@ impl FileHost<'_> {
             // A skip is kept unless the test itself has hit a limitation of the emulator.
             result.unsupported = unsupported.into_iter().collect();
         }
-        result.output += &self.host.take_output();
+        result.output += &self.test_host.take_output();
         count_attempt(result, passed);
         passed
     }
@@ -95,7 +95,7 @@ impl FileHost<'_> {
     /// Undoes the last attempt's faults, and adds a note to `result`. Returns whether the cluster is healthy again.
     pub(crate) fn heal(&self, result: &mut TestResult) -> bool {
         // Without the earlier state, the test's faults cannot be distinguished from other faults.
-        if self.cluster.state_before_test.is_none() && self.host.cluster().is_some() {
+        if self.cluster.state_before_test.is_none() && self.test_host.cluster().is_some() {
             result
                 .notes
                 .push("the cluster is not healed: its state before the test is unknown".to_owned());
@@ -108,7 +108,7 @@ impl FileHost<'_> {
             .as_ref()
             .map(|last| last.faults.clone())
             .unwrap_or_default();
-        let healed = healing::heal(&self.host, &before);
+        let healed = healing::heal(&self.test_host, &before);
         match &healed {
             Ok(actions) if actions.is_empty() => {}
             Ok(actions) => result
@@ -126,7 +126,7 @@ impl FileHost<'_> {
 
     /// Runs a test once, between its hooks. Returns whether all passed.
     fn attempt(&self, name: &str, begin: &TestStart, result: &mut TestResult) -> bool {
-        let host = &self.host;
+        let host = &self.test_host;
         let settings = self.settings;
         if settings.marks {
             let written = test_markers::write_begin_marker(host, name);
@@ -135,14 +135,15 @@ impl FileHost<'_> {
         host.test_registry().set_running(Some(name));
         result.duration = Duration::ZERO;
 
+        let suite = self.suite_of(name);
         let mut failures = Vec::new();
         let mut skipped = None;
         sequence::run_test(|step| {
             let failure;
             match step {
-                TestStep::SetUp => (failure, result.set_up) = self.call_hook(Phase::SetUp, Some(name)),
-                TestStep::Test => (failure, result.duration) = self.call(name, Vec::new(), Phase::Test),
-                TestStep::TearDown => return self.tear_down(begin, &mut failures, result),
+                TestStep::SetUp => (failure, result.set_up) = self.call_hook(suite, Phase::SetUp, Some(name)),
+                TestStep::Test => (failure, result.duration) = self.call(suite, name, Vec::new(), Phase::Test),
+                TestStep::TearDown => return self.tear_down(suite, begin, &mut failures, result),
             }
 
             let has_passed = failure.is_none();
@@ -172,8 +173,14 @@ impl FileHost<'_> {
 
     /// Calls the hook `tear_down`, unless the cluster is to be kept. If the test has failed, the cluster is recorded
     /// before the hook changes it. Returns false if the hook fails, in which case that is added to `failures`.
-    fn tear_down(&self, begin: &TestStart, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
-        let has_failed = !failures.is_empty() || self.host.failures().count() > 0;
+    fn tear_down(
+        &self,
+        suite: SuiteId,
+        begin: &TestStart,
+        failures: &mut Vec<Failure>,
+        result: &mut TestResult,
+    ) -> bool {
+        let has_failed = !failures.is_empty() || self.test_host.failures().count() > 0;
         if has_failed {
             self.record_cluster(begin, failures.first(), result);
         }
@@ -182,7 +189,7 @@ impl FileHost<'_> {
         let is_last_attempt =
             result.attempts >= self.settings.retries || failures.iter().any(|failure| failure.error.stop.is_some());
         if has_failed && is_last_attempt && self.settings.keep {
-            if self.has_hook("tear_down") {
+            if self.has_hook(suite, "tear_down") {
                 result
                     .notes
                     .push("tear_down did not run: the cluster is kept".to_owned());
@@ -190,13 +197,13 @@ impl FileHost<'_> {
             return true;
         }
 
-        result.notes.extend(self.omitted_hook("tear_down"));
-        let (failure, duration) = self.call_hook(Phase::TearDown, Some(&result.name));
+        result.notes.extend(self.omitted_hook(suite, "tear_down"));
+        let (failure, duration) = self.call_hook(suite, Phase::TearDown, Some(&result.name));
         result.tear_down = duration;
 
         let Some(failure) = failure else { return true };
         if has_failed {
-            self.host.pause_at(Some(&failure), self.settings);
+            self.test_host.pause_at(Some(&failure), self.settings);
         } else {
             self.record_cluster(begin, Some(&failure), result);
         }
@@ -207,7 +214,7 @@ impl FileHost<'_> {
     /// Records the timeline, and writes it and a dump of the agency to files if the settings ask for that. A host that
     /// pauses at failures does so here.
     fn record_cluster(&self, begin: &TestStart, failure: Option<&Failure>, result: &mut TestResult) {
-        let host = &self.host;
+        let host = &self.test_host;
         let settings = self.settings;
 
         // Reading the agency takes time, so a simulation pauses first. Other servers would move on during the pause.
@@ -236,19 +243,19 @@ impl FileHost<'_> {
 
     fn record_timeline(&self, begin: &TestStart, failure: Option<&Failure>, result: &mut TestResult) {
         let location = failure.and_then(|failure| failure.error.location.as_ref());
-        let (timeline, notes) = begin.timeline(&self.host, location);
+        let (timeline, notes) = begin.timeline(&self.test_host, location);
         result.timeline = timeline;
         result.notes.extend(notes);
     }
 
-    /// Calls the file's hook for a phase, if there is one. Passes the test's name if the hook has a parameter.
-    pub(crate) fn call_hook(&self, phase: Phase, test: Option<&str>) -> (Option<Failure>, Duration) {
+    /// Calls the suite's hook for a phase, if there is one. Passes the test's name if the hook has a parameter.
+    pub(crate) fn call_hook(&self, suite: SuiteId, phase: Phase, test: Option<&str>) -> (Option<Failure>, Duration) {
         let name = phase.name();
-        if !self.has_hook(name) || self.omitted_hook(name).is_some() {
+        if !self.has_hook(suite, name) || self.omitted_hook(suite, name).is_some() {
             return (None, Duration::ZERO);
         }
 
-        let takes_name = match self.current_suite() {
+        let takes_name = match self.added_suite(suite) {
             Some(_) => true,
             None => self.script.function(name).is_some_and(|hook| hook.parameters == 1),
         };
@@ -256,42 +263,52 @@ impl FileHost<'_> {
             Some(test) if takes_name => vec![Dynamic::from(test.to_owned())],
             _ => Vec::new(),
         };
-        let (failure, duration) = self.call(name, arguments, phase);
+        let (failure, duration) = self.call(suite, name, arguments, phase);
 
         // The hooks of a single test pause when its timeline is recorded.
         if failure.is_some() && test.is_none() {
-            self.host.pause_at(failure.as_ref(), self.settings);
+            self.test_host.pause_at(failure.as_ref(), self.settings);
         }
         (failure, duration)
     }
 
-    fn has_hook(&self, name: &str) -> bool {
-        match self.current_suite() {
+    fn has_hook(&self, suite: SuiteId, name: &str) -> bool {
+        match self.added_suite(suite) {
             Some(suite) => suite.hooks.contains_key(name),
             None => self.script.function(name).is_some(),
         }
     }
 
     /// A note if `tear_down` or `tear_down_all` cannot run, because all tests have been ended.
-    pub(crate) fn omitted_hook(&self, hook: &str) -> Option<String> {
-        let has_ended = self.host.is_cancelled() || self.settings.has_ended();
+    pub(crate) fn omitted_hook(&self, suite: SuiteId, hook: &str) -> Option<String> {
+        let has_ended = self.test_host.is_cancelled() || self.settings.has_ended();
         let is_omitted = has_ended && hook.starts_with("tear_down");
-        if !is_omitted || !self.has_hook(hook) {
+        if !is_omitted || !self.has_hook(suite, hook) {
             return None;
         }
         Some(format!("{hook} did not run: all tests have been ended"))
     }
 
-    /// Calls a test or hook: a closure of the current suite if there is one of that name, or else a function of the
+    /// Calls a test or hook: a closure of the suite if there is one of that name, or else a function of the
     /// file. Returns its failure, if any, and its duration without the time spent paused in the debugger.
-    fn call(&self, function: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
-        let debugger = self.host.context().extension::<Debugger>();
+    fn call(
+        &self,
+        suite: SuiteId,
+        function: &str,
+        arguments: Vec<Dynamic>,
+        phase: Phase,
+    ) -> (Option<Failure>, Duration) {
+        let debugger = self.test_host.context().extension::<Debugger>();
         let begin = Instant::now();
         let paused_before = debugger.time_paused();
-        self.host.context().extension::<CurrentLine>().failed_locals.clear();
+        self.test_host
+            .context()
+            .extension::<CurrentLine>()
+            .failed_locals
+            .clear();
 
-        let closure = self.current_suite().and_then(|suite| closure_of(suite, function));
-        let caller = self.current_suite().and_then(|suite| suite.caller.as_ref());
+        let closure = self.added_suite(suite).and_then(|suite| closure_of(suite, function));
+        let caller = self.added_suite(suite).and_then(|suite| suite.caller.as_ref());
         let is_declared = closure.is_none() || self.script.runs_own_tests;
         let declared = if is_declared {
             self.script.function(function)
@@ -304,12 +321,12 @@ impl FileHost<'_> {
             (None, _) => TestCode::Function(function, arguments),
         };
 
-        let recorded_before = self.host.failures().count();
-        let error = match self.host.call(function, code, self.settings) {
+        let recorded_before = self.test_host.failures().count();
+        let error = match self.test_host.call(function, code, self.settings) {
             // jsunity and mocha ignore the value of a test.
             Ok(_) if phase != Phase::Test || self.script.is_ported => None,
             // A failed soft check returns false, which becomes the value of a test that ends with it.
-            Ok(value) if value.is_bool() && self.host.failures().count() > recorded_before => None,
+            Ok(value) if value.is_bool() && self.test_host.failures().count() > recorded_before => None,
             Ok(value) => false_passes::error_of(function, &value),
             Err(error) => Some(*error),
         };
@@ -320,7 +337,7 @@ impl FileHost<'_> {
         let failure = error.map(|mut error| {
             // An error without a location is shown at the declaration of the function.
             error.location = error.location.or_else(|| Some(declared?.location.clone()));
-            self.host.failure(phase, error, self.settings)
+            self.test_host.failure(phase, error, self.settings)
         });
         (failure, duration)
     }

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor, ServerWatch};
 use agencysh_natives::js::loader::PortHeader;
 use agencysh_natives::test::{SuiteCounts, TestSuite};
 use agencysh_natives::{ScriptOwner, end_scripts};
+use agencysh_runtime::NativeContext;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::Sources;
 use serde_json::Value;
@@ -18,7 +20,7 @@ use crate::{Failure, HostFactory, Phase, TestSettings, cluster_checks, crash_ana
 
 /// A host of a file, and the state of its cluster.
 pub(crate) struct FileHost<'a> {
-    pub(crate) host: TestHost,
+    pub(crate) test_host: TestHost,
     pub(crate) path: &'a Path,
     pub(crate) script: &'a TestScript,
     pub(crate) settings: &'a TestSettings,
@@ -26,11 +28,18 @@ pub(crate) struct FileHost<'a> {
     pub(super) suites: Vec<TestSuite>,
     /// The names of the tests in `suites`.
     pub(super) added_names: HashSet<String>,
-    /// Index of the running suite; `None` while the file's own test functions run.
-    pub(super) suite_index: Option<usize>,
     /// Set after a timeout or a crash.
     pub(super) is_unusable: bool,
     pub(crate) cluster: ClusterRecord,
+}
+
+/// Identifies a group of tests with the same hooks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SuiteId {
+    /// The tests and hooks that are functions of the file.
+    FileFunctions,
+    /// An index into the suites that the file has added.
+    Added(usize),
 }
 
 /// The runner's observations of a cluster while one file uses it.
@@ -95,12 +104,26 @@ impl ClusterRecord {
 }
 
 impl FileHost<'_> {
+    pub(super) fn context(&self) -> &Arc<NativeContext> {
+        self.test_host.context()
+    }
+
+    /// Returns the output and log messages since the last call.
+    pub(super) fn take_output(&self) -> String {
+        self.test_host.take_output()
+    }
+
+    /// See [`crate::host::ScriptHost::end_test_interrupt`].
+    pub(super) fn end_test_interrupt(&self) {
+        self.test_host.end_test_interrupt();
+    }
+
     /// Runs the file's statements. Whenever they wait for a suite, adds that suite and calls `run_suite`.
     pub(super) fn load(
         &mut self,
         mut run_suite: impl FnMut(&mut Self) -> Option<SuiteCounts>,
     ) -> Result<(), Box<Failure>> {
-        let host = self.host.clone();
+        let host = self.test_host.clone();
         let loaded = host.load(None, self.path, self.script, self.settings, |suite| {
             self.add_suite(suite);
             run_suite(self)
@@ -141,7 +164,7 @@ impl FileHost<'_> {
 
     /// Errors for the scripts in use, modules included, whose JavaScript has changed since their translation.
     pub(super) fn outdated_translations(&self) -> Vec<ScriptError> {
-        let sources = self.host.context().extension::<Sources>();
+        let sources = self.test_host.context().extension::<Sources>();
         let mut errors = Vec::new();
         for name in sources.names() {
             let script = Path::new(&name);
@@ -155,21 +178,30 @@ impl FileHost<'_> {
         errors
     }
 
-    /// The suite that contains a test; `None` if the test is a function of the file.
-    pub(super) fn suite_of(&self, test: &str) -> Option<usize> {
-        self.suites
-            .iter()
-            .position(|suite| suite.tests.iter().any(|(name, _)| name == test))
+    /// Returns the suite that contains a test.
+    pub(crate) fn suite_of(&self, test: &str) -> SuiteId {
+        let has_test = |suite: &TestSuite| suite.tests.iter().any(|(name, _)| name == test);
+        match self.suites.iter().position(has_test) {
+            Some(index) => SuiteId::Added(index),
+            None => SuiteId::FileFunctions,
+        }
     }
 
-    pub(crate) fn current_suite(&self) -> Option<&TestSuite> {
-        self.suites.get(self.suite_index?)
+    /// Returns the closures of a suite; `None` if it consists of the file's functions.
+    pub(crate) fn added_suite(&self, suite: SuiteId) -> Option<&TestSuite> {
+        match suite {
+            SuiteId::FileFunctions => None,
+            SuiteId::Added(index) => self.suites.get(index),
+        }
     }
 
     /// Returns a failure for each crash and sanitizer error since the last call.
     pub(crate) fn new_incidents(&mut self) -> Vec<Failure> {
-        let interrupted = || self.host.is_cancelled() || self.settings.has_ended();
-        let incidents = self.cluster.monitor.new_incidents(&self.host.clusters(), &interrupted);
+        let interrupted = || self.test_host.is_cancelled() || self.settings.has_ended();
+        let incidents = self
+            .cluster
+            .monitor
+            .new_incidents(&self.test_host.clusters(), &interrupted);
         self.cluster.has_crashed |= incidents.iter().any(|incident| incident.kind == IncidentKind::Crash);
         incidents.into_iter().map(crash_analysis::failure).collect()
     }
@@ -177,7 +209,7 @@ impl FileHost<'_> {
     /// Returns a failure for each attached server that `check` finds to be gone.
     pub(crate) fn lost_servers(&mut self, check: fn(&mut ServerWatch) -> Vec<String>) -> Vec<Failure> {
         // Ctrl-C also reaches the servers of a harness.
-        if self.host.is_cancelled() || self.settings.has_ended() {
+        if self.test_host.is_cancelled() || self.settings.has_ended() {
             return Vec::new();
         }
         let lost = self.cluster.watch.as_mut().map(check).unwrap_or_default();
@@ -188,7 +220,7 @@ impl FileHost<'_> {
 
     /// Ends the second clients of a test or of the file. Returns their failures, and notes those that were running.
     pub(crate) fn end_scripts(&self, owner: ScriptOwner, notes: &mut Vec<String>) -> Vec<Failure> {
-        let ended = end_scripts(self.host.context(), owner);
+        let ended = end_scripts(self.test_host.context(), owner);
         for script in ended.unfinished {
             notes.push(format!("{script} was still running, and has been ended"));
         }
@@ -196,9 +228,14 @@ impl FileHost<'_> {
         failures.map(|error| Failure::new(Phase::Check, error.into())).collect()
     }
 
+    /// Records the state of the cluster with which the first test of a suite is compared.
+    pub(super) fn record_state_before_tests(&mut self) {
+        self.cluster.state_before_test = cluster_checks::take_snapshot(&self.test_host);
+    }
+
     /// Notes the objects that have appeared during a test, so that a failure can name that test.
     pub(super) fn record_new_objects(&mut self, test: &str) {
-        let now = cluster_checks::take_snapshot(&self.host);
+        let now = cluster_checks::take_snapshot(&self.test_host);
         if let (Some(last), Some(now)) = (&self.cluster.state_before_test, &now) {
             for object in now.added_since(last).objects() {
                 self.cluster

@@ -9,7 +9,6 @@ use agencysh_natives::{ScriptOwner, kill_children, with_causes};
 
 use super::{FileHost, FileRun};
 use crate::isolation::StateSnapshot;
-use crate::test_host::TestHost;
 use crate::{Failure, cluster_checks, crash_analysis, healing};
 
 /// Why the remaining tests are skipped after a failure if [`crate::TestSettings::keep`] is set.
@@ -20,7 +19,7 @@ fn has_new_faults(host: &FileHost<'_>) -> bool {
     let Some(before) = &host.cluster.state_before_file else {
         return false;
     };
-    cluster_checks::take_snapshot(&host.host).is_none_or(|now| now.faults != before.faults)
+    cluster_checks::take_snapshot(&host.test_host).is_none_or(|now| now.faults != before.faults)
 }
 
 impl FileRun<'_> {
@@ -29,10 +28,10 @@ impl FileRun<'_> {
         self.report_other_processes(host);
         let left_behind = self.check_leftovers(host);
         self.result.failures.extend(left_behind);
-        self.result.output += &host.host.take_output();
+        self.result.output += &host.take_output();
 
         if !self.result.failures.is_empty() {
-            self.keep_cluster(&host.host);
+            self.keep_cluster_if_requested(host);
         }
         self.undo_faults(host);
         if self.runner.hosts.shares_servers() {
@@ -44,9 +43,9 @@ impl FileRun<'_> {
         if host.cluster.tree_before_file.is_some()
             && !host.is_unusable
             && !self.is_kept
-            && host.cluster.tree_before_file == cluster_checks::agency_tree(&host.host)
+            && host.cluster.tree_before_file == cluster_checks::agency_tree(&host.test_host)
         {
-            host.host.offer_cluster();
+            host.test_host.offer_cluster();
             is_needed = true;
         }
         self.stop_servers(host, is_needed);
@@ -77,7 +76,7 @@ impl FileRun<'_> {
             self.result.notes.push(note.to_owned());
             return;
         };
-        let note = match healing::end_faults(&host.host, &before.faults) {
+        let note = match healing::end_faults(&host.test_host, &before.faults) {
             Ok((_, actions)) if actions.is_empty() => return,
             Ok((_, actions)) => format!("during cleanup, the runner {}", actions.join(", ")),
             Err(error) => format!("the runner could not undo all faults: {}", with_causes(&error)),
@@ -92,8 +91,8 @@ impl FileRun<'_> {
             return;
         }
 
-        let needed = if is_needed { host.host.cluster() } else { None };
-        for cluster in &host.host.clusters() {
+        let needed = if is_needed { host.test_host.cluster() } else { None };
+        for cluster in &host.test_host.clusters() {
             if needed.as_ref() != Some(cluster) {
                 let notes = crash_analysis::stop_servers(cluster, !host.is_unusable);
                 self.result.notes.extend(notes);
@@ -105,7 +104,7 @@ impl FileRun<'_> {
     }
 
     /// Ends the file and leaves its servers as they are, if the settings ask for it.
-    pub(super) fn keep_cluster(&mut self, host: &TestHost) {
+    pub(super) fn keep_cluster_if_requested(&mut self, host: &FileHost<'_>) {
         if !self.runner.settings.keep || self.is_kept || self.runner.interruption().is_some() {
             return;
         }
@@ -114,7 +113,7 @@ impl FileRun<'_> {
         if self.runner.hosts.shares_servers() {
             self.runner.give_up_cluster(CLUSTER_KEPT.to_owned());
         } else {
-            self.result.kept = host.keep_cluster();
+            self.result.kept = host.test_host.keep_cluster();
         }
     }
 
@@ -136,13 +135,13 @@ impl FileRun<'_> {
         let can_compare = !host.cluster.has_crashed && !self.is_kept && self.runner.interruption().is_none();
         let mut remaining = match &host.cluster.state_before_file {
             Some(before) if checks_cluster && can_compare => {
-                cluster_checks::remaining_objects(&host.host, before, &skipped_checks)
+                cluster_checks::remaining_objects(&host.test_host, before, &skipped_checks)
             }
             _ => StateSnapshot::default(),
         };
 
         // Child processes are not stopped with the cluster.
-        for child in kill_children(host.host.context()) {
+        for child in kill_children(host.context()) {
             remaining.add("processes", format!("the child {child}"));
         }
 

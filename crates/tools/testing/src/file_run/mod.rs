@@ -33,7 +33,7 @@ use crate::test_host::TestHost;
 use crate::{Failure, FileResult, Observer, Phase};
 use finish::CLUSTER_KEPT;
 
-pub(crate) use file_host::FileHost;
+pub(crate) use file_host::{FileHost, SuiteId};
 pub(crate) use verdicts::{panicked_file, skipped_file};
 
 /// Skip reason of tests that [`Observer::should_run`] rejects.
@@ -61,7 +61,7 @@ pub(crate) struct FileRun<'a> {
     result: FileResult,
     /// Set once the servers have to stay as they are.
     is_kept: bool,
-    /// The unsupported features used by the file's statements so far, and by `set_up_all` of the running suite.
+    /// The unsupported features used by the file's statements so far.
     unsupported: BTreeSet<String>,
     /// The result of the phase `getOptions`.
     options: FileOptions,
@@ -160,7 +160,7 @@ impl<'a> FileRun<'a> {
     fn list_added_tests(&mut self, script: &'a TestScript) -> Result<Vec<String>, Box<Failure>> {
         let mut host = self.create_host(script)?;
         let loaded = host.load(|_| Some(SuiteCounts::default()));
-        kill_children(host.host.context());
+        kill_children(host.context());
         loaded?;
         self.report_if_empty(&host);
         Ok(self.added_tests(script, &host.suites))
@@ -186,7 +186,7 @@ impl<'a> FileRun<'a> {
             Ok(host) => host,
             Err(failure) => {
                 self.result.skip_reason = skip_reason(&failure);
-                self.end_all(&tests, &failure);
+                self.end_tests_outside_suite(&tests, &failure);
                 return Vec::new();
             }
         };
@@ -219,7 +219,7 @@ impl<'a> FileRun<'a> {
                 self.end_after_load(&host, &std::mem::take(&mut tests), &failure);
                 if awaited == 0 {
                     self.report_other_processes(&mut host);
-                    kill_children(host.host.context());
+                    kill_children(host.context());
                     self.undo_faults(&host);
                     return Vec::new();
                 }
@@ -247,7 +247,7 @@ impl<'a> FileRun<'a> {
             if known_suites.is_some_and(|known| awaited >= known) {
                 tests.extend(self.added_tests(script, &host.suites[awaited..]));
             }
-            let counts = self.run_awaited_suite(host, awaited, tests);
+            let counts = self.run_awaited_suite(host, SuiteId::Added(awaited), tests);
             awaited += 1;
             suites_duration += begin.elapsed();
 
@@ -258,7 +258,7 @@ impl<'a> FileRun<'a> {
             Some(counts)
         });
         self.result.start += begin.elapsed().saturating_sub(suites_duration);
-        self.note_unsupported(&host.host, loaded.as_ref().err().map(Box::as_ref));
+        self.note_unsupported(host, loaded.as_ref().err().map(Box::as_ref));
         LoadOutcome { loaded, awaited }
     }
 
@@ -270,7 +270,7 @@ impl<'a> FileRun<'a> {
         // A file may have been loaded only to find out that it has none of the selected tests.
         let is_filtered_out = self.file.is_filtered() && self.result.tests.is_empty();
         if remaining.is_empty() && !is_filtered_out {
-            self.report_remaining_unsupported(Phase::Load, &BTreeSet::new());
+            self.report_remaining_unsupported();
         }
         self.finish_host(host);
         remaining.to_vec()
@@ -318,9 +318,9 @@ impl<'a> FileRun<'a> {
                 .result
                 .notes
                 .push(format!("the rest of the file is skipped: {reason}")),
-            None => self.keep_cluster(&host.host),
+            None => self.keep_cluster_if_requested(host),
         }
-        self.end_all(tests, failure);
+        self.end_tests_outside_suite(tests, failure);
     }
 
     /// The reason why no further test of this file may start, if there is one.

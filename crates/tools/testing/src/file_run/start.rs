@@ -38,13 +38,12 @@ impl<'a> FileRun<'a> {
 
         let cluster = ClusterRecord::start(&host, script, self.runner.hosts, settings);
         Ok(FileHost {
-            host,
+            test_host: host,
             path: &self.file.path,
             script,
             settings,
             suites: Vec::new(),
             added_names: HashSet::new(),
-            suite_index: None,
             is_unusable: false,
             cluster,
         })
@@ -131,23 +130,23 @@ impl<'a> FileRun<'a> {
             return Ok(host);
         }
 
-        let result = protocols::run_setup(&host.host, host.path, host.script, &self.options, host.settings);
+        let result = protocols::run_setup(&host.test_host, host.path, host.script, &self.options, host.settings);
         let failure = result
             .err()
-            .map(|error| host.host.failure(Phase::Load, *error, host.settings));
-        self.note_unsupported(&host.host, failure.as_ref());
-        self.result.output += &host.host.take_output();
+            .map(|error| host.test_host.failure(Phase::Load, *error, host.settings));
+        self.note_unsupported(&host, failure.as_ref());
+        self.result.output += &host.take_output();
         if let Some(failure) = failure {
             if failure.error.kind != SKIPPED_KIND {
-                self.keep_cluster(&host.host);
+                self.keep_cluster_if_requested(&host);
             }
             return Err(failure.into());
         }
 
         // The data written in this phase is meant to stay, and the phase may end with a crash.
-        host.cluster.state_before_file = cluster_checks::take_snapshot(&host.host);
+        host.cluster.state_before_file = cluster_checks::take_snapshot(&host.test_host);
         host.cluster.tree_before_file = None;
-        host.cluster.monitor.ignore_past(&host.host.clusters());
+        host.cluster.monitor.ignore_past(&host.test_host.clusters());
         Ok(host)
     }
 }

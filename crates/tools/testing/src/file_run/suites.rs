@@ -1,20 +1,31 @@
 //! Runs the tests of a loaded file, suite by suite.
 //!
-//! `sequence::run_suite` decides the order of hooks and tests, and calls back into `SuiteRun` for each step. The file's
-//! own test functions are treated as one more suite, which has no index.
+//! A *suite* is a group of tests with the same hooks. The file's own test functions are one, and the file may add more.
+//! `sequence::run_suite` decides the order of hooks and tests, and calls back into a [`SuiteRun`] for each step.
+//!
+//! A failed test affects the tests after it in one of three ways:
+//!
+//! * Usually its faults are undone, and the next test runs in the same *host*, that is, script engine and servers.
+//! * If the user has asked to *keep* the cluster as it was at a failure, all further tests and hooks are skipped.
+//! * After a timeout, or if the cluster does not recover, the host is *unusable*. The suite ends with `tear_down_all`,
+//!   and the remaining tests go back to the caller, which loads the file again in a new host.
+//!
+//! Code that has asked for a feature that the emulator lacks counts as *unsupported* instead of passed or failed. A
+//! suite inherits such features from the file's statements, and a test inherits them from its suite.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use agencysh_natives::test::{SuiteCounts, sequence};
 use agencysh_runtime::random::with_named_stream;
 
-use super::{FileHost, FileRun, NOT_REQUESTED};
+use super::{FileHost, FileRun, NOT_REQUESTED, SuiteId};
 use crate::test_execution::skip_reason;
-use crate::{Failure, Phase, TestEvent, TestResult, Verdict, cluster_checks};
+use crate::{Failure, Phase, TestEvent, TestResult, Verdict};
 
 impl<'a> FileRun<'a> {
-    /// Runs tests, suite by suite, until the host can no longer be used. Returns the remaining ones.
+    /// Runs tests, suite by suite, until the host is unusable. Returns the remaining ones.
     pub(super) fn run_suites<'t>(&mut self, host: &mut FileHost<'a>, mut remaining: &'t [String]) -> &'t [String] {
         while !host.is_unusable
             && let Some(first) = remaining.first()
@@ -25,47 +36,52 @@ impl<'a> FileRun<'a> {
             }
 
             // Consecutive tests of one suite share its `set_up_all` and `tear_down_all`.
-            host.suite_index = host.suite_of(first);
-            let end = remaining
-                .iter()
-                .position(|test| host.suite_of(test) != host.suite_index);
-            let tests = &remaining[..end.unwrap_or(remaining.len())];
-
-            // Unsupported features that the suite's hooks use must not affect later suites, so the set is restored.
-            self.note_unsupported(&host.host, None);
-            let outside_suite = self.unsupported.clone();
-            // The random numbers of a suite must not depend on which other suites are selected.
-            let stream = format!("suite {}", host.suite_index.map_or(0, |index| index + 1));
-            let run = Arc::clone(host.host.context());
-            let mut suite = SuiteRun {
-                file: &mut *self,
-                host: &mut *host,
-                tests,
-            };
-            let count = with_named_stream(&run, &stream, || sequence::run_suite(&mut suite, tests.len()));
-            self.unsupported = outside_suite;
-            remaining = &remaining[count..];
+            let suite = host.suite_of(first);
+            let length = remaining.iter().take_while(|test| host.suite_of(test) == suite).count();
+            let ended = self.run_suite(host, suite, &remaining[..length]);
+            remaining = &remaining[ended..];
         }
         remaining
     }
 
-    /// Runs the `tests` in the suite that the file is waiting for, and removes the finished tests from the list.
+    /// Runs `tests` between the hooks of their suite. Returns how many have ended before the host became unusable.
+    fn run_suite(&mut self, host: &mut FileHost<'a>, id: SuiteId, tests: &[String]) -> usize {
+        // The features that have been requested up to here belong to the file, and not to this suite.
+        self.note_unsupported(host, None);
+
+        // Each suite has its own stream of random numbers, so that they do not depend on which others are selected.
+        let stream = match id {
+            SuiteId::FileFunctions => "suite 0".to_owned(),
+            SuiteId::Added(index) => format!("suite {}", index + 1),
+        };
+        let context = Arc::clone(host.context());
+
+        let unsupported = self.unsupported.clone();
+        let mut suite = SuiteRun {
+            file: self,
+            host,
+            id,
+            tests,
+            unsupported,
+        };
+        with_named_stream(&context, &stream, || sequence::run_suite(&mut suite, tests.len()))
+    }
+
+    /// Runs those of `tests` that are in the suite for which the file's statements are waiting, and removes the ones
+    /// that have ended from the list. The statements get the returned counts.
     pub(super) fn run_awaited_suite(
         &mut self,
         host: &mut FileHost<'a>,
-        suite: usize,
+        suite: SuiteId,
         tests: &mut Vec<String>,
     ) -> SuiteCounts {
-        let own: Vec<String> = tests
-            .extract_if(.., |test| host.suite_of(test) == Some(suite))
-            .collect();
-        let first = self.result.tests.len();
-        // If the host becomes unusable, the tests that have not run go back into the list for the next one.
-        let not_run = self.run_suites(host, &own);
+        let of_suite: Vec<String> = tests.extract_if(.., |test| host.suite_of(test) == suite).collect();
+        let first_result = self.result.tests.len();
+        let not_run = self.run_suites(host, &of_suite);
         tests.extend_from_slice(not_run);
 
         let mut counts = SuiteCounts::default();
-        for test in &self.result.tests[first..] {
+        for test in &self.result.tests[first_result..] {
             if matches!(test.verdict, Verdict::Passed | Verdict::Flaky) {
                 counts.passed += 1;
             }
@@ -75,86 +91,59 @@ impl<'a> FileRun<'a> {
         }
         counts
     }
-
-    /// Runs one test. Returns whether the host can be used for another one.
-    fn run_test(&mut self, host: &mut FileHost<'_>, name: &str) -> bool {
-        if let Some(reason) = self.skip_reason() {
-            self.report(TestResult::skipped(name, &reason));
-            return true;
-        }
-        if !self.observer.should_run(&self.name, name) {
-            self.report(TestResult::skipped(name, NOT_REQUESTED));
-            return true;
-        }
-
-        self.observer.on_event(TestEvent::TestBegan {
-            file: &self.name,
-            test: name,
-        });
-        let mut result = host.run_test(name, &self.unsupported);
-
-        let mut is_usable = !result.timed_out();
-        if result.ended_with_failure() {
-            self.keep_cluster(&host.host);
-            is_usable = self.is_kept || self.recover(host, &mut result);
-        }
-        if is_usable && !self.is_kept {
-            host.record_new_objects(name);
-        }
-        self.report(result);
-        host.host.end_test_interrupt();
-        is_usable
-    }
-
-    /// Undoes the faults of a failed test. Returns whether the host can be used for another one.
-    fn recover(&self, host: &FileHost<'_>, result: &mut TestResult) -> bool {
-        let is_shared = self.runner.hosts.shares_servers();
-        // A new host gets a new cluster, unless the cluster is shared.
-        if !is_shared && (result.timed_out() || host.cluster.has_crashed) {
-            return false;
-        }
-
-        // After an interruption no other test follows, and `undo_faults` does what is left to do.
-        let is_healed = self.runner.interruption().is_some() || host.heal(result);
-        if is_shared && !is_healed {
-            let test = &result.name;
-            self.runner
-                .give_up_cluster(format!("{}::{test} left the cluster unusable", self.name));
-        }
-        is_healed && !result.timed_out()
-    }
 }
 
-/// A run of tests that share the same hooks.
+/// The run of one suite in one host.
 struct SuiteRun<'r, 'a> {
+    /// Collects the results.
     file: &'r mut FileRun<'a>,
+    /// Calls the hooks and tests.
     host: &'r mut FileHost<'a>,
+    id: SuiteId,
     tests: &'r [String],
+    /// The unsupported features of the file and of this suite's hooks. As a copy, it does not affect later suites.
+    unsupported: BTreeSet<String>,
 }
 
 impl sequence::Suite for SuiteRun<'_, '_> {
     type Failure = Failure;
 
     fn set_up_all(&mut self) -> Option<Failure> {
-        let (failure, duration) = self.host.call_hook(Phase::SetUpAll, None);
+        let (failure, duration) = self.host.call_hook(self.id, Phase::SetUpAll, None);
         self.file.result.set_up_all += duration;
-        self.file.note_unsupported(&self.host.host, failure.as_ref());
-        self.file.result.output += &self.host.host.take_output();
+
+        let features = self.file.take_unsupported(self.host, failure.as_ref());
+        self.unsupported.extend(features);
+        self.file.result.output += &self.host.take_output();
         if failure.is_none() {
-            self.host.cluster.state_before_test = cluster_checks::take_snapshot(&self.host.host);
+            self.host.record_state_before_tests();
         }
         failure
     }
 
     fn end_all(&mut self, failure: Failure) {
-        self.file.end_all(self.tests, &failure);
+        self.file.end_tests(self.tests, &failure, &self.unsupported);
         if skip_reason(&failure).is_none() {
-            self.file.keep_cluster(&self.host.host);
+            self.file.keep_cluster_if_requested(self.host);
         }
     }
 
     fn run_test(&mut self, index: usize) -> ControlFlow<()> {
-        self.host.is_unusable = !self.file.run_test(self.host, &self.tests[index]);
+        let name = &self.tests[index];
+        if let Some(reason) = self.reason_to_skip(name) {
+            self.file.report(TestResult::skipped(name, &reason));
+            return ControlFlow::Continue(());
+        }
+
+        self.file.observer.on_event(TestEvent::TestBegan {
+            file: &self.file.name,
+            test: name,
+        });
+        let mut result = self.host.run_test(name, &self.unsupported);
+        self.prepare_next_test(&mut result);
+        self.file.report(result);
+        self.host.end_test_interrupt();
+
         if self.host.is_unusable {
             ControlFlow::Break(())
         } else {
@@ -167,21 +156,77 @@ impl sequence::Suite for SuiteRun<'_, '_> {
             return;
         }
 
-        self.file.result.notes.extend(self.host.omitted_hook("tear_down_all"));
-        let (failure, duration) = self.host.call_hook(Phase::TearDownAll, None);
+        let phase = Phase::TearDownAll;
+        let note = self.host.omitted_hook(self.id, phase.name());
+        self.file.result.notes.extend(note);
+        let (failure, duration) = self.host.call_hook(self.id, phase, None);
         self.file.result.tear_down_all += duration;
 
-        let earlier = self.file.unsupported.clone();
-        self.file.note_unsupported(&self.host.host, failure.as_ref());
-        let Some(failure) = failure else {
-            return self.file.report_remaining_unsupported(Phase::TearDownAll, &earlier);
-        };
+        // No test follows that could inherit the hook's features, so the hook gets a result of its own for new ones.
+        let features = self.file.take_unsupported(self.host, failure.as_ref());
+        let has_new_features = features
+            .iter()
+            .any(|feature| !self.unsupported.contains(feature) && !self.file.is_reported(feature));
+        self.unsupported.extend(features);
 
-        if self.file.unsupported.is_empty() {
-            self.file.result.failures.push(failure);
-        } else {
-            self.file.report_unsupported_phase(Phase::TearDownAll, Some(&failure));
+        if let Some(failure) = failure {
+            if self.unsupported.is_empty() {
+                self.file.result.failures.push(failure);
+            } else {
+                self.file
+                    .report_unsupported_phase(phase, Some(&failure), &self.unsupported);
+            }
+            self.file.keep_cluster_if_requested(self.host);
+        } else if has_new_features {
+            self.file.report_unsupported_phase(phase, None, &self.unsupported);
         }
-        self.file.keep_cluster(&self.host.host);
+    }
+}
+
+impl SuiteRun<'_, '_> {
+    fn reason_to_skip(&self, test: &str) -> Option<String> {
+        if let Some(reason) = self.file.skip_reason() {
+            return Some(reason);
+        }
+        if !self.file.observer.should_run(&self.file.name, test) {
+            return Some(NOT_REQUESTED.to_owned());
+        }
+        None
+    }
+
+    /// Records the state in which the next test starts. After a failure, the cluster has to recover first, unless it
+    /// is kept. If it does not, the host is marked as unusable.
+    fn prepare_next_test(&mut self, result: &mut TestResult) {
+        if result.ended_with_failure() {
+            self.file.keep_cluster_if_requested(self.host);
+            if self.file.is_kept {
+                return;
+            }
+            if !self.recover(result) {
+                self.host.is_unusable = true;
+                return;
+            }
+        }
+        self.host.record_new_objects(&result.name);
+    }
+
+    /// Undoes the faults of a failed test. Returns whether the host can be used for another one.
+    fn recover(&self, result: &mut TestResult) -> bool {
+        let runner = self.file.runner;
+        let is_shared = runner.hosts.shares_servers();
+        // A new host gets a new cluster, so this one is worth healing only if other hosts share it.
+        if !is_shared && (result.timed_out() || self.host.cluster.has_crashed) {
+            return false;
+        }
+
+        // After an interruption no other test follows, and the remaining faults are undone at the end of the file.
+        let is_healed = runner.interruption().is_some() || self.host.heal(result);
+        if is_shared && !is_healed {
+            let test = &result.name;
+            runner.give_up_cluster(format!("{}::{test} left the cluster unusable", self.file.name));
+        }
+
+        // After a timeout, parts of the test may still be running in this host.
+        is_healed && !result.timed_out()
     }
 }

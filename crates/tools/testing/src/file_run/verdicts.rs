@@ -10,22 +10,27 @@ use agencysh_natives::FailureNotes;
 use agencysh_natives::cluster::Clusters;
 use agencysh_runtime::script::ScriptError;
 
-use super::FileRun;
+use super::{FileHost, FileRun};
 use crate::runner::TestFile;
 use crate::test_execution::{skip_reason, unsupported_after_failure};
-use crate::test_host::TestHost;
 use crate::{Failure, FileResult, Phase, TestEvent, TestResult, Verdict};
 
 impl FileRun<'_> {
-    /// Skips all tests if the script has requested it, and fails them otherwise. If the emulator may have caused the
-    /// skip or failure, the tests count as unsupported instead.
-    pub(super) fn end_all(&mut self, tests: &[String], failure: &Failure) {
-        if !self.unsupported.is_empty() {
+    /// [`Self::end_tests`] after a failure outside of any suite.
+    pub(super) fn end_tests_outside_suite(&mut self, tests: &[String], failure: &Failure) {
+        let unsupported = self.unsupported.clone();
+        self.end_tests(tests, failure, &unsupported);
+    }
+
+    /// Skips the tests if the script has requested it, and fails them otherwise. If the lack of `unsupported` features
+    /// may have caused the skip or failure, the tests count as unsupported instead.
+    pub(super) fn end_tests(&mut self, tests: &[String], failure: &Failure, unsupported: &BTreeSet<String>) {
+        if !unsupported.is_empty() {
             for name in tests {
-                self.report(self.unsupported_result(name, Some(failure)));
+                self.report(unsupported_result(name, Some(failure), unsupported));
             }
             if tests.is_empty() {
-                self.report_unsupported_phase(failure.phase, Some(failure));
+                self.report_unsupported_phase(failure.phase, Some(failure), unsupported);
             }
             self.result.skip_reason = None;
         } else if let Some(reason) = skip_reason(failure) {
@@ -38,9 +43,15 @@ impl FileRun<'_> {
         }
     }
 
-    /// Records the unsupported features that were requested since the last test or hook, unless they came after the
+    /// Adds the result of [`Self::take_unsupported`] to the features of the file's statements.
+    pub(super) fn note_unsupported(&mut self, host: &FileHost<'_>, failure: Option<&Failure>) {
+        let features = self.take_unsupported(host, failure);
+        self.unsupported.extend(features);
+    }
+
+    /// Returns the unsupported features that were requested since the last test or hook, unless they came after the
     /// `failure` with which that code has ended. A failure also gets the notes that the code has added.
-    pub(super) fn note_unsupported(&mut self, host: &TestHost, failure: Option<&Failure>) {
+    pub(super) fn take_unsupported(&mut self, host: &FileHost<'_>, failure: Option<&Failure>) -> Vec<String> {
         if failure.is_some() {
             self.result.notes.extend(FailureNotes::take(host.context()));
         }
@@ -48,33 +59,33 @@ impl FileRun<'_> {
         let features = Clusters::take_unsupported(host.context());
         if failure.is_some_and(|failure| failure.precedes_unsupported) {
             self.result.notes.extend(unsupported_after_failure(features));
-        } else {
-            self.unsupported.extend(features);
+            return Vec::new();
+        }
+        features
+    }
+
+    /// Returns whether the result of a test or phase names this unsupported feature.
+    pub(super) fn is_reported(&self, feature: &str) -> bool {
+        let mut features = self.result.results().flat_map(|result| &result.unsupported);
+        features.any(|reported| reported == feature)
+    }
+
+    /// Reports the load as unsupported if the file's statements have needed a feature that no result names.
+    pub(super) fn report_remaining_unsupported(&mut self) {
+        if !self.unsupported.iter().all(|feature| self.is_reported(feature)) {
+            let unsupported = self.unsupported.clone();
+            self.report_unsupported_phase(Phase::Load, None, &unsupported);
         }
     }
 
-    /// Reports a phase as unsupported if it needed a feature that is neither in any result nor in `earlier`.
-    pub(super) fn report_remaining_unsupported(&mut self, phase: Phase, earlier: &BTreeSet<String>) {
-        let is_reported = |feature| self.result.results().any(|result| result.unsupported.contains(feature));
-        if !self.unsupported.difference(earlier).all(is_reported) {
-            self.report_unsupported_phase(phase, None);
-        }
-    }
-
-    pub(super) fn report_unsupported_phase(&mut self, phase: Phase, failure: Option<&Failure>) {
-        let result = self.unsupported_result(phase.name(), failure);
+    pub(super) fn report_unsupported_phase(
+        &mut self,
+        phase: Phase,
+        failure: Option<&Failure>,
+        features: &BTreeSet<String>,
+    ) {
+        let result = unsupported_result(phase.name(), failure, features);
         self.result.unsupported_phases.push(result);
-    }
-
-    /// Builds the result of a test or phase from the features recorded so far, keeping its failure or skip as a detail.
-    fn unsupported_result(&self, name: &str, failure: Option<&Failure>) -> TestResult {
-        let mut result = TestResult::new(name, Verdict::Unsupported);
-        result.unsupported.extend(self.unsupported.iter().cloned());
-        match failure.and_then(skip_reason) {
-            Some(reason) => result.notes.push(format!("it was skipped: {reason}")),
-            None => result.failures.extend(failure.cloned()),
-        }
-        result
     }
 
     pub(super) fn skip_all(&mut self, tests: &[String], reason: &str) {
@@ -96,6 +107,17 @@ impl FileRun<'_> {
         });
         self.result.tests.push(result);
     }
+}
+
+/// Builds the result of a test or phase that has needed these features, keeping its failure or skip as a detail.
+fn unsupported_result(name: &str, failure: Option<&Failure>, features: &BTreeSet<String>) -> TestResult {
+    let mut result = TestResult::new(name, Verdict::Unsupported);
+    result.unsupported.extend(features.iter().cloned());
+    match failure.and_then(skip_reason) {
+        Some(reason) => result.notes.push(format!("it was skipped: {reason}")),
+        None => result.failures.extend(failure.cloned()),
+    }
+    result
 }
 
 /// Result of a file that does not run.
