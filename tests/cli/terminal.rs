@@ -7,6 +7,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::{Duration, Instant};
 
 use nix::pty::openpty;
+use nix::sys::termios::{LocalFlags, tcgetattr};
 
 use crate::support::Background;
 
@@ -62,6 +63,11 @@ impl Terminal {
     pub(crate) fn send_control(&mut self, letter: char) {
         // A control character is the low five bits of its letter.
         self.input.write_all(&[letter as u8 & 0x1f]).unwrap();
+    }
+
+    /// Returns whether the terminal shows what is typed.
+    pub(crate) fn echoes(&self) -> bool {
+        tcgetattr(&self.input).unwrap().local_flags.contains(LocalFlags::ECHO)
     }
 
     /// Waits until `text` appears, and returns the output before it.

@@ -1,31 +1,26 @@
 //! The prompt for a password.
 
-use std::io::{BufRead, BufReader, IsTerminal, Write};
+use std::io::IsTerminal;
 
-use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
+use nix::sys::termios::{FlushArg, tcflush};
 
-/// Asks for the password of a user; `None` without a terminal.
+/// Asks for the password of a user. Returns `None` without a terminal, and if the user gives no answer.
+///
+/// Control characters are not part of the answer, so a password that contains a tab needs `--password-file`.
 pub(super) fn read_password(user: &str) -> Option<String> {
-    let terminal = std::fs::File::options().read(true).write(true).open("/dev/tty").ok()?;
+    // `rpassword` opens `/dev/tty`, so it would also ask in a pipeline.
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return None;
     }
 
-    let settings = tcgetattr(&terminal).ok()?;
-    let mut hidden = settings.clone();
-    hidden.local_flags.remove(LocalFlags::ECHO);
-    hidden.local_flags.insert(LocalFlags::ECHONL);
+    // Earlier input must not be sent as the password, and a password that is typed twice must not reach the shell.
+    discard_pending_input();
+    let password = rpassword::prompt_password(format!("password of {user}: "));
+    discard_pending_input();
+    password.ok()
+}
 
-    // The password can still be entered if the prompt cannot be written.
-    let _ = write!(&terminal, "password of {user}: ");
-    tcsetattr(&terminal, SetArg::TCSAFLUSH, &hidden).ok()?;
-    let mut line = String::new();
-    let read = BufReader::new(&terminal).read_line(&mut line);
-
-    // Restore the echo even if reading has failed.
-    let restored = tcsetattr(&terminal, SetArg::TCSAFLUSH, &settings);
-    if read.is_err() || restored.is_err() {
-        return None;
-    }
-    Some(line.trim_end_matches(['\r', '\n']).to_owned())
+fn discard_pending_input() {
+    // This fails only when the terminal is gone.
+    let _ = tcflush(std::io::stdin(), FlushArg::TCIFLUSH);
 }

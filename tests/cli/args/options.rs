@@ -1,6 +1,8 @@
 //! Options, environment variables and their errors.
 
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit, assert_prints, output_of, program};
+use crate::terminal::Terminal;
+use crate::wait::wait_until;
 
 #[test]
 fn unknown_options_and_bad_values_are_usage_errors() {
@@ -272,6 +274,22 @@ fn there_is_no_prompt_for_a_missing_password() {
         (result.stdout.as_str(), result.stderr.as_str()),
         ("10\n2001\nstill there\n", "")
     );
+}
+
+#[test]
+fn ctrl_c_at_the_prompt_for_a_password_restores_the_echo() {
+    let mut command = Terminal::program();
+    command.args(["--endpoint", "tcp://127.0.0.1:1", "--username", "u", "eval", "1"]);
+    let mut terminal = Terminal::spawn(command);
+    terminal.expect("password of u: ");
+    wait_until("the echo is off", || !terminal.echoes());
+
+    terminal.send(b"hunter2");
+    terminal.send_control('c');
+
+    let (shown, _) = terminal.wait();
+    assert!(!shown.contains("hunter2"), "{shown}");
+    assert!(terminal.echoes());
 }
 
 #[test]

@@ -69,6 +69,9 @@ pub fn next_line(run: &Run) -> Result<Option<String>> {
 }
 
 /// Disables the echo of the terminal until dropped.
+///
+/// `term::read_password` cannot use `rpassword`, which blocks until the line is complete: neither the deadline nor an
+/// interrupt from another thread would end the wait.
 struct EchoOff {
     before: Termios,
 }
