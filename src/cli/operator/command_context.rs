@@ -149,6 +149,9 @@ pub(crate) fn columns() -> usize {
 }
 
 /// Breaks text at spaces. The first line keeps its own indentation; a word that is too long has a line of its own.
+///
+/// A command moves to the next line as a whole, but is still broken if it does not fit there. `textwrap` has no such
+/// rule. As one of its words, a command could not be broken at all, nor could a sentence that only mentions agencysh.
 pub(crate) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
     let words = text.trim_start_matches(' ');
     let mut lines = Vec::new();

@@ -4,6 +4,8 @@
 
 use std::path::Path;
 
+use textwrap::{Options, WordSplitter};
+
 use crate::repl::{HAS_READ, READY, Repl};
 use crate::snapshot;
 use crate::support::Folder;
@@ -81,24 +83,20 @@ fn plain(shown: &str) -> String {
 
 /// Breaks the lines that are wider than the page between words; their indentation is kept.
 fn wrap_long_lines(output: &str) -> String {
-    let mut wrapped = String::new();
-    for line in output.split_inclusive('\n') {
-        let indentation = &line[..line.len() - line.trim_start_matches(' ').len()];
-
-        let mut columns = 0;
-        for word in line.split_inclusive(' ') {
-            if columns + word.trim_end().chars().count() > MAX_COLUMNS {
-                wrapped.truncate(wrapped.trim_end().len());
-                wrapped.push('\n');
-                wrapped.push_str(indentation);
-                columns = indentation.len();
-            }
-            wrapped.push_str(word);
-            columns += word.chars().count();
+    let lines = output.split('\n').map(|line| {
+        // Wrapping would remove the spaces at the end of a line.
+        if line.trim_end().chars().count() <= MAX_COLUMNS {
+            return line.to_owned();
         }
-    }
 
-    wrapped
+        let indentation = &line[..line.len() - line.trim_start_matches(' ').len()];
+        let options = Options::new(MAX_COLUMNS)
+            .subsequent_indent(indentation)
+            .word_splitter(WordSplitter::NoHyphenation)
+            .break_words(false);
+        textwrap::fill(line, options)
+    });
+    lines.collect::<Vec<_>>().join("\n")
 }
 
 /// Replaces values that differ between runs: ports, the leader, durations, the column of an interrupt.

@@ -1,5 +1,8 @@
 //! A Markdown page that renders the same in mdBook and on code hosting sites.
 
+use textwrap::core::Word;
+use textwrap::{Options, WordSeparator, WordSplitter};
+
 const MAX_COLUMNS: usize = 120;
 
 pub(super) struct MarkdownPage {
@@ -105,25 +108,31 @@ fn may_begin_line(character: char) -> bool {
     character.is_alphabetic() || matches!(character, '`' | '[' | '(' | '"')
 }
 
+/// Splits a paragraph where a line may break: at a space outside of code. Each word keeps the spaces that follow it.
+fn words(paragraph: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
+    let mut words = Vec::new();
+    let mut start = 0;
+    let mut end = 0;
+    for (character, is_code) in characters(paragraph) {
+        end += character.len_utf8();
+        if character == ' ' && !is_code && paragraph[end..].starts_with(may_begin_line) {
+            words.push(Word::from(&paragraph[start..end]));
+            start = end;
+        }
+    }
+    words.push(Word::from(&paragraph[start..]));
+    Box::new(words.into_iter())
+}
+
 /// Fills lines; the first starts with `marker`, the others with `indent`.
 fn wrap(markdown: &str, marker: &str, indent: &str) -> String {
-    let characters = characters(&markdown.trim().replace('\n', " "));
-
-    // A line may only break at a space outside of code. Each word keeps the space that follows it.
-    let words = characters.chunk_by(|&(last, is_code), &(next, _)| last != ' ' || is_code || !may_begin_line(next));
-
-    let mut lines = Vec::new();
-    let mut line = marker.to_owned();
-    for (position, word) in words.enumerate() {
-        let word: String = word.iter().map(|(character, _)| character).collect();
-        if position > 0 && line.chars().count() + word.trim_end().chars().count() > MAX_COLUMNS {
-            lines.push(line.trim_end().to_owned());
-            line = indent.to_owned();
-        }
-        line.push_str(&word);
-    }
-    lines.push(line);
-    lines.join("\n")
+    let options = Options::new(MAX_COLUMNS)
+        .initial_indent(marker)
+        .subsequent_indent(indent)
+        .word_separator(WordSeparator::Custom(words))
+        .word_splitter(WordSplitter::NoHyphenation)
+        .break_words(false);
+    textwrap::fill(&markdown.trim().replace('\n', " "), options)
 }
 
 #[cfg(test)]
