@@ -18,7 +18,7 @@ mod servers;
 mod support;
 mod terminal;
 
-use agencysh_test_support::{files, page, running_cluster, server, snapshot, wait, walkthrough};
+use agencysh_test_support::{files, markdown, page, running_cluster, server, snapshot, wait, walkthrough};
 
 /// The allocator of the program, with which embedded servers and replays take less time.
 #[global_allocator]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use agencysh::{Host, LaunchOptions, Script};
+use agencysh_test_support::markdown::examples;
 use serde_json::json;
 
 use crate::{CapturedLines, eval_json};
@@ -108,7 +109,7 @@ fn a_value_without_a_json_representation_is_an_error() {
 #[test]
 fn the_javascript_of_the_page_on_embedding_runs_without_permissions() {
     let page = include_str!("../../docs/guides/embedding.md");
-    let code = page.split("```").find_map(|block| block.strip_prefix("js\n")).unwrap();
+    let code = examples(page, "js").remove(0);
     let script = tempfile::NamedTempFile::with_suffix(".js").unwrap();
     std::fs::write(&script, code).unwrap();
 

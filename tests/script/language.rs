@@ -6,6 +6,8 @@ use agencysh::{Host, HostBuilder, HostError, LaunchOptions, Permissions, Script}
 use rhai::module_resolvers::StaticModuleResolver;
 use rhai::{Engine, Module, NativeCallContext, Scope};
 
+use crate::markdown;
+
 fn printed(script: &str) -> Result<String, HostError> {
     printed_by(Host::builder(), script)
 }
@@ -23,9 +25,8 @@ fn printed_by(builder: HostBuilder, script: &str) -> Result<String, HostError> {
 }
 
 /// Returns the Rhai code blocks of a Markdown page.
-fn examples(page: &str) -> Vec<&str> {
-    let blocks = page.split("```rhai\n").skip(1);
-    let examples: Vec<&str> = blocks.filter_map(|block| block.split("```").next()).collect();
+fn examples(page: &str) -> Vec<String> {
+    let examples = markdown::examples(page, "rhai");
     assert!(examples.len() >= 2, "only {} examples", examples.len());
     examples
 }
@@ -416,7 +417,7 @@ fn programs_fail_as_on_a_plain_engine() {
 #[test]
 fn rhai_still_has_the_faults_that_we_describe() {
     let mut modules = StaticModuleResolver::new();
-    for example in examples(include_str!("../../docs/explanation/dependencies.md")) {
+    for example in &examples(include_str!("../../docs/explanation/dependencies.md")) {
         let mut engine = Engine::new();
         engine.register_fn("libraries", |call: NativeCallContext| {
             call.namespaces().len().to_string()
@@ -488,7 +489,7 @@ fn every_example_of_the_pages_prints_the_stated_output() {
         include_str!("../../docs/guides/documents.md"),
         include_str!("../../docs/explanation/agency_in_five_minutes.md"),
     ];
-    for example in pages.into_iter().flat_map(examples) {
+    for example in &pages.map(examples).concat() {
         let expected: String = example
             .lines()
             .filter(|line| line.contains("print("))

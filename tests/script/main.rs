@@ -37,7 +37,7 @@ mod stdlib_copies;
 mod tree;
 mod waits;
 
-use agencysh_test_support::{agents, engine, files, server, stop_cause, tls, wait};
+use agencysh_test_support::{agents, engine, files, markdown, server, stop_cause, tls, wait};
 
 /// The allocator of the program, with which simulations take less time.
 #[cfg(feature = "cli")]

@@ -5,28 +5,16 @@ use std::collections::BTreeSet;
 use agencysh::{Host, LaunchOptions, Permissions, Script};
 use agencysh_natives::reference::reference;
 
+use crate::markdown::code_blocks;
+
 const PAGE: &str = include_str!("../../docs/guides/porting.md");
 const LANGUAGE_PAGE: &str = include_str!("../../docs/explanation/from_javascript.md");
 const MANAGER_PAGE: &str = include_str!("../../stdlib/agency/README.md");
 
 /// Returns all Rhai examples with their first line numbers.
 fn examples() -> Vec<(usize, String)> {
-    let mut examples = Vec::new();
-    let mut current: Option<(usize, String)> = None;
-    for (index, line) in PAGE.lines().enumerate() {
-        match (&mut current, line) {
-            // The code begins in the next line, and lines count from 1.
-            (None, "```rhai") => current = Some((index + 2, String::new())),
-            (Some(_), "```") => examples.extend(current.take()),
-            (Some((_, text)), _) => {
-                text.push_str(line);
-                text.push('\n');
-            }
-            (None, _) => {}
-        }
-    }
-
-    examples
+    let blocks = code_blocks(PAGE).into_iter().filter(|block| block.language == "rhai");
+    blocks.map(|block| (block.first_line, block.code)).collect()
 }
 
 /// Appends calls of all tests if the example is a test file.

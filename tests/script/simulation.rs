@@ -6,6 +6,7 @@ use agencysh::{Host, HostBuilder, LaunchOptions, Permissions, Stop};
 use serde_json::{Value, json};
 
 use crate::deadlines::interrupted_after_output;
+use crate::markdown;
 use crate::server::{MockServer, respond};
 
 fn builder(seed: u64) -> HostBuilder {
@@ -43,13 +44,10 @@ fn all_clocks_are_virtual() {
 
 #[test]
 fn the_examples_of_the_page_run() {
-    let blocks = include_str!("../../docs/explanation/simulation.md")
-        .split("```rhai\n")
-        .skip(1);
-    let examples: Vec<&str> = blocks.filter_map(|block| block.split("```").next()).collect();
+    let examples = markdown::examples(include_str!("../../docs/explanation/simulation.md"), "rhai");
 
     assert_eq!(examples.len(), 2);
-    for example in examples {
+    for example in &examples {
         run(example);
     }
 }

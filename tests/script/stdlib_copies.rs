@@ -12,6 +12,8 @@ use agencysh_runtime::source::stdlib;
 use serde_json::{Map, Value, json};
 use tempfile::TempDir;
 
+use crate::markdown::code_blocks;
+
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
 /// The files in `tests/stdlib` that are run against the copies.
@@ -218,11 +220,11 @@ fn the_guide_works() {
     let folder = tempfile::tempdir().unwrap();
     let mut edited_files = ["our_logs.rhai", "our_log_methods.rhai"].into_iter();
 
-    for block in page.split("```").skip(1).step_by(2) {
-        match block.split_once('\n').unwrap() {
-            ("sh", commands) => drop(shell(&folder, commands)),
-            ("diff", diff) => apply_diff(&folder.path().join(edited_files.next().unwrap()), diff),
-            (_, script) => fs::write(folder.path().join("main.rhai"), script).unwrap(),
+    for block in code_blocks(page) {
+        match block.language.as_str() {
+            "sh" => drop(shell(&folder, &block.code)),
+            "diff" => apply_diff(&folder.path().join(edited_files.next().unwrap()), &block.code),
+            _ => fs::write(folder.path().join("main.rhai"), block.code).unwrap(),
         }
     }
 }

@@ -3,6 +3,7 @@
 //! These pages speak of the reader's own cluster and files. The tests provide them, and put their names in the place
 //! of those in the page.
 
+use crate::markdown::examples;
 use crate::support::Folder;
 use crate::walkthrough::run_page;
 
@@ -131,8 +132,7 @@ cp after.zip dump.zip
 
     // These commands serve until Ctrl-C, so they go to the background once they have printed their address.
     let page = include_str!("../../../docs/guides/inspect.md");
-    let (_, rest) = page.split_once("```sh\n").unwrap();
-    let (block, _) = rest.split_once("```").unwrap();
+    let block = examples(page, "sh").remove(0);
     let commands = block.lines().map(|line| line.split(" # ").next().unwrap());
     let served: Vec<String> = commands
         .map(|command| format!("$ {command} --no-open &\n…http://127.0.0.1:…\n"))

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use rhai::module_resolvers::FileModuleResolver;
 use rhai::{Engine, EvalAltResult};
 
+use crate::markdown::examples;
 use crate::support::{Folder, agencysh_in};
 
 const PAGE: &str = include_str!("../../../docs/explanation/plain_rhai.md");
@@ -80,8 +81,7 @@ fn each_example_has_the_stated_results_in_plain_rhai_and_in_agencysh() {
     for section in PAGE.split("\n### ").skip(1) {
         assert!(section.contains("// agencysh: "), "no example in {section}");
 
-        for block in section.split("```rhai\n").skip(1) {
-            let (example, _) = block.split_once("```").unwrap();
+        for example in &examples(section, "rhai") {
             let Some((_, results)) = example.split_once("// Rhai: ") else {
                 let module = example.lines().next().unwrap().strip_prefix("// ").unwrap();
                 folder.file(module, example);

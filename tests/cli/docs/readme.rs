@@ -1,5 +1,6 @@
 //! Follows the examples in the README, as a new user does. Its Rust program is a documentation test of the crate.
 
+use crate::markdown;
 use crate::repl::Repl;
 use crate::support::{Folder, agencysh, assert_contains};
 use crate::walkthrough::run_page;
@@ -10,7 +11,7 @@ const README: &str = include_str!("../../../README.md");
 fn commands_work_in_their_order() {
     // Above the first heading are only the commands of Cargo that build the program and run this test.
     let (introduction, examples) = README.split_once("\n## ").unwrap();
-    assert_eq!(introduction.matches("```sh").count(), 1);
+    assert_eq!(markdown::examples(introduction, "sh").len(), 1);
 
     let folder = Folder::new();
     run_page(examples, &folder, &[("AGENCYSH_SEED", "1")]);
@@ -20,10 +21,7 @@ fn commands_work_in_their_order() {
 
 #[test]
 fn the_repl_answers_as_shown() {
-    let session = README
-        .split("```")
-        .find_map(|block| block.strip_prefix("text\n"))
-        .unwrap();
+    let session = markdown::examples(README, "text").remove(0);
     let (_prompt, session) = session.split_once("> ").unwrap();
     let (entry, answer) = session.trim_end().split_once('\n').unwrap();
 

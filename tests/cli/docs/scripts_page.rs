@@ -1,29 +1,23 @@
 //! Runs the examples in `docs/explanation/scripts.md` and `docs/guides/logs_and_jobs.md`.
 
+use crate::markdown::examples;
 use crate::support::{Folder, agencysh, agencysh_in, assert_prints};
 
 const SCRIPTS: &str = include_str!("../../../docs/explanation/scripts.md");
 
-/// The code blocks of a page in this language.
-fn blocks(page: &'static str, language: &str) -> Vec<&'static str> {
-    let begin = format!("```{language}\n");
-    let parts = page.split(&*begin).skip(1);
-    parts.map(|part| part.split("```").next().unwrap()).collect()
-}
-
 #[test]
 fn the_first_script_prints_the_output_in_its_comments() {
     let folder = Folder::new();
-    let result = agencysh(&["run", &folder.file("first.rhai", blocks(SCRIPTS, "rhai")[0])]);
+    let result = agencysh(&["run", &folder.file("first.rhai", &examples(SCRIPTS, "rhai")[0])]);
     assert_prints(&result, "s1\ntrue\n1\n");
 }
 
 #[test]
 fn the_error_looks_as_shown() {
     let folder = Folder::new();
-    let script = folder.file("first.rhai", blocks(SCRIPTS, "rhai")[0]);
+    let script = folder.file("first.rhai", &examples(SCRIPTS, "rhai")[0]);
     let result = agencysh(&["run", "--endpoint", "tcp://127.0.0.1:1", &script]);
-    let shown = blocks(SCRIPTS, "text")[0].replace("127.0.0.1:8531", "127.0.0.1:1");
+    let shown = examples(SCRIPTS, "text")[0].replace("127.0.0.1:8531", "127.0.0.1:1");
     assert_eq!(result.stderr.replace(&script, "first.rhai"), shown);
     assert_eq!(result.code, Some(3));
 }
@@ -33,7 +27,7 @@ fn the_error_looks_as_shown() {
 fn the_guide_to_logs_and_jobs_runs() {
     let folder = Folder::new();
     let page = include_str!("../../../docs/guides/logs_and_jobs.md");
-    let mut blocks = blocks(page, "rhai");
+    let mut blocks = examples(page, "rhai");
     let authentication = folder.file("authentication.rhai", blocks.pop().unwrap());
     let script = folder.file("logs.rhai", blocks.concat());
 

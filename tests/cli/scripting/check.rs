@@ -1,5 +1,6 @@
 //! `check`: static analysis of scripts.
 
+use crate::markdown::examples;
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit};
 
 #[test]
@@ -224,8 +225,8 @@ fn the_warnings_of_the_page_are_reported_and_true() {
 
     for section in &sections {
         let (kind, _) = section.split_once('`').unwrap();
-        let (example, _) = section.split_once("```rhai\n").unwrap().1.split_once("```").unwrap();
-        let script = folder.file("a_test.rhai", example);
+        let example = examples(section, "rhai").remove(0);
+        let script = folder.file("a_test.rhai", &example);
 
         let checked = agencysh(&["check", &script]);
         assert_eq!(

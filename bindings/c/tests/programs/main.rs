@@ -10,6 +10,7 @@ mod panics;
 
 use std::path::{Path, PathBuf};
 
+use agencysh_test_support::markdown::examples;
 use library::{Link, Program, SYSTEM_LIBRARIES, programs, scripts_of_values, source, succeed};
 
 /// Defines a test for each program, and lists the programs in `PROGRAMS`. A function may supply the arguments.
@@ -83,27 +84,19 @@ fn the_programs_of_the_readme_run_and_the_first_one_with_both_libraries() {
         "what a static program is linked with"
     );
 
-    let texts = blocks(&readme);
+    let texts = examples(&readme, "c");
     assert_eq!(texts.len(), 2);
-    assert_prints(texts[0], Link::Shared, "x is 42\n");
-    assert_prints(texts[0], Link::Static, "x is 42\n");
-    assert_prints(texts[1], Link::Shared, "1250\n");
+    assert_prints(&texts[0], Link::Shared, "x is 42\n");
+    assert_prints(&texts[0], Link::Static, "x is 42\n");
+    assert_prints(&texts[1], Link::Shared, "1250\n");
 }
 
 #[test]
 fn the_program_of_the_page_on_embedding_runs() {
     let page = std::fs::read_to_string(programs().join("../../../../docs/guides/embedding.md")).unwrap();
-    let texts = blocks(&page);
+    let texts = examples(&page, "c");
     assert_eq!(texts.len(), 1);
-    assert_prints(texts[0], Link::Shared, "x is 42\n");
-}
-
-/// The C code blocks of a page.
-fn blocks(page: &str) -> Vec<&str> {
-    page.split("```c\n")
-        .skip(1)
-        .map(|text| text.split("```").next().unwrap())
-        .collect()
+    assert_prints(&texts[0], Link::Shared, "x is 42\n");
 }
 
 fn assert_prints(text: &str, link: Link, expected: &str) {

@@ -9,6 +9,7 @@
 pub mod agents;
 pub mod engine;
 pub mod files;
+pub mod markdown;
 pub mod mocks;
 pub mod page;
 pub mod parallel;

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use tempfile::NamedTempFile;
 
+use crate::markdown::{CodeBlock, code_blocks};
 use crate::program::{Folder, binary, pid_of};
 
 /// Enough for a command that starts a cluster and waits for a failover, on a busy machine.
@@ -22,10 +23,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
     let mut terminal = ShellState::new(folder.path(), variables);
 
-    for block in blocks(page) {
-        match (block.language, block.path()) {
-            ("diff", Some(path)) => apply_diff(&terminal.folder.join(path), &block.lines),
-            (_, Some(path)) if block.is_to_be_saved() => save(&terminal.folder.join(path), &block.lines),
+    for block in code_blocks(page) {
+        match (block.language.as_str(), block.path()) {
+            ("diff", Some(path)) => apply_diff(&terminal.folder.join(path), &block.code),
+            (_, Some(path)) if block.is_to_be_saved() => save(&terminal.folder.join(path), &block.code),
             ("sh" | "console", _) => {
                 for step in block.steps() {
                     terminal.run(&step);
@@ -38,48 +39,7 @@ pub fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
     assert!(terminal.commands_run > 0, "the page has no command that can run");
 }
 
-/// A fenced block.
-struct CodeBlock<'a> {
-    /// The paragraph before it, as one line.
-    introduction: String,
-    language: &'a str,
-    lines: Vec<&'a str>,
-}
-
-fn blocks(page: &str) -> Vec<CodeBlock<'_>> {
-    let mut blocks = Vec::new();
-    let mut paragraph = Vec::new();
-    let mut paragraph_has_ended = false;
-
-    let mut lines = page.lines();
-    while let Some(line) = lines.next() {
-        let text = line.trim_start();
-        if let Some(language) = text.strip_prefix("```") {
-            // A block in a list is indented.
-            let indentation = &line[..line.len() - text.len()];
-            let body = lines.by_ref().take_while(|line| line.trim() != "```");
-            blocks.push(CodeBlock {
-                introduction: std::mem::take(&mut paragraph).join(" "),
-                language,
-                lines: body
-                    .map(|line| line.strip_prefix(indentation).unwrap_or(line))
-                    .collect(),
-            });
-        } else if text.is_empty() {
-            paragraph_has_ended = true;
-        } else {
-            if paragraph_has_ended {
-                paragraph.clear();
-                paragraph_has_ended = false;
-            }
-            paragraph.push(text);
-        }
-    }
-
-    blocks
-}
-
-impl CodeBlock<'_> {
+impl CodeBlock {
     /// The path at the end of the introduction.
     fn path(&self) -> Option<&str> {
         let (_, path) = self.introduction.strip_suffix("`:")?.rsplit_once('`')?;
@@ -96,7 +56,7 @@ impl CodeBlock<'_> {
         let has_output = self.language == "console";
         let mut steps: Vec<ShellStep> = Vec::new();
 
-        let mut lines = self.lines.iter().take_while(|line| !line.starts_with("# needs"));
+        let mut lines = self.code.lines().take_while(|line| !line.starts_with("# needs"));
         while let Some(line) = lines.next() {
             if has_output && !line.starts_with("$ ") {
                 let output = steps.last_mut().unwrap().output.get_or_insert_default();
@@ -140,15 +100,15 @@ impl ShellStep {
     }
 }
 
-fn save(path: &Path, lines: &[&str]) {
+fn save(path: &Path, contents: &str) {
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-    std::fs::write(path, lines.join("\n") + "\n").unwrap();
+    std::fs::write(path, contents).unwrap();
 }
 
 /// Returns the old or the new text of a diff: all lines but those with `omitted_sign`, without their first column.
-fn diff_side(lines: &[&str], omitted_sign: char) -> String {
+fn diff_side(diff: &str, omitted_sign: char) -> String {
     let mut text = String::new();
-    for line in lines {
+    for line in diff.lines() {
         if !line.starts_with(omitted_sign) {
             text.push_str(line.get(1..).unwrap_or_default());
             text.push('\n');
@@ -157,9 +117,9 @@ fn diff_side(lines: &[&str], omitted_sign: char) -> String {
     text
 }
 
-fn apply_diff(path: &Path, lines: &[&str]) {
-    let old = diff_side(lines, '+');
-    let new = diff_side(lines, '-');
+fn apply_diff(path: &Path, diff: &str) {
+    let old = diff_side(diff, '+');
+    let new = diff_side(diff, '-');
 
     let text = std::fs::read_to_string(path).unwrap();
     assert_eq!(text.matches(&old).count(), 1, "occurrences of\n{old}in\n{text}");
