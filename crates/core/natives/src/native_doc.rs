@@ -118,6 +118,8 @@ impl NativeDoc {
     ///
     /// Prose is added to the current part until a line starts another one. Its lines are joined with blanks, except
     /// that a list item keeps its line break. Any part may be missing.
+    ///
+    /// A Markdown parser would not help: `Errors:` and the other labels begin a part even within a paragraph.
     pub fn parse(namespace: &str, name: &str, comment: &str) -> Self {
         let mut doc = Self {
             namespace: namespace.to_owned(),

@@ -2,6 +2,7 @@
 
 use agencysh_natives::reference::{self, NativeDoc};
 use agencysh_natives::{Permission, RequiredPermissions, required_permissions};
+use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 use super::page::{MarkdownPage, escape_html, heading_id};
 use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
@@ -188,19 +189,27 @@ fn add_example(page: &mut MarkdownPage, function: &NativeDoc) {
 
 /// Adds the comment at the start of a module, whose examples are fenced or indented.
 fn add_module_comment(page: &mut MarkdownPage, module: &str) {
-    for (position, part) in module_comment(module).split("```").enumerate() {
-        let is_fenced = position % 2 == 1;
-        if is_fenced {
-            // Parse the block as the comment of a nameless function, so that it is treated like any other example.
-            add_example(page, &NativeDoc::parse(module, "", &format!("```{part}```")));
+    let comment = module_comment(module);
+    let mut block_end = 0;
+    for (event, range) in Parser::new(&comment).into_offset_iter() {
+        // The first event of a block has the range of the whole block, so those inside it are not needed.
+        if range.start < block_end {
             continue;
         }
+        block_end = range.end;
 
-        for paragraph in part.split("\n\n").filter(|text| !text.trim().is_empty()) {
-            match paragraph.strip_prefix("    ") {
-                Some(code) => page.code("rhai", &code.replace("\n    ", "\n")),
-                None => page.paragraph(&escape_html(paragraph)),
+        let block = &comment[range];
+        match event {
+            Event::Start(Tag::Paragraph) => page.paragraph(&escape_html(block)),
+            Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(_))) => {
+                // Parse the block as the comment of a nameless function, so that it is treated like any other example.
+                add_example(page, &NativeDoc::parse(module, "", block));
             }
+            Event::Start(Tag::CodeBlock(CodeBlockKind::Indented)) => {
+                page.code("rhai", &block.trim_start().replace("\n    ", "\n"));
+            }
+            // A list, for example, needs its line breaks.
+            _ => page.block(&escape_html(block)),
         }
     }
 }
@@ -274,6 +283,12 @@ fn code_list<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_list_in_the_comment_of_a_module_stays_a_list() {
+        let page = namespace_page("agency/nemesis");
+        assert!(page.text.contains("\n* `restart` "), "{}", page.text);
+    }
 
     #[test]
     fn every_namespace_has_a_summary() {

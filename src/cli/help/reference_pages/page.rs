@@ -84,6 +84,9 @@ fn escape(text: &str, special: &[char]) -> String {
 }
 
 /// The characters of `text`, each paired with a flag that says whether it is in a code span.
+///
+/// A Markdown parser cannot do this for text that is not escaped yet: it would take a line that begins with `<pre>`
+/// for HTML, in which there are no code spans, and a backslash before a backtick for an escape.
 fn characters(text: &str) -> Vec<(char, bool)> {
     let all: Vec<char> = text.chars().collect();
     let mut marked = Vec::new();
