@@ -275,13 +275,17 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
 
     let mut cli = Cli::from_arg_matches(&matches)?;
     cli.options.complete(&matches, &rewritten);
-    let target_option = option_checks::check_restrictions(&program, &command, &matches)
-        .and_then(|()| option_checks::check_script_arguments(&program, &tokens, &matches))
-        .and_then(|()| option_checks::target_option(&program, &command, &rewritten, &matches));
-    cli.options.target_option = match target_option {
-        Ok(option) => option,
-        Err(error) => return Ok(code_or_report(&cli.options, Err(error))),
+    let line = option_checks::ParsedCommandLine {
+        program: &program,
+        tokens: &tokens,
+        rewritten: &rewritten,
+        command: &command,
+        matches: &matches,
     };
+    if let Err(error) = line.check() {
+        return Ok(code_or_report(&cli.options, Err(error)));
+    }
+    cli.options.target_option = line.typed_target_option();
 
     run_parsed(cli, &matches, &rewritten)
 }

@@ -1,9 +1,17 @@
-//! Refuses shared options that a command takes, but that would be ignored or violated.
+//! Refuses a command line that clap accepts, but in which an option would not do what the user relies on.
 //!
-//! These checks run after clap has parsed the command line. They keep a user from relying on an option that has no
-//! effect: in `agencysh fix.rhai --read-only`, for example, the option would only be an argument of the script. An
-//! option is *typed* if it comes from the command line itself, and not from a variable or a configuration file.
+//! There are three such cases:
+//!
+//! * The command would break a restriction, as `fmt` breaks `--fs-root` by writing files. Clap refuses such an option
+//!   if it is typed, but it can also come from an environment variable or a configuration file.
+//! * An option that restricts the run or selects its servers follows the script. In `agencysh fix.rhai --read-only`,
+//!   it would only be an argument of the script. Such options are called *protective*.
+//! * A secret is given for servers that start without authentication.
+//!
+//! An option is *typed* if it comes from the command line itself. Variables and configuration files serve many
+//! commands, so it is no mistake if one of their options has no effect, unless it is a restriction.
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use clap::parser::ValueSource;
@@ -14,130 +22,200 @@ use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_pr
 use super::tokens::{ArgToken, takes_next_word, words};
 use crate::cli::{CommandResult, UsageError, output};
 
-/// Refuses a restriction from a variable or a file that the command would break.
-pub(crate) fn check_restrictions(
-    program: &Command,
-    command: &SelectedCommand,
-    matches: &ArgMatches,
-) -> CommandResult<()> {
-    let is_broken = |option: &&Arg| {
-        command
-            .shared
-            .unenforceable
-            .contains(&option.get_long().unwrap_or_default())
-    };
-    for option in program.get_arguments().filter(is_broken) {
-        let id = option.get_id().as_str();
-        let is_switched_off = matches!(matches.try_get_one::<bool>(id), Ok(Some(false)));
-        if is_switched_off {
-            continue;
-        }
+/// A command line at each stage of its parsing.
+pub(crate) struct ParsedCommandLine<'a> {
+    /// The declarations of all commands and options.
+    pub(crate) program: &'a Command,
+    /// The command line as it was typed.
+    pub(crate) tokens: &'a [ArgToken],
+    /// The same after arangosh's options have been translated, and those of configuration files added.
+    pub(crate) rewritten: &'a RewrittenArgs,
+    pub(crate) command: &'a SelectedCommand,
+    pub(crate) matches: &'a ArgMatches,
+}
 
-        // The options of configuration files reach clap as part of the command line.
-        let source = match (matches.value_source(id), option.get_env()) {
-            (Some(ValueSource::EnvVariable), Some(variable)) => variable.display().to_string(),
-            (Some(ValueSource::CommandLine), _) => option.to_string(),
-            _ => continue,
+/// Where the value of an option comes from.
+#[derive(PartialEq, Eq)]
+enum OptionSource<'a> {
+    Typed,
+    ConfigurationFile,
+    /// The environment variable of this name.
+    Variable(&'a OsStr),
+    /// The option is not given.
+    Default,
+}
+
+/// The script of `run` or `eval`.
+struct ScriptCall {
+    /// How a message writes the script in a command line: its path, or `eval CODE`.
+    usage: String,
+    argument_count: usize,
+}
+
+impl ParsedCommandLine<'_> {
+    /// Runs all checks.
+    ///
+    /// # Errors
+    /// One of the cases in the comment of this module applies.
+    pub(crate) fn check(&self) -> CommandResult<()> {
+        self.check_restrictions()?;
+        self.check_script_arguments()?;
+        self.check_secret()
+    }
+
+    /// Returns the long name of the typed option that selects servers, such as `endpoint` or `embedded`.
+    pub(crate) fn typed_target_option(&self) -> Option<&'static str> {
+        self.first_typed(&[RUNNING_SERVERS, OWN_SERVERS, &["arangod"]].concat())
+    }
+
+    /// Refuses a restriction that the command would break.
+    fn check_restrictions(&self) -> CommandResult<()> {
+        for option in self.program.get_arguments() {
+            let name = option.get_long().unwrap_or_default();
+            if !self.command.shared.unenforceable.contains(&name) || self.is_switched_off(option) {
+                continue;
+            }
+
+            let source = match self.source_of(option) {
+                OptionSource::Typed | OptionSource::ConfigurationFile => option.to_string(),
+                OptionSource::Variable(variable) => variable.display().to_string(),
+                OptionSource::Default => continue,
+            };
+            return Err(UsageError::Other(self.command.refusal(&source)));
+        }
+        Ok(())
+    }
+
+    /// Refuses a protective option among the arguments of a script, unless `--` precedes it.
+    fn check_script_arguments(&self) -> CommandResult<()> {
+        let Some(call) = self.script_call() else {
+            return Ok(());
         };
-        return Err(UsageError::Other(command.refusal(&source)));
-    }
-    Ok(())
-}
 
-/// Returns the option that selects servers, if one was typed.
-///
-/// # Errors
-/// A secret is given for servers that would start without authentication.
-pub(crate) fn target_option(
-    program: &Command,
-    command: &SelectedCommand,
-    rewritten: &RewrittenArgs,
-    matches: &ArgMatches,
-) -> CommandResult<Option<&'static str>> {
-    let is_typed = |name: &&str| {
-        let mut options = program.get_arguments().filter(|option| option.get_long() == Some(name));
-        options.any(|option| {
-            let id = option.get_id().as_str();
-            // `--endpoint none` selects no servers.
-            let is_none = id == "endpoint" && matches.get_raw(id).into_iter().flatten().all(|value| value == "none");
-            matches.value_source(id) == Some(ValueSource::CommandLine) && !rewritten.is_configured(option) && !is_none
-        })
-    };
-    let own_servers = [OWN_SERVERS, &["arangod"]].concat();
+        // A token joins one of our options with its value. But a script's own `-c` or `--log` may take no value, and
+        // the word after it may be a protective option. So this looks at single words.
+        let words = words(self.tokens);
 
-    // The REPL can use the secret for another target.
-    let is_repl = command.path.is_empty() && rewritten.steps.is_empty() && output::is_interactive();
-    let ignoring_secret = if command.path == ["test"] {
-        &own_servers[..]
-    } else {
-        &["embedded", "simulated"]
-    };
-    if !is_repl
-        && is_typed(&"jwt-secret-file")
-        && let Some(name) = ignoring_secret.iter().copied().find(is_typed)
-    {
-        return Err(UsageError::Other(format!(
-            "--jwt-secret-file has no effect on the servers of --{name}; set jwt_secret_file in [cluster] of \
-             agencysh.toml, or start the servers with `agencysh cluster up`"
-        )));
+        // The arguments of the script are the last words of the command line.
+        let first_argument = words.len().saturating_sub(call.argument_count);
+        let before_separator = words.iter().take_while(|word| *word != "--");
+        for word in before_separator.skip(first_argument) {
+            let name = ArgToken::new(word).option;
+            if let Some(option) = self.usage_if_protective(&name) {
+                let script = &call.usage;
+                return Err(UsageError::Other(format!(
+                    "{name} after the script would be passed to the script, and have no effect on the run; write \
+                     `agencysh {option} {script}` to apply it, or `agencysh {script} -- {option}` to pass it on"
+                )));
+            }
+        }
+        Ok(())
     }
 
-    Ok(RUNNING_SERVERS.iter().copied().chain(own_servers).find(is_typed))
-}
+    /// Refuses `--jwt-secret-file` together with an option that starts servers without that secret.
+    fn check_secret(&self) -> CommandResult<()> {
+        // The REPL can use the secret later, for another target.
+        if self.starts_repl() || !self.is_typed("jwt-secret-file") {
+            return Ok(());
+        }
 
-/// Refuses a protective option among the arguments of a script, unless `--` precedes it. `tokens` are as typed.
-pub(crate) fn check_script_arguments(
-    program: &Command,
-    tokens: &[ArgToken],
-    matches: &ArgMatches,
-) -> CommandResult<()> {
-    let (script, matches) = match matches.subcommand() {
-        Some(("eval", matches)) => ("eval CODE".to_owned(), matches),
-        Some(("run", matches)) => match matches.get_one::<PathBuf>("file") {
-            Some(file) if file.exists() || file == Path::new("-") => (file.display().to_string(), matches),
-            // The name may be a misspelt command, for which `run` has a better message.
-            _ => return Ok(()),
-        },
-        _ => return Ok(()),
-    };
-
-    // A script's `-c` or `--log` may take no value, unlike ours. So each word counts by itself.
-    let words = words(tokens);
-
-    // The arguments of the script are the last words of the command line.
-    let argument_count = matches.get_raw("arguments").map_or(0, Iterator::count);
-    let first_argument = words.len().saturating_sub(argument_count);
-    let before_separator = words.iter().take_while(|word| *word != "--");
-    for word in before_separator.skip(first_argument) {
-        let name = ArgToken::new(word).option;
-        if let Some(value) = protective_value(program, &name) {
-            return Err(UsageError::Other(format!(
-                "{name} after the script would be passed to the script, and have no effect on the run; write \
-                 `agencysh {name}{value} {script}` to apply it, or `agencysh {script} -- {name}{value}` to pass it on"
-            )));
+        let targets_without_secret = if self.command.path == ["test"] {
+            [OWN_SERVERS, &["arangod"]].concat()
+        } else {
+            vec!["embedded", "simulated"]
+        };
+        match self.first_typed(&targets_without_secret) {
+            Some(name) => Err(UsageError::Other(format!(
+                "--jwt-secret-file has no effect on the servers of --{name}; set jwt_secret_file in [cluster] of \
+                 agencysh.toml, or start the servers with `agencysh cluster up`"
+            ))),
+            None => Ok(()),
         }
     }
-    Ok(())
-}
 
-/// If `name` is a spelling of a protective option, returns what follows it in a usage line, such as ` URL`. The
-/// actual value is not repeated, because it may be a secret.
-fn protective_value(program: &Command, name: &str) -> Option<String> {
-    if name == "--configuration" {
-        return Some(" FILE".to_owned());
+    fn starts_repl(&self) -> bool {
+        // arangosh's options, such as `--javascript.execute`, run scripts without a command.
+        let has_scripts = !self.rewritten.steps.is_empty();
+        self.command.path.is_empty() && !has_scripts && output::is_interactive()
     }
 
-    let flag = argv::flag_for_false(name);
-    let option = ArgToken::new(flag.unwrap_or(name))
-        .declared_in(program)
-        .filter(|option| is_protective(option))?;
+    /// Returns `None` if the command is neither `run` nor `eval`.
+    fn script_call(&self) -> Option<ScriptCall> {
+        let (command, matches) = self.matches.subcommand()?;
+        let usage = match command {
+            "eval" => "eval CODE".to_owned(),
+            "run" => {
+                let file = matches.get_one::<PathBuf>("file")?;
+                // The name of a missing file may be a misspelt command, for which `run` has a better message.
+                if !file.exists() && file != Path::new("-") {
+                    return None;
+                }
+                file.display().to_string()
+            }
+            _ => return None,
+        };
 
-    // An option of arangosh such as `--javascript.allow-port-testing` protects by being false.
-    if flag.is_some() {
-        return Some(" false".to_owned());
+        let argument_count = matches.get_raw("arguments").map_or(0, Iterator::count);
+        Some(ScriptCall { usage, argument_count })
     }
-    Some(match option.get_value_names() {
-        Some([value]) if takes_next_word(option) => format!(" {value}"),
-        _ => String::new(),
-    })
+
+    /// If `name` is a spelling of a protective option, returns it as a usage line has it, such as `--endpoint URL`. The
+    /// actual value is not repeated, because it may be a secret.
+    fn usage_if_protective(&self, name: &str) -> Option<String> {
+        // A configuration file may set any protective option.
+        if name == "--configuration" {
+            return Some(format!("{name} FILE"));
+        }
+
+        // An option of arangosh such as `--javascript.allow-port-testing` stands for one of our flags if it is false.
+        if let Some(flag) = argv::flag_for_false(name) {
+            return self.protective_option(flag).map(|_| format!("{name} false"));
+        }
+
+        let option = self.protective_option(name)?;
+        match option.get_value_names() {
+            Some([value]) if takes_next_word(option) => Some(format!("{name} {value}")),
+            _ => Some(name.to_owned()),
+        }
+    }
+
+    /// Looks up a name with its dashes among the protective options.
+    fn protective_option(&self, name: &str) -> Option<&Arg> {
+        let option = ArgToken::new(name).declared_in(self.program);
+        option.filter(|option| is_protective(option))
+    }
+
+    fn first_typed(&self, long_names: &[&'static str]) -> Option<&'static str> {
+        long_names.iter().copied().find(|name| self.is_typed(name))
+    }
+
+    /// Returns whether the user has typed an option. `--endpoint none` does not count, because it selects no servers.
+    fn is_typed(&self, long_name: &str) -> bool {
+        let mut options = self.program.get_arguments();
+        let Some(option) = options.find(|option| option.get_long() == Some(long_name)) else {
+            return false;
+        };
+        if self.source_of(option) != OptionSource::Typed {
+            return false;
+        }
+
+        let mut values = self.matches.get_raw(option.get_id().as_str()).into_iter().flatten();
+        long_name != "endpoint" || values.any(|value| value != "none")
+    }
+
+    fn source_of<'o>(&self, option: &'o Arg) -> OptionSource<'o> {
+        match self.matches.value_source(option.get_id().as_str()) {
+            // The options of configuration files reach clap as part of the command line.
+            Some(ValueSource::CommandLine) if self.rewritten.is_configured(option) => OptionSource::ConfigurationFile,
+            Some(ValueSource::CommandLine) => OptionSource::Typed,
+            Some(ValueSource::EnvVariable) => option.get_env().map_or(OptionSource::Default, OptionSource::Variable),
+            _ => OptionSource::Default,
+        }
+    }
+
+    /// Returns whether an option is a flag with the value false, which a variable can give it.
+    fn is_switched_off(&self, option: &Arg) -> bool {
+        let value = self.matches.try_get_one::<bool>(option.get_id().as_str());
+        matches!(value, Ok(Some(false)))
+    }
 }
