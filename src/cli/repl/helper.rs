@@ -17,7 +17,8 @@ use super::completion::{self, CompletionSources};
 use super::cursor::{self, CursorContext};
 use super::indentation::{Indentation, ends_with_empty_lines};
 use super::lookup::ClusterNames;
-use super::{command, language, tokens, without_prompts};
+use super::pasted::without_prompts;
+use super::{command, language, tokens};
 use crate::host::{ReplSession, TargetProbe};
 
 /// Uses the session without running code.
