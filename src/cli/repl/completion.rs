@@ -16,11 +16,11 @@ use agencysh_natives::js::output::inspection;
 use agencysh_natives::language_reference::methods_by_type;
 use agencysh_natives::reference::{self, NativeDoc, Signature};
 use agencysh_natives::{escape_control_characters, open_tree};
+use agencysh_syntax::cursor::{CursorContext, Receiver, unfinished_call};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
 
-use super::cursor::{CursorContext, Receiver, unfinished_call};
 use super::lookup::{ClusterNames, NameKind};
 use super::tokens::KEYWORDS;
 use crate::cli::help::doc;

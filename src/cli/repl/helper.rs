@@ -5,6 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use agencysh_natives::{escape_control_characters, reference};
+use agencysh_syntax::cursor::{self, CursorContext};
 use rustyline::completion::{Completer, FilenameCompleter, Pair};
 use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::{Hint, Hinter};
@@ -14,7 +15,6 @@ use rustyline::{Context, Helper};
 use super::arguments::{self, ExpectedArgument};
 use super::command::ReplCommand;
 use super::completion::{self, CompletionSources};
-use super::cursor::{self, CursorContext};
 use super::indentation::{Indentation, ends_with_empty_lines};
 use super::lookup::ClusterNames;
 use super::pasted::without_prompts;

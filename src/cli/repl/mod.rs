@@ -1,16 +1,20 @@
-//! The interactive REPL.
+//! The REPL, which reads entries from a terminal or a pipe and runs them.
 //!
-//! * `runner`: runs entries; `command`: commands such as `:load`; `language`: detects an entry's language
-//! * `show`: the text for a value; `pager`: long output
-//! * `helper`: callbacks of the line editor
-//! * `completion`: candidates and hints in code; `arguments`: candidates after a command; `lookup`: names that the
-//!   cluster has
-//! * `tokens`: highlights the input line; `indentation`: indents continuation lines
-//! * `pause`: opens the REPL at a breakpoint or a failure
-//! * `prompt`, `history`; `transcript`: the script of `:save`
+//! * An *entry* is what the user submits at once: a command such as `:load`, or code of one or more lines.
+//! * The *session* keeps the variables, functions and imports from one entry to the next.
+//! * The *target* is the agency or cluster that the entries work on. A *probe* sends it requests with a short timeout.
 //!
-//! An *entry* is what the user submits at once: a command, or code of one or more lines. `read_entries` is the loop for
-//! a terminal, and `run_piped` the one for a pipe.
+//! This file has the two loops that read entries: `TerminalRepl` with a line editor, and `run_piped` without one. Both
+//! pass each entry to an `EntryRunner`, which runs it, prints its result, and remembers its exit code. The other
+//! modules have these parts:
+//!
+//! * Running an entry: `runner`, `command` (commands such as `:load`), `language` (Rhai or JavaScript), and
+//!   `transcript` (the script that `:save` writes).
+//! * Output: `show` (the text for a value), `value_help` (the methods of a value), and `pager`.
+//! * Input: `prompt`, `history`, `helper` (the callbacks of the line editor), `tokens` (highlighting), `indentation`,
+//!   and `pasted` (prompts in pasted text).
+//! * Completion: `completion` (in code), `arguments` (after a command), and `lookup` (names in the cluster).
+//! * Debugging: `pause` opens the REPL in the session of a script, at a breakpoint or a failure.
 
 mod arguments;
 mod command;
@@ -32,17 +36,17 @@ mod value_help;
 
 use std::cell::RefCell;
 use std::io::{BufRead, ErrorKind};
+use std::ops::ControlFlow;
 use std::os::fd::AsFd;
 use std::path::PathBuf;
 use std::rc::Rc;
 
-use agencysh_syntax::cursor;
 use clap::Args;
+use command::ReplCommand;
 use helper::LineHelper;
 use history::ReplHistory;
 use indentation::Indentation;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
-use pasted::without_prompts;
 use prompt::Prompt;
 use runner::EntryRunner;
 use rustyline::error::ReadlineError;
@@ -52,6 +56,8 @@ use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::cli::args::connection::TargetSummary;
 use crate::host::{ReplSession, TargetProbe};
+
+type LineEditor = Editor<LineHelper, FileHistory>;
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "REPL")]
@@ -71,14 +77,15 @@ pub(crate) struct ReplArgs {
 /// How the user has left the REPL.
 enum ReplEnding {
     Exit(ExitCode),
-    /// `:continue`, in a paused run.
+    /// `:continue`, which resumes a paused script.
     Continue,
 }
 
-/// Runs the REPL with a host of its own.
+/// Runs the REPL in a terminal, with a host of its own.
 pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
-    let mut session = ReplSession::new(crate::cli::args::options::build(options.announcing_builder()?)?);
+    let host = crate::cli::args::options::build(options.announcing_builder()?)?;
+    let mut session = ReplSession::new(host);
     session.uses_javascript = options.profile.is_arangosh();
     interrupt::on_ctrl_c_in_repl(session.host().interrupt_handle());
     output::eprintln(concat!(
@@ -87,13 +94,186 @@ pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
         ": `help` for help, `exit` to exit"
     ));
 
-    Ok(match read_entries(options, args, session, target) {
-        ReplEnding::Exit(code) => code,
-        ReplEnding::Continue => ExitCode::OK,
-    })
+    match run_in_terminal(options, args, session, target) {
+        ReplEnding::Exit(code) => Ok(code),
+        ReplEnding::Continue => Ok(ExitCode::OK),
+    }
 }
 
-/// Runs each statement of JavaScript on stdin as soon as it is complete. Fails in the end if any of them has failed.
+/// Runs the init file, and then the entries that the user types into a session.
+fn run_in_terminal(
+    options: &GlobalOptions,
+    args: &ReplArgs,
+    session: ReplSession,
+    target: TargetSummary,
+) -> ReplEnding {
+    let Ok(mut repl) = TerminalRepl::new(options, args, session, target) else {
+        options
+            .reporter()
+            .message("this terminal is not supported", Some("run a script: agencysh FILE"));
+        return ReplEnding::Exit(ExitCode::FAILED);
+    };
+
+    if !args.no_init && repl.runner.run_init_file().is_break() {
+        return ReplEnding::Exit(repl.runner.code);
+    }
+    repl.run_entries()
+}
+
+/// The REPL in a terminal, where it has a line editor, a history and a prompt.
+struct TerminalRepl<'a> {
+    options: &'a GlobalOptions,
+    args: &'a ReplArgs,
+    runner: EntryRunner<'a>,
+    editor: LineEditor,
+    history: ReplHistory,
+    prompt: Prompt,
+    /// The runner changes the session, and the editor reads it for completion.
+    session: Rc<RefCell<ReplSession>>,
+    /// Sends the requests that no entry has asked for: those for the prompt and for completion.
+    background_probe: TargetProbe,
+}
+
+impl<'a> TerminalRepl<'a> {
+    /// # Errors
+    /// The line editor does not support the terminal.
+    fn new(
+        options: &'a GlobalOptions,
+        args: &'a ReplArgs,
+        session: ReplSession,
+        target: TargetSummary,
+    ) -> rustyline::Result<Self> {
+        // In a simulation, requests take time. None may pass during a pause unless the user runs something.
+        let probe = session.probe(target.exists);
+        let background_probe = if session.host().is_paused() && probe.is_simulated() {
+            probe.without_target()
+        } else {
+            probe.clone()
+        };
+        let session = Rc::new(RefCell::new(session));
+
+        let mut editor = new_editor(options, &session, &background_probe)?;
+        let history_file = if args.no_history {
+            None
+        } else {
+            in_home(".agencysh_history")
+        };
+        let history = ReplHistory::open(&mut editor, history_file);
+
+        // The response can arrive while the init file runs, in time for the first prompt.
+        let prompt = new_prompt(options, args, &target, &background_probe);
+        prompt.request_status();
+
+        Ok(Self {
+            options,
+            args,
+            runner: EntryRunner::new(options, Rc::clone(&session), probe, target),
+            editor,
+            history,
+            prompt,
+            session,
+            background_probe,
+        })
+    }
+
+    /// Reads and runs entries until the user leaves, or stdout can no longer be written.
+    fn run_entries(&mut self) -> ReplEnding {
+        let reporter = self.options.reporter();
+        while output::failure().is_none() {
+            match self.read_entry() {
+                Ok(entry) => {
+                    if self.run_entry(&entry).is_break() {
+                        break;
+                    }
+                }
+                // Ctrl-C discards the line, and Ctrl-D leaves the REPL.
+                Err(ReadlineError::Interrupted) => {}
+                Err(ReadlineError::Eof) => break,
+                Err(ReadlineError::Io(error)) if error.kind() == ErrorKind::InvalidData => {
+                    reporter.message("the input is not UTF-8 and is ignored", None);
+                }
+                Err(error) => {
+                    reporter.message(&format!("cannot read from the terminal: {error}"), None);
+                    return ReplEnding::Exit(ExitCode::FAILED);
+                }
+            }
+        }
+
+        if self.runner.has_continued {
+            ReplEnding::Continue
+        } else {
+            ReplEnding::Exit(self.runner.code)
+        }
+    }
+
+    /// Shows the prompt, and waits for the user to submit an entry.
+    fn read_entry(&mut self) -> rustyline::Result<String> {
+        self.prompt.request_status();
+
+        // A dumb terminal has already echoed a line that was typed ahead, so its output would follow a prompt directly.
+        let prompt = if output::is_dumb_terminal() && has_typed_ahead() {
+            Default::default()
+        } else {
+            let has_failed = self.runner.code != ExitCode::OK;
+            let uses_javascript = self.session.borrow().uses_javascript;
+            self.prompt.text(has_failed, self.runner.last_duration, uses_javascript)
+        };
+
+        let entry = self.editor.readline(&prompt)?;
+        Ok(pasted::without_prompts(&entry))
+    }
+
+    /// Records an entry in the history and runs it. Returns `Break` if it leaves the REPL.
+    fn run_entry(&mut self, entry: &str) -> ControlFlow<()> {
+        self.history.add(&mut self.editor, entry);
+
+        let old_endpoint = self.runner.target.endpoint.clone();
+        self.runner.run(entry)?;
+
+        // The entry may have been `:target URL`, and a prompt describes only the target that it was created for.
+        if self.runner.target.endpoint != old_endpoint {
+            self.prompt = new_prompt(self.options, self.args, &self.runner.target, &self.background_probe);
+        }
+        ControlFlow::Continue(())
+    }
+}
+
+fn new_prompt(options: &GlobalOptions, args: &ReplArgs, target: &TargetSummary, probe: &TargetProbe) -> Prompt {
+    let template = args.prompt.clone();
+    Prompt::new(template, target.clone(), probe.clone(), options.colors_stdout())
+}
+
+/// Creates the line editor, with completion and automatic indentation.
+fn new_editor(
+    options: &GlobalOptions,
+    session: &Rc<RefCell<ReplSession>>,
+    probe: &TargetProbe,
+) -> rustyline::Result<LineEditor> {
+    let color_mode = if options.colors_stdout() {
+        ColorMode::Forced
+    } else {
+        ColorMode::Disabled
+    };
+    let config = Config::builder()
+        .completion_type(CompletionType::List)
+        .completion_show_all_if_ambiguous(true)
+        .color_mode(color_mode)
+        .max_history_size(history::MAX_ENTRIES)?
+        .history_ignore_dups(true)?
+        .build();
+    let mut editor = LineEditor::with_config(config)?;
+
+    let indentation = Indentation::default();
+    for key in Indentation::keys() {
+        editor.bind_sequence(key, EventHandler::Conditional(Box::new(indentation.clone())));
+    }
+    editor.set_helper(Some(LineHelper::new(Rc::clone(session), probe.clone(), indentation)));
+    Ok(editor)
+}
+
+/// Runs each statement of JavaScript on stdin as soon as it is complete, as arangosh does with a pipe.
+///
+/// An entry that fails does not stop the later ones, but the exit code then is a failure.
 pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(options.script_host()?);
@@ -107,192 +287,87 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         return Ok(runner.code);
     }
 
-    let mut has_failed = false;
-    let next_entry = || read_piped_entry(&session.borrow());
-    while let Some(entry) = next_entry() {
-        let is_exit = runner.run(&entry).is_break();
+    let mut exit_code = ExitCode::OK;
+    while let Some(entry) = read_piped_entry(&session) {
+        let next = runner.run(&entry);
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
         }
-        // Code that exits chooses the exit code. The command `exit` only ends the input, so earlier failures count.
-        if is_exit && !command::ReplCommand::parse(&entry).is_some_and(|command| command.is_exit()) {
-            return Ok(runner.code);
+        if runner.code != ExitCode::OK {
+            exit_code = ExitCode::FAILED;
         }
-        has_failed |= runner.code != ExitCode::OK;
-        if is_exit {
-            break;
+
+        match next {
+            ControlFlow::Continue(()) => {}
+            // The command `exit` only ends the input, so earlier failures count.
+            ControlFlow::Break(()) if ReplCommand::parse(&entry).is_some_and(|command| command.is_exit()) => break,
+            // Code that exits chooses the exit code.
+            ControlFlow::Break(()) => return Ok(runner.code),
         }
     }
-
-    Ok(if has_failed { ExitCode::FAILED } else { ExitCode::OK })
+    Ok(exit_code)
 }
 
-/// Reads lines until they form a complete entry, or stdin ends.
-fn read_piped_entry(session: &ReplSession) -> Option<String> {
-    // Reading from a pipe may block forever.
+/// Whether the lines that have been read from a pipe form an entry.
+#[derive(PartialEq, Eq)]
+enum Completeness {
+    Complete,
+    /// They end inside brackets or a template of JavaScript.
+    Unclosed,
+    /// Something else is missing, as after `1 +`.
+    Unfinished,
+}
+
+impl Completeness {
+    fn of(entry: &str, session: &ReplSession) -> Self {
+        if session.uses_javascript && agencysh_port::has_open_end(entry) {
+            Self::Unclosed
+        } else if language::is_incomplete(session, entry) {
+            Self::Unfinished
+        } else {
+            Self::Complete
+        }
+    }
+}
+
+/// Reads lines until they form a complete entry, or stdin ends. Returns `None` if no line is left.
+fn read_piped_entry(session: &RefCell<ReplSession>) -> Option<String> {
+    // Reading from a pipe may block forever, and no script is running that Ctrl-C could interrupt.
     interrupt::exit_on_next();
+
     let mut entry = String::new();
-    // Whether the entry ends inside brackets or a template. A line that is valid by itself is taken not to close them.
-    let mut is_open = false;
+    let mut completeness = Completeness::Unfinished;
     for line in std::io::stdin().lock().split(b'\n').map_while(Result::ok) {
         let line = String::from_utf8_lossy(&line);
-        entry.extend([&line, "\n"]);
+        entry.push_str(&line);
+        entry.push('\n');
 
-        // Parsing a long list or function again after each of its lines would take quadratic time.
-        let stays_open = is_open && agencysh_port::is_valid(&line);
+        // Parsing a long list or function again after each of its lines would take quadratic time. So two kinds of
+        // lines are taken not to complete the entry: one that is valid by itself, and therefore closes no bracket, and
+        // one that ends in a comma or an opening bracket outside of a comment.
+        let stays_unclosed = completeness == Completeness::Unclosed && agencysh_port::is_valid(&line);
         let is_continued = line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//");
-        if stays_open || is_continued {
+        if stays_unclosed || is_continued {
             continue;
         }
 
-        is_open = session.uses_javascript && agencysh_port::has_open_end(&entry);
-        if !is_open && !language::is_incomplete(session, &entry) {
+        completeness = Completeness::of(&entry, &session.borrow());
+        if completeness == Completeness::Complete {
             break;
         }
     }
+
     if entry.is_empty() { None } else { Some(entry) }
-}
-
-/// Reads and runs entries until the user leaves.
-fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, target: TargetSummary) -> ReplEnding {
-    // Requests for the prompt or for completion would let the time of a paused simulation pass.
-    let entry_probe = session.probe(target.exists);
-    let probe = if session.host().is_paused() && entry_probe.is_simulated() {
-        entry_probe.without_target()
-    } else {
-        entry_probe.clone()
-    };
-    let session = Rc::new(RefCell::new(session));
-
-    let color = options.colors_stdout();
-    let Ok(mut editor) = new_editor(&session, &probe, color) else {
-        options
-            .reporter()
-            .message("this terminal is not supported", Some("run a script: agencysh FILE"));
-        return ReplEnding::Exit(ExitCode::FAILED);
-    };
-
-    let history_file = if args.no_history {
-        None
-    } else {
-        in_home(".agencysh_history")
-    };
-    let history = ReplHistory::open(&mut editor, history_file);
-
-    let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);
-    let prompt = new_prompt(target.clone());
-    prompt.request_status();
-
-    let mut runner = EntryRunner::new(options, Rc::clone(&session), entry_probe, target);
-    if !args.no_init && runner.run_init_file().is_break() {
-        return ReplEnding::Exit(runner.code);
-    }
-
-    let terminal = Terminal {
-        editor,
-        history,
-        prompt,
-    };
-    terminal.run(options, runner, &session, new_prompt)
-}
-
-/// The parts of the REPL that only an interactive session has.
-struct Terminal {
-    editor: Editor<LineHelper, FileHistory>,
-    history: ReplHistory,
-    prompt: Prompt,
-}
-
-impl Terminal {
-    /// Passes each entry to `runner` until the user leaves. `new_prompt` is called when the target has changed.
-    fn run(
-        mut self,
-        options: &GlobalOptions,
-        mut runner: EntryRunner<'_>,
-        session: &RefCell<ReplSession>,
-        new_prompt: impl Fn(TargetSummary) -> Prompt,
-    ) -> ReplEnding {
-        let reporter = options.reporter();
-        while output::failure().is_none() {
-            match self.read_entry(&runner, session) {
-                Ok(entry) => {
-                    let entry = without_prompts(&entry);
-                    self.history.add(&mut self.editor, &entry);
-                    let endpoint = runner.target.endpoint.clone();
-                    if runner.run(&entry).is_break() {
-                        break;
-                    }
-                    if runner.target.endpoint != endpoint {
-                        self.prompt = new_prompt(runner.target.clone());
-                    }
-                }
-                Err(ReadlineError::Interrupted) => {}
-                Err(ReadlineError::Eof) => break,
-                Err(ReadlineError::Io(error)) if error.kind() == ErrorKind::InvalidData => {
-                    reporter.message("the input is not UTF-8 and is ignored", None);
-                }
-                Err(error) => {
-                    reporter.message(&format!("cannot read from the terminal: {error}"), None);
-                    return ReplEnding::Exit(ExitCode::FAILED);
-                }
-            }
-        }
-
-        if runner.has_continued {
-            ReplEnding::Continue
-        } else {
-            ReplEnding::Exit(runner.code)
-        }
-    }
-
-    /// Shows the prompt, and waits for the user to submit an entry.
-    fn read_entry(&mut self, runner: &EntryRunner<'_>, session: &RefCell<ReplSession>) -> rustyline::Result<String> {
-        self.prompt.request_status();
-        // On a dumb terminal, the output would follow the prompt directly.
-        let text = if output::is_dumb_terminal() && has_typed_ahead() {
-            Default::default()
-        } else {
-            let has_failed = runner.code != ExitCode::OK;
-            self.prompt
-                .text(has_failed, runner.last_duration, session.borrow().uses_javascript)
-        };
-        self.editor.readline(&text)
-    }
-}
-
-/// Creates the line editor, with completion and automatic indentation.
-fn new_editor(
-    session: &Rc<RefCell<ReplSession>>,
-    probe: &TargetProbe,
-    color: bool,
-) -> rustyline::Result<Editor<LineHelper, FileHistory>> {
-    let mut editor = Editor::<LineHelper, FileHistory>::with_config(config(color))?;
-    let indentation = Indentation::default();
-    for key in Indentation::keys() {
-        editor.bind_sequence(key, EventHandler::Conditional(Box::new(indentation.clone())));
-    }
-    editor.set_helper(Some(LineHelper::new(Rc::clone(session), probe.clone(), indentation)));
-    Ok(editor)
 }
 
 /// Returns whether the next line has been typed or pasted already.
 fn has_typed_ahead() -> bool {
     let stdin = std::io::stdin();
-    let mut stdin = [PollFd::new(stdin.as_fd(), PollFlags::POLLIN)];
-    poll(&mut stdin, PollTimeout::ZERO).is_ok_and(|ready| ready > 0)
+    let mut watched = [PollFd::new(stdin.as_fd(), PollFlags::POLLIN)];
+    poll(&mut watched, PollTimeout::ZERO).is_ok_and(|ready| ready > 0)
 }
 
-fn config(color: bool) -> Config {
-    Config::builder()
-        .completion_type(CompletionType::List)
-        .completion_show_all_if_ambiguous(true)
-        .color_mode(if color { ColorMode::Forced } else { ColorMode::Disabled })
-        .max_history_size(history::MAX_ENTRIES)
-        .and_then(|builder| builder.history_ignore_dups(true))
-        .map_or_else(|_| Config::default(), rustyline::config::Builder::build)
-}
-
-/// Path of a file in the home directory.
+/// Returns the path of a file in the home directory; `None` if `HOME` is not set.
 fn in_home(name: &str) -> Option<PathBuf> {
     let home = std::env::var_os("HOME").filter(|home| !home.is_empty())?;
     Some(PathBuf::from(home).join(name))
@@ -300,6 +375,8 @@ fn in_home(name: &str) -> Option<PathBuf> {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_syntax::cursor;
+
     use super::*;
 
     proptest::proptest! {
@@ -320,9 +397,9 @@ mod tests {
                 command::file_argument(before);
                 command::help_argument(before);
             }
-            let _ = command::ReplCommand::parse(&line);
+            let _ = ReplCommand::parse(&line);
             arguments::expected(&format!(":shards {line}"));
-            without_prompts(&line);
+            pasted::without_prompts(&line);
             show::highlight_json(&line);
         }
     }

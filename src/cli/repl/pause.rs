@@ -6,7 +6,7 @@ use agencysh_natives::escape_control_characters;
 use agencysh_os::lock;
 use agencysh_runtime::script::debugger::{AfterPause, PauseReason};
 
-use super::{ReplArgs, ReplEnding, read_entries};
+use super::{ReplArgs, ReplEnding, run_in_terminal};
 use crate::cli::{GlobalOptions, interrupt, output};
 use crate::host::debugging::{Debugging, Pause, PausedFailures};
 
@@ -80,7 +80,7 @@ fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -
     let mut target = options.connection.target_summary().unwrap_or_default();
     target.name = Some("that of the paused script".to_owned());
     let ending = interrupt::during_pause(session.host().interrupt_handle(), || {
-        read_entries(options, &args, session, target)
+        run_in_terminal(options, &args, session, target)
     });
 
     match (ending, reason) {

@@ -3,9 +3,9 @@
 use agencysh_natives::js::output::inspection;
 use agencysh_natives::language_reference::language_reference;
 use agencysh_natives::reference::NativeDoc;
+use agencysh_syntax::cursor::{self, CursorContext};
 
 use super::completion::{documented_methods, namespace_of, rhai_methods, value_of};
-use super::cursor::{self, CursorContext};
 use crate::cli::help::doc;
 use crate::host::ReplSession;
 
