@@ -117,7 +117,7 @@ private fn suspend_until_replaced(leader, options) {
     let replace = || {
         let others = operation::cluster_in(options).servers("agent").filter(|agent| agent.name != leader.name);
         leader.suspend();
-        operation::keep_busy(options.meanwhile, || others.some(|agent| wait::retry(|| fetch_view(agent)).is_leading));
+        operation::work_until(options.meanwhile, || others.some(|agent| wait::retry(|| fetch_view(agent)).is_leading));
         wait_for_common_leader(options, leader);
     };
     errors::finally(replace, || if leader.state() in ["suspended", "unreachable"] { leader.resume() }, #{

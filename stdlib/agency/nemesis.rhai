@@ -324,7 +324,7 @@ private fn run_group(cluster, group, total, work, limit) {
         log::info(`nemesis: step ${step.number} of ${total}: ${source_of(step)}`);
         inject(cluster, step, group.extract(0, index + 1), work, limit);
         let end = time::monotonic() + (step.seconds ?? 0);
-        operation::keep_busy(work, || time::monotonic() >= end);
+        operation::work_until(work, || time::monotonic() >= end);
         time::sleep(if work == () { step.seconds ?? 0 } else { 0 });
     };
 
@@ -414,7 +414,7 @@ private fn move_shard(cluster, step, work, limit) {
     let job = jobs::move_shard(cluster.shard(planned.name), limit + #{ from: from, to: to });
     if step?.overlap != true {
         let has_ended = || wait::retry(|| job.read(), limit).state in ["Finished", "Failed"];
-        wait::retry(|| operation::keep_busy(work, has_ended), limit + #{ label: `${job} to finish`, attempts: 1 });
+        wait::retry(|| operation::work_until(work, has_ended), limit + #{ label: `${job} to finish`, attempts: 1 });
         job.wait_until_finished(limit);
     }
 }

@@ -67,7 +67,7 @@ fn set_maintenance(on, options) {
 /// ```
 fn rolling_restart() { rolling_restart(#{}) }
 fn rolling_restart(options) {
-    operation::refuse_unit(options, "roles");
+    operation::reject_unit_option(options, "roles");
     let options = errors::check_options(options, #{
         roles: #{ type: "array", "default": global::ROLES_IN_START_ORDER },
         upgrade: #{ type: "boolean", "default": false },
@@ -89,8 +89,8 @@ fn rolling_restart(options) {
         servers
     };
 
-    let total = limit + #{ total: options.timeout ?? global::ROLLING_RESTART_SECONDS };
-    operation::run_steps("the rolling restart", total, check, |servers| {
+    let timeouts = limit + #{ total_timeout: options.timeout ?? global::ROLLING_RESTART_SECONDS };
+    operation::run_steps("the rolling restart", timeouts, check, |servers| {
         for server in servers {
             restart_without_failover(server, options.upgrade, limit);
             server.cluster.wait_until_healthy(limit);

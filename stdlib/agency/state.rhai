@@ -38,7 +38,7 @@ const OPERATORS = [
 /// ```
 fn update(changes) { update(changes, #{}) }
 fn update(changes, options) {
-    operation::refuse_unit(options, "preconditions");
+    operation::reject_unit_option(options, "preconditions");
     let options = errors::check_options(options, #{
         bump: #{ type: "array", "default": [] },
         preconditions: #{ type: "map", "default": #{} },

@@ -202,7 +202,7 @@ fn Log.set_flags(server, changes) { this.set_flags(server, changes, #{}) }
 fn Log.set_flags(server, changes, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
     for flag in specs::checked_flags(changes).keys() {
-        operation::refuse_unit(changes, flag);
+        operation::reject_unit_option(changes, flag);
     }
 
     change_part(this, "Target", options, |log, target, model| {
@@ -272,7 +272,7 @@ fn Log.bump_term(options) {
 /// arangosh equivalent: `agencyMgr.createReconfigureJob`.
 fn Log.reconfigure(options) {
     // Without its newcomer, a replacement would be a mere removal.
-    operation::refuse_unit(options, "add");
+    operation::reject_unit_option(options, "add");
     let options = errors::check_options(options, global::OPERATION_OPTIONS + #{
         add: #{ type: "array", "default": [] },
         remove: #{ type: "array", "default": [] },
