@@ -1,10 +1,18 @@
-//! Creates dumps.
+//! The built-in functions that create a dump: an archive with the configuration, the log and the tree of each agent.
+//!
+//! [`dump_agency`] fetches the data and writes the archive. This module turns the arguments of a script into its
+//! options, finds the agents, and sets the deadline. There are two kinds of dumps:
+//!
+//! * `dump::agency` and `dump::agent` always take a dump, and stop at the script's deadline: `dump_now`.
+//! * `dump::if_not_yet` preserves evidence after a failure or before a shutdown. It can be disabled, takes one dump for
+//!   each `DumpReason`, and works even after the script's deadline: `dump_if_not_yet`.
+//!
+//! The defaults of most options are declared in the doc comments of the built-in functions, and [`CallOptions`] fills
+//! them in. The `unwrap_or_default` on such an option therefore never takes effect.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::cluster::Clusters;
-use crate::{cluster_error, dump_error};
 use agencysh_client::AgencyClient;
 use agencysh_client::http::Endpoint;
 use agencysh_cluster::Cluster;
@@ -16,29 +24,188 @@ use agencysh_dump::{
 use agencysh_logging::secrets::{MIN_CREDENTIAL_CHARACTERS, register};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
-use serde_json::{Map as JsonMap, Value, json};
+use serde_json::{Value, json};
 
-use crate::cluster::identifier;
+use crate::cluster::{Clusters, identifier};
+use crate::{cluster_error, dump_error};
 
-/// Dumps all agents, or only `agent`.
-pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options: &CallOptions) -> Result<Map> {
-    let agent = agent.map(identifier).transpose()?;
-    let source = DumpSubject::from_dynamic(run, agency)?;
-    let mut dump = dump_options(run, options, &source, options.string("reason")?)?;
-    dump.total_timeout = options.timeout()?.unwrap_or_default();
+/// Where a dump goes if neither the call nor the cluster names a path.
+const DEFAULT_OUTPUT_DIRECTORY: &str = "out";
+
+/// Dumps all agents, or `only_agent`.
+pub(super) fn dump_now(
+    run: &Run,
+    agency: &Dynamic,
+    only_agent: Option<&Dynamic>,
+    options: &CallOptions,
+) -> Result<Map> {
+    let only_agent = only_agent.map(identifier).transpose()?;
+    let agency = AgencyToDump::from_argument(run, agency)?;
+    let reason = options.string("reason")?;
+    let mut dump_options = read_dump_options(run, &agency, options)?;
+    if let Some(reason) = reason {
+        dump_options.reason = reason;
+    }
 
     // Finding the agents counts towards the timeout, and may take half of it.
-    let limit = run.control.independent_after(dump.total_timeout);
-    let (client, mut agents) = source.agents(&limit.independent_after(dump.total_timeout / 2))?;
-    dump.total_timeout = limit.clamp(dump.total_timeout);
-    if let Some(agent) = agent {
+    let timeout = options.timeout()?.unwrap_or_default();
+    let deadline = run.control.independent_after(timeout);
+    let (client, mut agents) = agency.find_agents(&deadline.independent_after(timeout / 2))?;
+    dump_options.total_timeout = deadline.clamp(timeout);
+    if let Some(agent) = only_agent {
         retain_agent(&mut agents, agent)?;
     }
 
     register_secrets(options)?;
-    #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
-    let completed = dump_agency(&client, &agents, &dump, &|| run.control.check(), &mut |_| {}).map_err(dump_error)?;
-    Ok(to_map(&completed))
+    let check_stop = || run.control.check();
+    #[expect(clippy::disallowed_methods, reason = "`output_path` has checked the path")]
+    let dump = dump_agency(&client, &agents, &dump_options, &check_stop, &mut |_| {}).map_err(dump_error)?;
+    Ok(result_map(&dump))
+}
+
+/// Calls `dump::if_not_yet` for a cluster that is about to shut down.
+pub(crate) fn before_shutdown(run: &Run, cluster: &Cluster) -> Result<Dynamic> {
+    let defaults = CallOptions::new(None, crate::declared_options("dump::if_not_yet"))?;
+    dump_if_not_yet(run, &Dynamic::from(cluster.clone()), DumpReason::Shutdown, &defaults)
+}
+
+/// Dumps all agents. Returns `()` if such dumps are disabled, or if this run has already taken one for this reason.
+fn dump_if_not_yet(run: &Run, agency: &Dynamic, reason: DumpReason, options: &CallOptions) -> Result<Dynamic> {
+    // The test is part of the key by which repeated dumps are recognized, so each failed test gets its own dump.
+    let test = match reason {
+        DumpReason::TestFailed => options.string("test")?.unwrap_or_default(),
+        DumpReason::Shutdown | DumpReason::Forced => String::new(),
+    };
+
+    let agency = AgencyToDump::from_argument(run, agency)?;
+    if !is_dump_wanted(&agency, reason, options)? {
+        return Ok(Dynamic::UNIT);
+    }
+
+    let test_timeout = options.duration("one_test_timeout")?.unwrap_or_default();
+    let mut dump_options = read_dump_options(run, &agency, options)?;
+    dump_options.reason = reason.name().to_owned();
+    let timeout = options.timeout()?.unwrap_or_else(|| failure_dump_timeout(test_timeout));
+
+    // A script can set a deadline of its own within that of the whole run. The dump is often taken because the script's
+    // deadline has passed, so only the run's applies.
+    let check_stop = || run.control.check_run();
+    check_stop()?;
+    let run_remaining = run.control.run_remaining().unwrap_or(Duration::MAX);
+    let deadline = run.control.independent_after(timeout.min(run_remaining));
+
+    let deduplicator = run.extension::<DumpDeduplicator>();
+    let dump = deduplicator.dump_once([&agency.deduplication_key(), reason.name(), &test], || {
+        register_secrets(options)?;
+        let (client, agents) = agency.find_agents(&deadline)?;
+
+        // Finding the agents may have used up some of the time.
+        dump_options.total_timeout = deadline.clamp(timeout);
+        #[expect(clippy::disallowed_methods, reason = "`output_path` has checked the path")]
+        let dump = dump_agency(&client, &agents, &dump_options, &check_stop, &mut |_| {});
+        dump.map_err(dump_error)
+    })?;
+    Ok(dump.map_or(Dynamic::UNIT, |dump| result_map(&dump).into()))
+}
+
+/// The occasion of a call of `dump::if_not_yet`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DumpReason {
+    Shutdown,
+    TestFailed,
+    Forced,
+}
+
+impl DumpReason {
+    fn parse(name: &str) -> Result<Self> {
+        for reason in [Self::Shutdown, Self::TestFailed, Self::Forced] {
+            if reason.name() == name {
+                return Ok(reason);
+            }
+        }
+        bail!("the reason must be shutdown, test_failed or forced, not '{name}'")
+    }
+
+    /// Its name in scripts, and in the manifest of the dump.
+    fn name(self) -> &'static str {
+        match self {
+            Self::Shutdown => "shutdown",
+            Self::TestFailed => "test_failed",
+            Self::Forced => "forced",
+        }
+    }
+}
+
+/// Returns whether dumps for this reason are enabled, and there is something to dump.
+fn is_dump_wanted(agency: &AgencyToDump, reason: DumpReason, options: &CallOptions) -> Result<bool> {
+    // Despite its name, this switch applies to all reasons.
+    if !is_switch_on("dump_agency_on_error", agency, options)? {
+        return Ok(false);
+    }
+    if reason == DumpReason::Shutdown && !is_switch_on("dump_agency_on_shutdown", agency, options)? {
+        return Ok(false);
+    }
+
+    // A cluster starts when it is first used, and a dump must not start it.
+    Ok(agency.cluster().is_none_or(|cluster| cluster.backend().is_started()))
+}
+
+/// Reads a boolean option from the call, or else from the options of the cluster. It is true by default.
+fn is_switch_on(name: &str, agency: &AgencyToDump, options: &CallOptions) -> Result<bool> {
+    let of_call = options.bool(name)?;
+    let of_cluster = agency.cluster_option(name).as_bool();
+    Ok(of_call.or(of_cluster).unwrap_or(true))
+}
+
+/// Reads the options that both kinds of dumps have in common. The caller sets the reason and the total timeout.
+fn read_dump_options(run: &Run, agency: &AgencyToDump, options: &CallOptions) -> Result<DumpOptions> {
+    let number = options.int("number")?.unwrap_or_else(|| agency.cluster_number());
+    let number = u64::try_from(number).map_err(|_| NativeError::bad_parameter("the number must not be negative"))?;
+    let format = match options.string("format")?.as_deref() {
+        None | Some("zip") => DumpFormat::Zip,
+        Some("gzip") => DumpFormat::Gzip,
+        Some("json") => DumpFormat::Folder,
+        Some(other) => bail!("the format must be zip, gzip or json, not '{other}'"),
+    };
+
+    let path = output_path(run, agency, options)?;
+    let destination = DumpDestination::of_output(path, cluster_dump_stem(number));
+
+    Ok(DumpOptions {
+        format,
+        number: Some(number),
+        request_timeout: options.duration("request_timeout")?.unwrap_or_default(),
+        test: options.string("test")?,
+        ..DumpOptions::new(destination)
+    })
+}
+
+/// Returns the option `output`, or else the cluster's output directory. Fails if the script may not access that path.
+fn output_path(run: &Run, agency: &AgencyToDump, options: &CallOptions) -> Result<PathBuf> {
+    let cluster_directory = agency.cluster_option("output_directory");
+    let directory = cluster_directory.as_str().unwrap_or(DEFAULT_OUTPUT_DIRECTORY);
+    let output = options.string("output")?;
+
+    let mut path: PathBuf = resolve(run, output.as_deref().unwrap_or(directory))?.into();
+    if output.is_none_or(|output| output.ends_with('/')) {
+        // Pushing an empty component appends the slash that marks a directory, which need not exist yet.
+        path.push("");
+    }
+    Ok(path)
+}
+
+/// Registers the strings of the option `secrets` as credentials, so that they are masked in the dump and from now on.
+fn register_secrets(options: &CallOptions) -> Result<()> {
+    for secret in options.strings("secrets")?.unwrap_or_default() {
+        if secret.chars().count() < MIN_CREDENTIAL_CHARACTERS {
+            return Err(NativeError::bad_parameter(format!(
+                "each of the 'secrets' needs at least {MIN_CREDENTIAL_CHARACTERS} characters \
+                 to be distinguished from other text"
+            )));
+        }
+        register(&secret);
+    }
+    Ok(())
 }
 
 /// Keeps only the agent with this name, id or endpoint. If there is none, the error lists the names of all agents.
@@ -53,89 +220,8 @@ fn retain_agent(agents: &mut Vec<DumpTarget>, agent: String) -> Result<()> {
     Ok(())
 }
 
-/// Returns whether `dump::if_not_yet` should take a dump for this reason.
-///
-/// Each switch comes from the call, or else from the options of the cluster, and is on by default. Despite its name,
-/// `dump_agency_on_error` applies to all reasons. A cluster that has not been started is never dumped.
-fn is_dump_wanted(source: &DumpSubject, reason: &str, options: &CallOptions) -> Result<bool> {
-    let launch_options = source.options();
-    let is_enabled = |key| {
-        let of_cluster = launch_options.get(key).and_then(Value::as_bool);
-        options.bool(key).map(|given| given.or(of_cluster).unwrap_or(true))
-    };
-
-    if !is_enabled("dump_agency_on_error")? {
-        return Ok(false);
-    }
-    if reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")? {
-        return Ok(false);
-    }
-    Ok(source.cluster().is_none_or(|cluster| cluster.backend().is_started()))
-}
-
-/// Calls `dump::if_not_yet` for a cluster that is about to shut down.
-pub(crate) fn before_shutdown(run: &Run, cluster: &Cluster) -> Result<Dynamic> {
-    let defaults = CallOptions::new(None, crate::declared_options("dump::if_not_yet"))?;
-    natives::if_not_yet(run, Dynamic::from(cluster.clone()), "shutdown", defaults)
-}
-
-/// Makes the strings of the option `secrets` count as credentials.
-fn register_secrets(options: &CallOptions) -> Result<()> {
-    for secret in options.strings("secrets")?.unwrap_or_default() {
-        if secret.chars().count() < MIN_CREDENTIAL_CHARACTERS {
-            return Err(crate::NativeError::bad_parameter(format!(
-                "each of the 'secrets' needs at least {MIN_CREDENTIAL_CHARACTERS} characters \
-                 to be distinguished from other text"
-            )));
-        }
-        register(&secret);
-    }
-    Ok(())
-}
-
-/// Reads the options of a dump; `number` and `output` default to the cluster's settings.
-fn dump_options(run: &Run, options: &CallOptions, source: &DumpSubject, reason: Option<String>) -> Result<DumpOptions> {
-    let number = options.int("number")?.unwrap_or_else(|| source.number());
-    let number = u64::try_from(number).map_err(|_| NativeError::bad_parameter("the number must not be negative"))?;
-    let format = match options.string("format")?.as_deref() {
-        None | Some("zip") => DumpFormat::Zip,
-        Some("gzip") => DumpFormat::Gzip,
-        Some("json") => DumpFormat::Folder,
-        Some(other) => bail!("the format must be zip, gzip or json, not '{other}'"),
-    };
-
-    let path = output_path(run, options, source)?;
-    let destination = DumpDestination::of_output(path, cluster_dump_stem(number));
-
-    let mut dump = DumpOptions {
-        format,
-        number: Some(number),
-        ..DumpOptions::new(destination)
-    };
-    dump.request_timeout = options.duration("request_timeout")?.unwrap_or_default();
-    dump.reason = reason.unwrap_or(dump.reason);
-    dump.test = options.string("test")?;
-    Ok(dump)
-}
-
-/// Returns where a dump goes: to the option `output`, or else into the cluster's output directory.
-fn output_path(run: &Run, options: &CallOptions, source: &DumpSubject) -> Result<PathBuf> {
-    let launch_options = source.options();
-    let folder = launch_options
-        .get("output_directory")
-        .and_then(Value::as_str)
-        .unwrap_or("out");
-    let output = options.string("output")?;
-    let mut path: PathBuf = resolve(run, output.as_deref().unwrap_or(folder))?.into();
-    if output.is_none_or(|output| output.ends_with('/')) {
-        // Pushing an empty component appends the slash that marks a directory.
-        path.push("");
-    }
-    Ok(path)
-}
-
-/// The result of a dump, as `dump::agency` documents it.
-fn to_map(dump: &CompletedDump) -> Map {
+/// Converts a dump to the map that scripts get, with its path, its files, and the errors and skipped agents.
+fn result_map(dump: &CompletedDump) -> Map {
     let agents = &dump.manifest.agents;
     let files = agents.iter().flat_map(|agent| &agent.files).map(|file| &*file.name);
     let mut errors = Vec::new();
@@ -160,19 +246,22 @@ fn to_map(dump: &CompletedDump) -> Map {
     from_json(map).cast()
 }
 
-/// A cluster, or an agency without further information.
-enum DumpSubject {
-    Cluster(Cluster),
-    Agency(AgencyClient),
+/// The first argument of the built-in functions.
+enum AgencyToDump {
+    /// The agency of a cluster that knows its server processes, and has a number and options.
+    OfCluster(Cluster),
+    /// An agency of which only the endpoints are known.
+    EndpointsOnly(AgencyClient),
 }
 
-impl DumpSubject {
-    /// Accepts a cluster or an agency.
-    fn from_dynamic(run: &Run, value: &Dynamic) -> Result<Self> {
+impl AgencyToDump {
+    /// Accepts a script's `Cluster` or `Agency`.
+    fn from_argument(run: &Run, value: &Dynamic) -> Result<Self> {
         if let Some(cluster) = value.read_lock::<Cluster>() {
-            // A cluster that is known only through its agency cannot list its servers without a leader.
-            let given = cluster.backend().given_agency().cloned();
-            return Ok(given.map_or_else(|| Self::Cluster(cluster.clone()), Self::Agency));
+            // A cluster that is known only through its agency cannot list its servers without a leader, and a dump has
+            // to work without one.
+            let client = cluster.backend().given_agency().cloned();
+            return Ok(client.map_or_else(|| Self::OfCluster(cluster.clone()), Self::EndpointsOnly));
         }
         let Some(client) = value.read_lock::<AgencyClient>().map(|client| client.clone()) else {
             return Err(wrong_type("the first argument", "a Cluster or an Agency", value));
@@ -180,34 +269,36 @@ impl DumpSubject {
 
         // The run's cluster is preferred, as it also knows the server processes.
         match run.extension::<Clusters>().current() {
-            Ok(cluster) if is_client_of(cluster, &client) => Ok(Self::Cluster(cluster.clone())),
-            _ => Ok(Self::Agency(client)),
+            Ok(cluster) if is_client_of(cluster, &client) => Ok(Self::OfCluster(cluster.clone())),
+            _ => Ok(Self::EndpointsOnly(client)),
         }
     }
 
     fn cluster(&self) -> Option<&Cluster> {
         match self {
-            Self::Cluster(cluster) => Some(cluster),
-            Self::Agency(_) => None,
+            Self::OfCluster(cluster) => Some(cluster),
+            Self::EndpointsOnly(_) => None,
         }
     }
 
-    /// Number of the cluster; 0 for an agency alone.
-    fn number(&self) -> i64 {
+    /// The number that tells the clusters of a run apart in file names; 0 without a cluster.
+    fn cluster_number(&self) -> i64 {
         self.cluster().map_or(0, Cluster::number)
     }
 
-    fn options(&self) -> JsonMap<String, Value> {
-        self.cluster()
-            .map(|cluster| cluster.backend().options())
-            .unwrap_or_default()
+    /// Returns an option with which the cluster was launched; null if there is no such option, or no cluster.
+    fn cluster_option(&self, name: &str) -> Value {
+        let Some(cluster) = self.cluster() else {
+            return Value::Null;
+        };
+        cluster.backend().options().get(name).cloned().unwrap_or_default()
     }
 
     /// Identifies the agency across calls, so that it is dumped only once for each reason.
-    fn key(&self) -> String {
+    fn deduplication_key(&self) -> String {
         match self {
-            Self::Cluster(cluster) => cluster.number().to_string(),
-            Self::Agency(client) => {
+            Self::OfCluster(cluster) => cluster.number().to_string(),
+            Self::EndpointsOnly(client) => {
                 let mut endpoints = client.endpoints();
                 endpoints.sort_unstable();
                 endpoints.join(" ")
@@ -215,17 +306,19 @@ impl DumpSubject {
         }
     }
 
-    /// Returns the client of the agency, and its agents.
-    fn agents(&self, control: &RunControl) -> Result<(AgencyClient, Vec<DumpTarget>)> {
-        let (client, mut agents) = match self {
-            Self::Agency(client) => (client.clone(), Vec::new()),
-            Self::Cluster(cluster) => (
-                cluster.agency().map_err(cluster_error)?,
-                cluster.dump_targets().map_err(cluster_error)?,
-            ),
+    /// Returns a client and the list of agents. Unless the cluster has that list, the agency is asked until `deadline`.
+    fn find_agents(&self, deadline: &RunControl) -> Result<(AgencyClient, Vec<DumpTarget>)> {
+        let client = match self {
+            Self::OfCluster(cluster) => cluster.agency().map_err(cluster_error)?,
+            Self::EndpointsOnly(client) => client.clone(),
+        };
+
+        let mut agents = match self {
+            Self::OfCluster(cluster) => cluster.dump_targets().map_err(cluster_error)?,
+            Self::EndpointsOnly(_) => Vec::new(),
         };
         if agents.is_empty() {
-            agents = discover_agents(&client, control.remaining().unwrap_or(Duration::MAX));
+            agents = discover_agents(&client, deadline.remaining().unwrap_or(Duration::MAX));
         }
         Ok((client, agents))
     }
@@ -269,43 +362,6 @@ pub mod natives {
     /// assert::equal(dump::if_not_yet(agency, "forced", options), ());
     /// ```
     fn if_not_yet(run: &Run, agency: Dynamic, reason: &str, options: CallOptions) -> Result<Dynamic> {
-        // The test is part of the key by which repeated dumps are recognized, so each failed test gets its own dump.
-        let test = match reason {
-            "shutdown" | "forced" => String::new(),
-            "test_failed" => options.string("test")?.unwrap_or_default(),
-            _ => bail!("the reason must be shutdown, test_failed or forced, not '{reason}'"),
-        };
-
-        let source = DumpSubject::from_dynamic(run, &agency)?;
-        if !is_dump_wanted(&source, reason, &options)? {
-            return Ok(Dynamic::UNIT);
-        }
-
-        let test_timeout = options.duration("one_test_timeout")?.unwrap_or_default();
-        let mut dump = dump_options(run, &options, &source, Some(reason.to_owned()))?;
-        dump.total_timeout = options.timeout()?.unwrap_or_else(|| failure_dump_timeout(test_timeout));
-
-        // A dump is often taken because the script's deadline has passed, so only the run's deadline applies.
-        run.control.check_run()?;
-        let timeout = run
-            .control
-            .run_remaining()
-            .unwrap_or(Duration::MAX)
-            .min(dump.total_timeout);
-        let control = run.control.independent_after(timeout);
-
-        let completed = run
-            .extension::<DumpDeduplicator>()
-            .dump_once([&source.key(), reason, &test], || {
-                register_secrets(&options)?;
-                let (client, agents) = source.agents(&control)?;
-
-                // Finding the agents may have used up some of the time.
-                dump.total_timeout = control.clamp(dump.total_timeout);
-                #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
-                let completed = dump_agency(&client, &agents, &dump, &|| run.control.check_run(), &mut |_| {});
-                completed.map_err(dump_error)
-            })?;
-        Ok(completed.map_or(Dynamic::UNIT, |result| to_map(&result).into()))
+        dump_if_not_yet(run, &agency, DumpReason::parse(reason)?, &options)
     }
 }

@@ -115,7 +115,7 @@ pub mod natives {
     /// assert::equal(dump::diff(taken, taken.archive), []);
     /// ```
     fn agency(run: &Run, agency: Dynamic, options: CallOptions) -> Result<Map> {
-        create::dump(run, &agency, None, &options)
+        create::dump_now(run, &agency, None, &options)
     }
 
     /// Dumps a single agent.
@@ -135,7 +135,7 @@ pub mod natives {
     /// assert(fs::exists(taken.archive + "/manifest.json"));
     /// ```
     fn agent(run: &Run, agency: Dynamic, agent: Dynamic, options: CallOptions) -> Result<Map> {
-        create::dump(run, &agency, Some(&agent), &options)
+        create::dump_now(run, &agency, Some(&agent), &options)
     }
 
     /// Opens a dump: a zip archive, a gzip or plain JSON file, or a directory; recordings of other tools, too.
