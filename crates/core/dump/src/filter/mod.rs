@@ -1,12 +1,19 @@
-//! Masks secrets in response bodies on their way into an archive.
+//! Masks secrets in the response bodies of agents on their way into an archive.
 //!
-//! [`Filter`] parses JSON while it streams, and masks each value as its `zone` demands. It never changes a key, and it
-//! buffers at most one token. A body that is not JSON is searched for secrets like any other text.
+//! A body can be too large for memory, so [`Filter`] parses it as JSON while it streams, and buffers only a little.
+//! The keys that lead to a value determine its [`Zone`], which says whether the value is a secret as a whole, is
+//! searched for secrets, or is left alone. Keys and whitespace never change. From the first syntax error on, the rest
+//! of the body is searched for secrets as plain text. The filter can also select one member of the outermost object,
+//! and drop everything else.
 //!
-//! `Filter` holds back the bytes of an incomplete token, and `Masker` is the state machine that parses the rest. Most
-//! input passes unchanged, so it is not written token by token: `Chunk::written` lags behind the parser, and the run in
-//! between is copied when a value is replaced or the chunk ends. At the first syntax error, the masker switches to
-//! plain text for the rest of the body.
+//! Three types share the work:
+//!
+//! * [`Filter`] receives the input in arbitrary pieces, and holds back the bytes of an incomplete token.
+//! * [`Chunk`] is the input that is available at one time. It finds the end of a token.
+//! * [`Masker`] lasts from chunk to chunk. It follows the grammar of JSON, and produces the output.
+//!
+//! Most input passes unchanged, so it is not copied token by token. [`Chunk::copied`] lags behind [`Chunk::parsed`],
+//! and the bytes in between are copied at once when a value is replaced or the chunk ends.
 
 #[cfg(test)]
 mod tests;
@@ -24,10 +31,14 @@ const TEXT_PIECE_BYTES: usize = 1 << 20;
 /// Maximum length of a number or literal.
 const MAX_SCALAR_BYTES: usize = 1024;
 
+/// The opening and the closing quote of a string.
+const QUOTES_BYTES: usize = 2;
+
 /// Maximum nesting; agents never send more.
 const MAX_DEPTH: usize = 10_000;
 
-/// Operators of the agency, which are not masked in the log.
+/// The operators of the agency. A write in its log looks like `{"op": "set", "new": …}`, and the operator stays
+/// readable even if the value is a secret.
 const OPERATORS: &[&str] = &[
     "set",
     "delete",
@@ -47,7 +58,7 @@ const OPERATORS: &[&str] = &[
 /// Properties of a filtered body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct BodySummary {
-    /// Exactly one JSON value.
+    /// The body is exactly one JSON value.
     pub(super) is_json: bool,
     /// The selected member exists.
     pub(super) has_member: bool,
@@ -55,78 +66,67 @@ pub(super) struct BodySummary {
     pub(super) bytes: u64,
 }
 
-/// Tokens that may follow.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-enum ExpectedToken {
-    #[default]
-    Value,
-    ValueOrEnd,
-    Key,
-    KeyOrEnd,
-    Colon,
-    CommaOrEnd,
-    End,
-}
-
-/// Writes a body to `out` without secrets; ends with [`Filter::finish`].
+/// Writes a body to `out` without secrets. The output is complete only after [`Filter::finish`].
 pub(super) struct Filter<W: Write> {
     out: W,
     masker: Masker,
-    /// Input that ends within a token.
-    rest: Vec<u8>,
-    /// The length that `rest` must reach before it is parsed again. This avoids parsing a long string for every chunk.
-    min_input_bytes: usize,
-    bytes: u64,
+    /// Input that the masker has not consumed yet.
+    pending: Vec<u8>,
+    /// The length that `pending` must reach before it is parsed again. It doubles with each attempt, so that a long
+    /// string does not take quadratic time.
+    min_pending_bytes: usize,
+    received_bytes: u64,
 }
 
 impl<W: Write> Filter<W> {
     /// Writes only the value of `member` of the outermost object; `None` writes everything.
     pub(super) fn new(out: W, member: Option<&'static str>) -> Self {
         let masker = Masker {
-            member,
+            selection: member.map_or(MemberSelection::WholeBody, MemberSelection::SearchingKey),
             ..Masker::default()
         };
         Self {
             out,
             masker,
-            rest: Vec::new(),
-            min_input_bytes: 0,
-            bytes: 0,
+            pending: Vec::new(),
+            min_pending_bytes: 0,
+            received_bytes: 0,
         }
     }
 
+    /// Writes the input that was held back, and returns the writer.
     pub(super) fn finish(mut self) -> io::Result<(W, BodySummary)> {
-        let is_end = true;
-        self.masker.process(&self.rest, is_end);
-        self.out.write_all(&self.masker.output)?;
+        self.process_pending(ChunkEnd::EndOfBody)?;
 
         let summary = BodySummary {
-            is_json: self.masker.expected == ExpectedToken::End
-                && !self.masker.is_text
-                && !self.masker.has_invalid_utf8,
-            has_member: self.masker.has_member,
-            bytes: self.bytes,
+            is_json: self.masker.syntax == BodySyntax::Json && self.masker.expected == ExpectedToken::EndOfBody,
+            has_member: matches!(
+                self.masker.selection,
+                MemberSelection::InValue | MemberSelection::AfterValue
+            ),
+            bytes: self.received_bytes,
         };
         Ok((self.out, summary))
+    }
+
+    fn process_pending(&mut self, end: ChunkEnd) -> io::Result<()> {
+        let consumed = self.masker.process(&self.pending, end);
+        self.pending.drain(..consumed);
+        self.min_pending_bytes = 2 * self.pending.len();
+
+        self.out.write_all(&self.masker.output)?;
+        self.masker.output.clear();
+        Ok(())
     }
 }
 
 impl<W: Write> Write for Filter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.bytes += bytes.len() as u64;
-        self.rest.extend_from_slice(bytes);
-        if self.rest.len() >= self.min_input_bytes {
-            let mut data = std::mem::take(&mut self.rest);
-            let is_end = false;
-            let used = self.masker.process(&data, is_end);
-            data.drain(..used);
-            self.min_input_bytes = 2 * data.len();
-            self.rest = data;
-
-            self.out.write_all(&self.masker.output)?;
-            self.masker.output.clear();
+        self.received_bytes += bytes.len() as u64;
+        self.pending.extend_from_slice(bytes);
+        if self.pending.len() >= self.min_pending_bytes {
+            self.process_pending(ChunkEnd::MoreMayFollow)?;
         }
-
         Ok(bytes.len())
     }
 
@@ -135,304 +135,371 @@ impl<W: Write> Write for Filter<W> {
     }
 }
 
-/// Parser of a body, which masks its secrets.
-#[derive(Default)]
-struct Masker {
-    /// Masked text that is not written yet.
-    output: Vec<u8>,
-    /// The only member of the outermost object that is written; `None` for all.
-    member: Option<&'static str>,
-    /// The parser is between the key of the selected member and the end of its value.
-    in_member: bool,
-    /// The value of the selected member has begun. This stays true after its end.
-    has_member: bool,
-    /// The body is not JSON.
-    is_text: bool,
-    /// A string is not UTF-8. Such a body is not valid JSON either, but can still be parsed and masked.
-    has_invalid_utf8: bool,
-    expected: ExpectedToken,
-    /// The objects and arrays that the parser is in, the outermost first.
-    open: Vec<Container>,
-    /// The zone of the next value.
-    zone: Zone,
-    /// The next value belongs to a member `op`.
-    is_operator_next: bool,
+/// Whether a token can continue beyond the end of a chunk.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ChunkEnd {
+    MoreMayFollow,
+    EndOfBody,
 }
 
-/// An object or array that has not been closed yet.
-struct Container {
-    opening_bracket: u8,
-    zone: Zone,
+/// The reason why there is no next token.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ParseStop {
+    /// The chunk ends before the token does.
+    EndOfChunk,
+    NotJson,
 }
 
-/// Input that is processed at once.
+/// Input that is parsed at once. The `peek` methods return the token at `parsed` without consuming it.
 struct Chunk<'d> {
     data: &'d [u8],
-    /// Position of the parser.
-    at: usize,
-    /// The input before this position has been written.
-    written: usize,
-    /// If this is false, no string needs to be searched for a control character.
-    has_control: bool,
+    end: ChunkEnd,
+    /// The position of the parser in `data`.
+    parsed: usize,
+    /// The input before this position has been copied to the output, replaced or dropped.
+    copied: usize,
+    /// Strings must not contain control characters. One search of the whole chunk usually saves a search of each.
+    has_control_characters: bool,
 }
 
-/// The body is not JSON.
-struct NotJson;
-
-/// The outcome of an attempt to process a token.
-enum TokenProgress {
-    Consumed,
-    /// The input ends before the token does.
-    Incomplete,
-}
-
-type TokenResult = Result<TokenProgress, NotJson>;
-
-impl Masker {
-    /// Processes all complete tokens; returns their length.
-    ///
-    /// The caller has to pass the remaining bytes again with the next input. `is_end` says that there will be none, so
-    /// a token cannot continue beyond `data`.
-    fn process(&mut self, data: &[u8], is_end: bool) -> usize {
-        if self.is_text {
-            return self.process_text(data, is_end);
-        }
-
-        let mut chunk = Chunk {
+impl<'d> Chunk<'d> {
+    fn new(data: &'d [u8], end: ChunkEnd) -> Self {
+        Self {
             data,
-            at: 0,
-            written: 0,
-            has_control: data.iter().any(|byte| *byte < b' '),
-        };
-
-        let is_json = loop {
-            match self.token(&mut chunk, is_end) {
-                Ok(TokenProgress::Consumed) => {}
-                Ok(TokenProgress::Incomplete) => break true,
-                Err(NotJson) => break false,
-            }
-        };
-
-        let used = chunk.at;
-        self.copy_until(&mut chunk, used);
-        self.is_text = !is_json;
-        self.has_invalid_utf8 |= std::str::from_utf8(&data[..used]).is_err();
-        if is_json {
-            used
-        } else {
-            used + self.process_text(&data[used..], is_end)
+            end,
+            parsed: 0,
+            copied: 0,
+            has_control_characters: has_control_characters(data),
         }
     }
 
-    /// Copies the unchanged input before `end`.
-    fn copy_until(&mut self, chunk: &mut Chunk<'_>, end: usize) {
-        let unchanged = &chunk.data[chunk.written..end];
-        chunk.written = end;
-        self.put(unchanged);
-    }
-
-    /// Appends to the output, unless the parser is outside the selected member.
-    fn put(&mut self, bytes: &[u8]) {
-        let is_in_selected_value = self.in_member && self.has_member;
-        if self.member.is_none() || is_in_selected_value {
-            self.output.extend_from_slice(bytes);
+    fn skip_whitespace(&mut self) {
+        while matches!(self.data.get(self.parsed), Some(b' ' | b'\n' | b'\r' | b'\t')) {
+            self.parsed += 1;
         }
     }
 
-    /// Replaces the input between the parser's position and `end`.
-    fn replace(&mut self, chunk: &mut Chunk<'_>, end: usize, by: &[u8]) {
-        self.copy_until(chunk, chunk.at);
-        chunk.written = end;
-        self.put(by);
+    fn peek_byte(&self) -> Result<u8, ParseStop> {
+        self.data.get(self.parsed).copied().ok_or(ParseStop::EndOfChunk)
     }
 
-    /// Skips whitespace, and processes the next token if it is complete.
-    fn token(&mut self, chunk: &mut Chunk<'_>, is_end: bool) -> TokenResult {
-        while matches!(chunk.data.get(chunk.at), Some(b' ' | b'\n' | b'\r' | b'\t')) {
-            chunk.at += 1;
-        }
-
-        let Some(byte) = chunk.data.get(chunk.at).copied() else {
-            return Ok(TokenProgress::Incomplete);
-        };
-
-        let container = self.open.last().map(|container| container.opening_bracket);
-        match (byte, self.expected) {
-            (b'"', ExpectedToken::Key | ExpectedToken::KeyOrEnd) => self.string(chunk, is_end),
-            (b':', ExpectedToken::Colon) | (b',', ExpectedToken::CommaOrEnd) => {
-                chunk.at += 1;
-                let is_key_next = byte == b',' && container == Some(b'{');
-                self.expected = if is_key_next {
-                    ExpectedToken::Key
-                } else {
-                    ExpectedToken::Value
-                };
-                Ok(TokenProgress::Consumed)
-            }
-            (b'}' | b']', ExpectedToken::CommaOrEnd | ExpectedToken::KeyOrEnd | ExpectedToken::ValueOrEnd)
-                if matches!((container, byte), (Some(b'{'), b'}') | (Some(b'['), b']')) =>
-            {
-                self.close(chunk)
-            }
-            (_, ExpectedToken::Value | ExpectedToken::ValueOrEnd) => {
-                if self.in_member && self.open.len() == 1 && !self.has_member {
-                    // The selected value begins here; the input before it is dropped.
-                    chunk.written = chunk.at;
-                    self.has_member = true;
-                }
-                match byte {
-                    b'"' => self.string(chunk, is_end),
-                    b'{' | b'[' => self.open(chunk, byte),
-                    _ => self.scalar(chunk, is_end),
-                }
-            }
-            _ => Err(NotJson),
-        }
-    }
-
-    fn open(&mut self, chunk: &mut Chunk<'_>, byte: u8) -> TokenResult {
-        if self.open.len() == MAX_DEPTH {
-            return Err(NotJson);
-        }
-
-        self.is_operator_next = false;
-        self.open.push(Container {
-            opening_bracket: byte,
-            zone: self.zone,
-        });
-        chunk.at += 1;
-        self.expected = if byte == b'{' {
-            ExpectedToken::KeyOrEnd
-        } else {
-            ExpectedToken::ValueOrEnd
-        };
-        Ok(TokenProgress::Consumed)
-    }
-
-    fn close(&mut self, chunk: &mut Chunk<'_>) -> TokenResult {
-        self.open.pop();
-        chunk.at += 1;
-        self.end_value(chunk)
-    }
-
-    /// Resets the state that applies to only one value.
-    fn end_value(&mut self, chunk: &mut Chunk<'_>) -> TokenResult {
-        if self.in_member && self.open.len() == 1 {
-            self.copy_until(chunk, chunk.at);
-            self.in_member = false;
-        }
-        self.zone = self.open.last().map_or(Zone::Response, |container| container.zone);
-
-        self.expected = if self.open.is_empty() {
-            ExpectedToken::End
-        } else {
-            ExpectedToken::CommaOrEnd
-        };
-        Ok(TokenProgress::Consumed)
-    }
-
-    /// Processes a number, `true`, `false` or `null`. Only a number can be a secret, and its mask is a string.
-    fn scalar(&mut self, chunk: &mut Chunk<'_>, is_end: bool) -> TokenResult {
-        let rest = &chunk.data[chunk.at..];
+    /// Returns a number, `true`, `false` or `null`.
+    fn peek_scalar(&self) -> Result<&'d [u8], ParseStop> {
+        let rest = &self.data[self.parsed..];
         let length = rest
             .iter()
             .take_while(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(byte))
             .count();
-        // The scalar may continue in the next chunk.
-        if length == rest.len() && length <= MAX_SCALAR_BYTES && !is_end {
-            return Ok(TokenProgress::Incomplete);
+        if length > MAX_SCALAR_BYTES {
+            return Err(ParseStop::NotJson);
+        }
+        if length == rest.len() && self.end == ChunkEnd::MoreMayFollow {
+            return Err(ParseStop::EndOfChunk);
         }
 
         let scalar = &rest[..length];
-        let is_literal = matches!(scalar, b"true" | b"false" | b"null");
-        if length > MAX_SCALAR_BYTES {
-            return Err(NotJson);
+        if !is_literal(scalar) && !is_number(scalar) {
+            return Err(ParseStop::NotJson);
         }
-        if !is_literal && !is_number(scalar) {
-            return Err(NotJson);
-        }
-
-        let end = chunk.at + length;
-        if self.zone.is_secret() && !is_literal {
-            self.replace(chunk, end, &quoted(DATA_MASK));
-        }
-
-        self.is_operator_next = false;
-        chunk.at = end;
-        self.end_value(chunk)
+        Ok(scalar)
     }
 
-    /// Processes the key or string value whose opening quote is at the parser's position.
-    fn string(&mut self, chunk: &mut Chunk<'_>, is_end: bool) -> TokenResult {
-        let start = chunk.at + 1;
-        let Some(length) = string_length(&chunk.data[start..])? else {
-            return if is_end {
-                Err(NotJson)
-            } else {
-                Ok(TokenProgress::Incomplete)
-            };
+    /// Returns the bytes between the quotes of a string. The token is longer by [`QUOTES_BYTES`].
+    fn peek_string(&self) -> Result<&'d [u8], ParseStop> {
+        let rest = &self.data[self.parsed + 1..];
+        let length = match string_length(rest) {
+            Ok(length) => length,
+            Err(ParseStop::EndOfChunk) if self.end == ChunkEnd::EndOfBody => return Err(ParseStop::NotJson),
+            Err(stop) => return Err(stop),
         };
 
-        let content = &chunk.data[start..start + length];
-        let end = start + length + 1;
-        if chunk.has_control && content.iter().any(|byte| *byte < b' ') {
-            return Err(NotJson);
+        let content = &rest[..length];
+        if self.has_control_characters && has_control_characters(content) {
+            return Err(ParseStop::NotJson);
+        }
+        Ok(content)
+    }
+}
+
+/// The syntax of the body, as far as it has been read.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum BodySyntax {
+    #[default]
+    Json,
+    /// A string is not UTF-8. Such a body is not valid JSON, but can still be parsed and masked.
+    JsonWithInvalidUtf8,
+    /// There has been a syntax error, so the rest is not parsed.
+    Text,
+}
+
+/// The part of the body that is written. With a selected member, this goes through the last four states in order, so
+/// if the member occurs twice, only the first one is written.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum MemberSelection {
+    #[default]
+    WholeBody,
+    /// The outermost object has not had this key yet.
+    SearchingKey(&'static str),
+    BeforeValue,
+    InValue,
+    AfterValue,
+}
+
+/// The tokens that the grammar allows next.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum ExpectedToken {
+    #[default]
+    Value,
+    /// After `[`.
+    ValueOrClose,
+    Key,
+    /// After `{`.
+    KeyOrClose,
+    Colon,
+    CommaOrClose,
+    EndOfBody,
+}
+
+/// An object or array that has not been closed yet.
+struct Container {
+    kind: ContainerKind,
+    zone: Zone,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ContainerKind {
+    Object,
+    Array,
+}
+
+/// A streaming parser that copies its input to `output`, and replaces the secrets.
+#[derive(Default)]
+struct Masker {
+    /// Masked bytes that the filter has not written yet.
+    output: Vec<u8>,
+    syntax: BodySyntax,
+    selection: MemberSelection,
+    expected: ExpectedToken,
+    /// The objects and arrays that the parser is in, the outermost first.
+    containers: Vec<Container>,
+    /// The zone of the next value.
+    zone: Zone,
+    /// The key of the next value is `op`, so the value may be one of the [`OPERATORS`].
+    is_after_op_key: bool,
+}
+
+impl Masker {
+    /// Masks as much of `data` as possible, and returns the number of bytes consumed. The caller has to pass the
+    /// remaining bytes again with the next input.
+    fn process(&mut self, data: &[u8], end: ChunkEnd) -> usize {
+        if self.syntax == BodySyntax::Text {
+            return self.process_text(data, end);
         }
 
-        if matches!(self.expected, ExpectedToken::Key | ExpectedToken::KeyOrEnd) {
-            self.key(content);
-            chunk.at = end;
-            self.expected = ExpectedToken::Colon;
-            return Ok(TokenProgress::Consumed);
-        }
+        let mut chunk = Chunk::new(data, end);
+        let stop = loop {
+            if let Err(stop) = self.process_token(&mut chunk) {
+                break stop;
+            }
+        };
+        self.copy_parsed(&mut chunk);
 
-        let is_operator = std::mem::take(&mut self.is_operator_next)
-            && OPERATORS.iter().any(|operator| operator.as_bytes() == content);
-        if !is_operator && let Some(masked) = masked_string(content, self.zone) {
-            self.replace(chunk, end, &quoted(&masked));
+        let (parsed, rest) = data.split_at(chunk.parsed);
+        if stop == ParseStop::NotJson {
+            self.syntax = BodySyntax::Text;
+            return parsed.len() + self.process_text(rest, end);
         }
-        chunk.at = end;
-        self.end_value(chunk)
+        if std::str::from_utf8(parsed).is_err() {
+            self.syntax = BodySyntax::JsonWithInvalidUtf8;
+        }
+        parsed.len()
     }
 
-    /// Determines how to treat the value of a member.
-    fn key(&mut self, content: &[u8]) {
-        self.is_operator_next = content == b"op";
-        if self.open.len() == 1 && self.member.is_some_and(|member| member.as_bytes() == content) {
-            // If a member occurs twice, only the first occurrence is written.
-            self.in_member = !self.has_member;
+    /// Consumes the next token. After an error, the parser is at the start of that token.
+    fn process_token(&mut self, chunk: &mut Chunk<'_>) -> Result<(), ParseStop> {
+        use ContainerKind::{Array, Object};
+        use ExpectedToken::{Colon, CommaOrClose, Key, KeyOrClose, Value, ValueOrClose};
+
+        chunk.skip_whitespace();
+        let byte = chunk.peek_byte()?;
+        let container = self.containers.last().map(|container| container.kind);
+
+        match (byte, self.expected, container) {
+            (b'"', Key | KeyOrClose, _) => self.process_key(chunk)?,
+            (b':', Colon, _) | (b',', CommaOrClose, Some(Array)) => self.skip_punctuation(chunk, Value),
+            (b',', CommaOrClose, Some(Object)) => self.skip_punctuation(chunk, Key),
+            (b'}', CommaOrClose | KeyOrClose, Some(Object)) | (b']', CommaOrClose | ValueOrClose, Some(Array)) => {
+                self.close_container(chunk);
+            }
+            (_, Value | ValueOrClose, _) => self.begin_value(chunk, byte)?,
+            _ => return Err(ParseStop::NotJson),
+        }
+        Ok(())
+    }
+
+    fn skip_punctuation(&mut self, chunk: &mut Chunk<'_>, next: ExpectedToken) {
+        chunk.parsed += 1;
+        self.expected = next;
+    }
+
+    /// Consumes a key, which determines how its value is treated.
+    fn process_key(&mut self, chunk: &mut Chunk<'_>) -> Result<(), ParseStop> {
+        let key = chunk.peek_string()?;
+        chunk.parsed += key.len() + QUOTES_BYTES;
+        self.expected = ExpectedToken::Colon;
+        self.is_after_op_key = key == b"op";
+
+        if let MemberSelection::SearchingKey(selected) = self.selection
+            && self.containers.len() == 1
+            && selected.as_bytes() == key
+        {
+            self.selection = MemberSelection::BeforeValue;
         }
 
-        // Most of a dump describes the cluster, so its keys are not even decoded.
+        // Most of a dump describes the cluster. No key leads out of that zone, so its keys are not even decoded.
         if self.zone != Zone::Cluster {
-            self.zone = self.zone.of_member(&decoded(content));
+            self.zone = self.zone.of_member(&decoded(key));
+        }
+        Ok(())
+    }
+
+    /// Consumes the first token of a value, which is all of it unless it is an object or array.
+    fn begin_value(&mut self, chunk: &mut Chunk<'_>, first_byte: u8) -> Result<(), ParseStop> {
+        if self.selection == MemberSelection::BeforeValue {
+            // The input before the selected value is dropped.
+            chunk.copied = chunk.parsed;
+            self.selection = MemberSelection::InValue;
+        }
+
+        match first_byte {
+            b'{' => self.open_container(chunk, ContainerKind::Object),
+            b'[' => self.open_container(chunk, ContainerKind::Array),
+            b'"' => self.process_string(chunk),
+            _ => self.process_scalar(chunk),
         }
     }
 
-    /// Processes text that is not JSON, and returns the number of bytes processed.
-    fn process_text(&mut self, data: &[u8], is_end: bool) -> usize {
-        // Malformed JSON outside of the selected member is discarded; any other text is written.
-        if self.member.is_some() && !self.in_member && !self.open.is_empty() {
+    fn open_container(&mut self, chunk: &mut Chunk<'_>, kind: ContainerKind) -> Result<(), ParseStop> {
+        if self.containers.len() == MAX_DEPTH {
+            return Err(ParseStop::NotJson);
+        }
+
+        chunk.parsed += 1;
+        self.containers.push(Container { kind, zone: self.zone });
+        self.is_after_op_key = false;
+        self.expected = match kind {
+            ContainerKind::Object => ExpectedToken::KeyOrClose,
+            ContainerKind::Array => ExpectedToken::ValueOrClose,
+        };
+        Ok(())
+    }
+
+    fn close_container(&mut self, chunk: &mut Chunk<'_>) {
+        chunk.parsed += 1;
+        self.containers.pop();
+        self.end_value(chunk);
+    }
+
+    fn process_string(&mut self, chunk: &mut Chunk<'_>) -> Result<(), ParseStop> {
+        let content = chunk.peek_string()?;
+        let length = content.len() + QUOTES_BYTES;
+
+        let is_operator = self.is_after_op_key && OPERATORS.iter().any(|operator| operator.as_bytes() == content);
+        if !is_operator && let Some(masked) = masked_string(content, self.zone) {
+            self.replace_token(chunk, length, &masked);
+        } else {
+            chunk.parsed += length;
+        }
+        self.end_value(chunk);
+        Ok(())
+    }
+
+    /// Consumes a number, `true`, `false` or `null`. Only a number can be a secret.
+    fn process_scalar(&mut self, chunk: &mut Chunk<'_>) -> Result<(), ParseStop> {
+        let scalar = chunk.peek_scalar()?;
+        if self.zone.is_secret() && !is_literal(scalar) {
+            self.replace_token(chunk, scalar.len(), DATA_MASK);
+        } else {
+            chunk.parsed += scalar.len();
+        }
+        self.end_value(chunk);
+        Ok(())
+    }
+
+    /// Returns to the enclosing container after the last token of a value.
+    fn end_value(&mut self, chunk: &mut Chunk<'_>) {
+        if self.selection == MemberSelection::InValue && self.containers.len() == 1 {
+            self.copy_parsed(chunk);
+            self.selection = MemberSelection::AfterValue;
+        }
+
+        self.is_after_op_key = false;
+        if let Some(container) = self.containers.last() {
+            self.zone = container.zone;
+            self.expected = ExpectedToken::CommaOrClose;
+        } else {
+            self.expected = ExpectedToken::EndOfBody;
+        }
+    }
+
+    /// Consumes a token of `length` bytes, and writes `replacement` as a JSON string in its place.
+    fn replace_token(&mut self, chunk: &mut Chunk<'_>, length: usize, replacement: &str) {
+        self.copy_parsed(chunk);
+        self.write_if_selected(&quoted(replacement));
+        chunk.parsed += length;
+        chunk.copied = chunk.parsed;
+    }
+
+    /// Lets the output catch up with the parser.
+    fn copy_parsed(&mut self, chunk: &mut Chunk<'_>) {
+        self.write_if_selected(&chunk.data[chunk.copied..chunk.parsed]);
+        chunk.copied = chunk.parsed;
+    }
+
+    fn write_if_selected(&mut self, bytes: &[u8]) {
+        if matches!(self.selection, MemberSelection::WholeBody | MemberSelection::InValue) {
+            self.output.extend_from_slice(bytes);
+        }
+    }
+
+    /// Masks the input after a syntax error, and returns the number of bytes consumed.
+    fn process_text(&mut self, data: &[u8], end: ChunkEnd) -> usize {
+        // The text is dropped if the error is in a part of the JSON that is not selected. Any other text, such as an
+        // error page, is written even if a member is selected, since it shows what the agent has sent.
+        let is_unselected = matches!(
+            self.selection,
+            MemberSelection::SearchingKey(_) | MemberSelection::AfterValue
+        );
+        if is_unselected && !self.containers.is_empty() {
             return data.len();
         }
-        self.member = None;
 
-        let used = if is_end {
-            data.len()
-        } else if data.len() < TEXT_PIECE_BYTES {
-            // Wait for more input.
-            0
-        } else {
-            // A piece ends between two words, so that a secret is not cut in two.
-            let last_break = data.iter().rposition(|byte| b"\n\"".contains(byte));
-            last_break.map_or(data.len(), |at| at + 1)
-        };
-        for piece in data[..used].utf8_chunks() {
-            self.put(mask_with(piece.valid(), DATA_MASK).as_bytes());
-            self.put(piece.invalid());
+        let length = text_piece_length(data, end);
+        for piece in data[..length].utf8_chunks() {
+            let masked = mask_with(piece.valid(), DATA_MASK);
+            self.output.extend_from_slice(masked.as_bytes());
+            self.output.extend_from_slice(piece.invalid());
         }
-        used
+        length
     }
+}
+
+/// Returns how many bytes of plain text can be masked now; 0 means that more input is needed.
+fn text_piece_length(text: &[u8], end: ChunkEnd) -> usize {
+    if end == ChunkEnd::EndOfBody {
+        return text.len();
+    }
+    if text.len() < TEXT_PIECE_BYTES {
+        return 0;
+    }
+
+    // A piece ends after a line break or a quote if there is one, so that a secret is not cut in two.
+    let last_break = text.iter().rposition(|byte| b"\n\"".contains(byte));
+    last_break.map_or(text.len(), |at| at + 1)
+}
+
+fn has_control_characters(bytes: &[u8]) -> bool {
+    bytes.iter().any(|byte| *byte < b' ')
 }
 
 /// Returns the replacement for the contents of a JSON string, or `None` if it has no secret.
@@ -463,16 +530,16 @@ fn quoted(text: &str) -> Vec<u8> {
     serde_json::Value::from(text).to_string().into_bytes()
 }
 
-/// Number of bytes before the closing quote; `None` if there is no closing quote.
-fn string_length(content: &[u8]) -> Result<Option<usize>, NotJson> {
+/// Returns the number of bytes before the closing quote of a string. `content` starts after the opening quote.
+fn string_length(content: &[u8]) -> Result<usize, ParseStop> {
     let mut at = 0;
     loop {
         let Some(offset) = memchr::memchr2(b'"', b'\\', &content[at..]) else {
-            return Ok(None);
+            return Err(ParseStop::EndOfChunk);
         };
         at += offset;
         if content[at] == b'"' {
-            return Ok(Some(at));
+            return Ok(at);
         }
 
         // An escape sequence is either `\uXXXX` or two bytes long. The input may end in the middle of it.
@@ -484,16 +551,19 @@ fn string_length(content: &[u8]) -> Result<Option<usize>, NotJson> {
             _ => false,
         };
         if !is_valid {
-            return Err(NotJson);
+            return Err(ParseStop::NotJson);
         }
         if end > content.len() {
-            return Ok(None);
+            return Err(ParseStop::EndOfChunk);
         }
         at = end;
     }
 }
 
-/// Returns whether a scalar is a JSON number.
+fn is_literal(scalar: &[u8]) -> bool {
+    matches!(scalar, b"true" | b"false" | b"null")
+}
+
 fn is_number(scalar: &[u8]) -> bool {
     scalar
         .first()
