@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use nix::sys::resource::{Resource, getrlimit};
+use nix::unistd::geteuid;
 
 use crate::program::Folder;
 use crate::requirements::{Requirement, find_program};
@@ -21,6 +22,7 @@ pub(crate) static NPM: Requirement = Requirement::new("npm", || find_program("np
 pub(crate) static NVIM: Requirement = Requirement::new("nvim", || find_program("nvim").is_some());
 pub(crate) static PTRACE: Requirement = Requirement::new("the permission to attach a debugger", may_attach);
 pub(crate) static PYTHON: Requirement = Requirement::new("python3", || find_program("python3").is_some());
+pub(crate) static ROOT: Requirement = Requirement::new("root, or sudo without a password", may_change_groups);
 pub(crate) static SANITIZERS: Requirement = Requirement::new("cc with sanitizers", has_sanitizers);
 pub(crate) static TINYPROXY: Requirement = Requirement::new("tinyproxy", || find_program("tinyproxy").is_some());
 
@@ -36,6 +38,21 @@ pub(crate) fn isolated(program: &str) -> Command {
         program,
     ]);
     command
+}
+
+/// Runs a program as root, and as a member of a supplementary group.
+pub(crate) fn as_root_in_group(group: &str, program: &str) -> Command {
+    let mut command = Command::new("setpriv");
+    if !geteuid().is_root() {
+        command = Command::new("sudo");
+        command.args(["--non-interactive", "setpriv"]);
+    }
+    command.args(["--groups", group, program]);
+    command
+}
+
+fn may_change_groups() -> bool {
+    succeeds(&mut as_root_in_group("4242", "true"))
 }
 
 fn has_namespaces() -> bool {

@@ -13,6 +13,7 @@ mod crashes;
 mod machine;
 mod neovim;
 mod node;
+mod privileges;
 mod proxies;
 mod ui;
 
@@ -27,6 +28,7 @@ fn main() -> ExitCode {
         crashes::TESTS,
         neovim::TESTS,
         node::TESTS,
+        privileges::TESTS,
         proxies::TESTS,
         ui::TESTS,
     ])

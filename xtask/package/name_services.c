@@ -15,4 +15,5 @@ __attribute__((constructor)) static void use_built_in_name_services(void) {
     __nss_configure_lookup("hosts", "files dns");
     __nss_configure_lookup("passwd", "files");
     __nss_configure_lookup("group", "files");
+    __nss_configure_lookup("initgroups", "files");
 }
