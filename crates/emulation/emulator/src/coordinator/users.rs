@@ -417,12 +417,16 @@ impl Coordinator {
             ["_api", "user", ..]
             | ["_api", "cluster", "agency-dump" | "cluster-info", ..]
             | ["_admin", "support-info"] => Some(SYSTEM_DATABASE),
-            // The entries of a shard's log are its documents.
-            ["_api", "log", _, "head" | "tail" | "slice" | "poll" | "entry", ..] => Some(SYSTEM_DATABASE),
+            // The entries of a shard's log are its documents, and the server's log concerns all databases.
+            ["_api" | "_admin", "log", ..] => Some(SYSTEM_DATABASE),
+            // Monitoring reads the metrics of all servers through one coordinator.
+            ["_admin", "metrics"] | ["_admin", "metrics", "v2"] if is_read => None,
+            // The server that `serverId` names sees a superuser, so it cannot check anything itself.
+            ["_admin", ..] if request.parameter("serverId").is_some() => Some(SYSTEM_DATABASE),
             ["_admin", ..] | ["_api", "database", ..] if !is_read => Some(SYSTEM_DATABASE),
             // These requests are left to `authorize_documents`.
             ["_api", "collection", _, "truncate" | "responsibleShard"] => None,
-            ["_api", "collection" | "index" | "log", ..] if !is_read => Some(&*request.database),
+            ["_api", "collection" | "index", ..] if !is_read => Some(&*request.database),
             _ => None,
         };
 
@@ -736,7 +740,7 @@ mod tests {
         for (request, expected) in [
             ("GET /_db/d/_api/collection", true),
             ("GET /_db/d/_api/cluster/agency-dump", false),
-            ("GET /_db/d/_api/log/12", true),
+            ("GET /_db/d/_api/log/12", false),
             ("GET /_db/d/_api/log/12/tail", false),
             ("POST /_db/d/_api/collection", false),
             ("GET /_api/version", false),
@@ -752,5 +756,37 @@ mod tests {
 
         coordinator.send("PUT /_api/user/u/database/d", grant("rw")).await;
         assert!(authorized("POST /_db/d/_api/collection") && !authorized("POST /_api/database"));
+    }
+
+    /// Spec: cluster-model.md §4.12
+    #[tokio::test(start_paused = true)]
+    async fn logs_and_forwarded_requests_need_an_administrator() {
+        let cluster = TestCluster::bootstrapped();
+        let coordinator = cluster.coordinator("CRDN-1");
+        cluster.add_database("d", "1");
+        coordinator.send("POST /_api/user", Some(json!({"user": "u"}))).await;
+        let grant = Some(json!({"grant": "rw"}));
+        coordinator.send("PUT /_api/user/u/database/d", grant).await;
+        let authorized = |user: &str, request: &str| {
+            let mut request = parse_request(request, None);
+            request.user = Some(user.into());
+            coordinator.authorize(&request).is_ok()
+        };
+
+        for (request, is_for_all_users) in [
+            ("GET /_db/d/_admin/log", false),
+            ("GET /_db/d/_admin/log/level", false),
+            ("GET /_db/d/_admin/log/entries?serverId=PRMR-a", false),
+            ("GET /_db/d/_admin/status", true),
+            ("GET /_db/d/_admin/status?serverId=PRMR-a", false),
+            ("GET /_db/d/_admin/status?server%49d=PRMR-a", false),
+            ("GET /_db/d/_admin/metrics/v2?serverId=PRMR-a", true),
+            ("POST /_db/d/_admin/metrics?serverId=PRMR-a", false),
+            ("GET /_db/d/_api/log", false),
+            ("POST /_db/d/_api/log/12/insert", false),
+        ] {
+            assert_eq!(authorized("u", request), is_for_all_users, "{request}");
+            assert!(authorized("root", request), "{request}");
+        }
     }
 }

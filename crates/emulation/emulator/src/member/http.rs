@@ -121,7 +121,8 @@ impl RunningMember {
             self.registered()?.service.check_database(&request.database).await?;
         }
 
-        // The forwarded request carries a superuser token, so forwarding is limited to `/_admin`.
+        // The forwarded request carries a superuser token. Forwarding is therefore limited to `/_admin`, where
+        // `authorize` has checked that the user may name another server.
         if let Some(server) = request.parameter("serverId")
             && matches!(request.path.segments().as_slice(), ["_admin", ..])
             && self.config.role == MemberRole::Coordinator

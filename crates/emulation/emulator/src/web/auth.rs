@@ -13,6 +13,7 @@ use axum::http::{HeaderName, HeaderValue, Method, header};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 
+use super::service::query_parameter;
 use super::{ApiError, ApiResult, RequestPath, cors};
 
 static OMIT_AUTHENTICATE: HeaderName = HeaderName::from_static("x-omit-www-authenticate");
@@ -106,7 +107,9 @@ pub(crate) fn authenticate(
         return Ok(AccessRights::Superuser);
     }
 
-    if head.method == Method::OPTIONS || is_public(raw_path) {
+    // A coordinator would forward such a request with its own token.
+    let names_server = query_parameter(head.uri.query(), "serverId").is_some();
+    if head.method == Method::OPTIONS || (is_public(raw_path) && !names_server) {
         return Ok(AccessRights::Public);
     }
     Err(ApiError::Unauthorized {
@@ -196,6 +199,7 @@ mod tests {
             "/_db/x/%5fapi/version",
             "/%2f_api/version",
             "/_%6fpen",
+            "/_admin/server/availability?serverId=PRMR-a",
         ] {
             assert!(check_access("GET", path, None).is_err(), "{path}");
             assert_eq!(check_access("OPTIONS", path, None), Ok(AccessRights::Public), "{path}");
