@@ -348,6 +348,25 @@ fn a_dump_is_read_at_a_moment() {
 }
 
 #[test]
+fn a_moment_among_missing_entries_is_rejected() {
+    let folder = Folder::new();
+    let mut state = recorded_state();
+    state["log"].as_array_mut().unwrap().remove(1);
+    let dump = folder.file("dump.json", state.to_string());
+    let get = |at| agencysh(&["get", &dump, "Note", "--at", at]);
+
+    for at in ["1", "10:00:01"] {
+        assert_eq!(get(at).stdout, "1\n", "{at}");
+    }
+    for at in ["2", "10:00:05", "5s"] {
+        for result in [get(at), agencysh(&["doctor", &dump, "--at", at])] {
+            assert_ne!(result.code, Some(0), "{at}: {result:?}");
+            assert!(result.stderr.contains("1 is followed by 3"), "{at}: {result:?}");
+        }
+    }
+}
+
+#[test]
 fn a_dump_without_a_leader_is_read_from_the_newest_log() {
     let folder = Folder::new();
     for index in [2, 3] {

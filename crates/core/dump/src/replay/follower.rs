@@ -36,7 +36,8 @@ impl RecordedLog {
         }
 
         let recorded = self.tree.as_ref()?;
-        if self.replay_committed().ok()? == *recorded {
+        let latest = self.replay(Some(self.last_committed_entry())).ok()?;
+        if latest.store.root() == recorded {
             return None;
         }
         if recorded.as_object().is_some_and(Object::is_empty) {
@@ -47,10 +48,19 @@ impl RecordedLog {
         self.find_tree(recorded)
     }
 
-    /// The recorded commit index, limited to the range that can be replayed. Without one, all entries count.
+    /// The recorded commit index, or the start of the replay if that is later. Without one, all entries count.
     fn commit_index(&self) -> u64 {
+        self.index.unwrap_or(self.last_recorded_index()).max(self.first_index())
+    }
+
+    /// The commit index, or the end of a log that breaks off before it. Even such a log can show that a tree lags.
+    fn last_committed_entry(&self) -> u64 {
+        self.commit_index().min(self.last_recorded_index())
+    }
+
+    fn last_recorded_index(&self) -> u64 {
         let last = self.entries.last().map_or(0, |entry| entry.index);
-        self.index.unwrap_or(last).min(last).max(self.first_index())
+        last.max(self.first_index())
     }
 
     /// The tree that the committed entries produce.
@@ -70,7 +80,7 @@ impl RecordedLog {
         let wanted = Store::from_value(tree.clone());
         let mut differences: Vec<TreeChange> = Vec::new();
         let mut found = None;
-        let replayed = self.replay_with(Some(self.commit_index()), |store, entry| {
+        let replayed = self.replay_with(Some(self.last_committed_entry()), |store, entry| {
             // A replay cannot be ended early, so the remaining entries are skipped.
             if found.is_some() {
                 return Ok(());

@@ -73,12 +73,19 @@ impl RecordedLog {
         let mut previous = start;
         let is_in_snapshot = |index: u64| start.is_some_and(|start| index <= start);
         let entries = self.entries.iter().skip_while(|entry| is_in_snapshot(entry.index));
-        for entry in entries.take_while(|entry| entry.index <= end) {
-            if let Some(after) = previous.filter(|after| entry.index - after > 1) {
+        for entry in entries {
+            // The entry after `end` is checked, too, because only that one shows that `end` lies in a gap.
+            if let Some(after) = previous
+                && after < end
+                && entry.index - after > 1
+            {
                 return Err(self.error(ReplayProblem::Gap {
                     after,
                     next: entry.index,
                 }));
+            }
+            if entry.index > end {
+                break;
             }
             previous = Some(entry.index);
 

@@ -248,7 +248,9 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
     let mut poll = client.poll(next, POLL_TIMEOUT)?;
 
     // Another agency is behind the endpoint now, or entries are missing.
-    let is_broken = poll.commit_index < last.index || poll.log.first().is_some_and(|entry| entry.index != next);
+    let mut with_expected_index = poll.log.iter().zip(next..=u64::MAX);
+    let has_gap = with_expected_index.any(|(entry, index)| entry.index != index);
+    let is_broken = poll.commit_index < last.index || has_gap;
     if poll.snapshot.is_none() && is_broken {
         poll = client.poll(0, POLL_TIMEOUT)?;
     }
@@ -305,18 +307,42 @@ fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<V
         }]);
     }
 
+    Ok(revisions_after(&log, last))
+}
+
+/// Applies the entries that follow `last`, up to the first missing one. The next round then skips to the present tree.
+fn revisions_after(log: &RecordedLog, last: &Revision) -> Vec<Revision> {
     // Entries after the index of the tree are not committed yet.
     let committed = log.index.unwrap_or(u64::MAX);
     let mut store = Store::from_value(last.tree.clone());
-    let new = log
-        .entries
-        .iter()
-        .filter(|entry| entry.index > last.index && entry.index <= committed);
     let mut revisions = Vec::new();
-    for entry in new {
+
+    for previous in last.index..committed {
+        let Some(entry) = log.entry(previous + 1) else {
+            break;
+        };
         // An entry that fails has no effect in the agency either.
         let _ = store.apply_legacy(&entry.operations);
         revisions.push(revision_of(entry.index, Some(entry), store.root()));
     }
-    Ok(revisions)
+    revisions
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn following_applies_no_entries_across_a_gap() {
+        let entries = [1, 2, 3, 5].map(|index| json!({"_key": index.to_string(), "request": {"n": index}}));
+        let state = json!({"index": 5, "log": entries});
+        let log = RecordedLog::from_value(NO_FILE, &state.into()).unwrap();
+        let last = revision_of(1, None, &json!({"n": 1}).into());
+
+        let revisions = revisions_after(&log, &last);
+        let indexes: Vec<u64> = revisions.iter().map(|revision| revision.index).collect();
+        assert_eq!(indexes, [2, 3]);
+    }
 }

@@ -123,8 +123,8 @@ impl DumpAt {
 
     /// The index of the last entry up to a moment, and the time of that moment.
     ///
-    /// A time has to lie between the first entry that can be replayed and the end of the dump. An index is not checked
-    /// here, as the replay rejects one that is out of range.
+    /// A time has to lie between the first entry that can be replayed and the end of the dump, and not among missing
+    /// entries. An index is not checked here, as the replay rejects one that is out of range or in a gap.
     fn locate(&self, log: &RecordedLog, moment: Moment) -> Result<(u64, Option<SystemTime>), SourceError> {
         if let Moment::Index(index) = moment {
             return Ok((index, log.entry(index).and_then(RecordedEntry::time)));
@@ -141,6 +141,10 @@ impl DumpAt {
         let end = self.dump.time_ended().map_or(last, |ended| ended.max(last));
 
         let position = moment.position(Some(start), end);
+
+        // A log that breaks off before its commit index says nothing about the time after its last entry.
+        let is_truncated = log.entries.last().map(|entry| entry.index) < log.index;
+        let end = if is_truncated { last } else { end };
         let is_covered = position.compare_time(start) != Some(Ordering::Greater)
             && position.compare_time(end) != Some(Ordering::Less);
         let latest = entries()
@@ -149,13 +153,33 @@ impl DumpAt {
 
         // A time in whole seconds covers all entries of that second, so the entry may be later than the time itself.
         match (position, latest) {
-            (LogPosition::Time(time), Some(entry)) if is_covered => Ok((entry.index, entry.time().max(Some(time)))),
+            (LogPosition::Time(time), Some(entry)) if is_covered => {
+                check_no_gap_before(log, entry, position)?;
+                Ok((entry.index, entry.time().max(Some(time))))
+            }
             _ => Err(SourceError::Unavailable(format!(
                 "the dump does not have that time; its log covers {} to {}",
                 timestamp(start),
                 timestamp(end)
             ))),
         }
+    }
+}
+
+/// Fails if entries are missing between `latest`, the last known entry up to a time, and that time.
+///
+/// Missing entries may have been written at any time between their neighbours. The tree after `latest` is then certain
+/// only for the time of that entry itself.
+fn check_no_gap_before(log: &RecordedLog, latest: &RecordedEntry, time: LogPosition) -> Result<(), ReplayError> {
+    if time.compare_entry(latest.index, latest.time()) == Some(Ordering::Equal) {
+        return Ok(());
+    }
+
+    let after = latest.index;
+    let mut indexes = log.entries.iter().map(|entry| entry.index);
+    match indexes.find(|index| *index > after) {
+        Some(next) if next - after > 1 => Err(ReplayError::new(&log.file, ReplayProblem::Gap { after, next })),
+        _ => Ok(()),
     }
 }
 

@@ -147,6 +147,35 @@ fn a_gap_is_named_by_the_indices_around_it() {
 }
 
 #[test]
+fn an_index_inside_a_gap_is_rejected() {
+    let between_entries = json!({"log": [entry(1, &json!({})), entry(4, &json!({}))]});
+    let after_snapshot = json!({"compaction": {"_key": "1", "readDB": [{}]}, "log": [entry(4, &json!({}))]});
+
+    for document in [between_entries, after_snapshot] {
+        let log = dump(&document).unwrap();
+        assert_eq!(log.replay(Some(1)).unwrap().index, 1);
+        for index in [2, 3] {
+            let error = log.replay(Some(index)).unwrap_err();
+            check(&error, "replay.gap", &["1 is followed by 4"]);
+        }
+    }
+}
+
+#[test]
+fn a_follower_whose_log_lacks_committed_entries_has_no_committed_tree() {
+    let mut document = state();
+    document["log"].as_array_mut().unwrap().pop();
+    let mut log = dump(&document).unwrap();
+    log.is_of_leader = Some(false);
+    check(&log.committed_tree().unwrap_err(), "replay.out_of_range", &["index 3"]);
+
+    // In a bare response, only the lagging tree shows that it comes from a follower.
+    document["agency"] = json!({});
+    let log = dump(&document).unwrap();
+    check(&log.committed_tree().unwrap_err(), "replay.out_of_range", &["index 3"]);
+}
+
+#[test]
 fn a_log_that_begins_late_needs_a_snapshot() {
     let document = json!({"agency": {}, "log": [entry(7, &json!({"a": 1}))]});
     assert_rejected_document(&document, "replay.no_start", &["begins at entry 7", "compaction"]);
