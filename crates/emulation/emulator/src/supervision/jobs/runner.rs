@@ -41,13 +41,14 @@ pub(crate) struct JobRunner {
 }
 
 impl JobRunner {
-    /// Executes one step of each job: first the `failed*` jobs, then the other jobs in `ToDo` (only if no
-    /// `failed*` job wrote anything), then those in `Pending`.
+    /// Executes one step of the jobs in `ToDo`, and then of those in `Pending`.
+    ///
+    /// As in ArangoDB, no other job starts in a round that finds a failover in `ToDo`, even if that one has to wait.
     pub(crate) fn run(&mut self, round: &mut Round<'_>) -> RoundResult {
         discard_invalid(round, &mut self.validated)?;
 
-        let failover_has_written = execute(round, &mut self.last_tree, JobState::ToDo, is_failover)?;
-        if !failover_has_written {
+        let failovers = execute(round, &mut self.last_tree, JobState::ToDo, is_failover)?;
+        if failovers == 0 {
             execute(round, &mut self.last_tree, JobState::ToDo, |kind| !is_failover(kind))?;
         }
         let any_kind = |_: &str| true;
@@ -106,18 +107,17 @@ fn discard_invalid(round: &mut Round<'_>, validated: &mut Tree) -> RoundResult {
     round.apply_all(&invalid)
 }
 
-/// Executes a step of each job that is in this state and has a matching type. Returns whether any job wrote something.
+/// Executes a step of each job that is in this state and has a matching type. Returns the number of these jobs.
 fn execute(
     round: &mut Round<'_>,
     last_tree: &mut Tree,
     state: JobState,
     matches: impl Fn(&str) -> bool,
-) -> RoundResult<bool> {
+) -> RoundResult<usize> {
     let tree = round.tree()?;
     let ids = select_jobs(&tree, state, matches, round.random);
 
-    let mut has_written = false;
-    for id in ids {
+    for &id in &ids {
         // Each job sees the writes of those before it.
         let tree = round.tree()?;
         tree.reuse_shard_groups(last_tree);
@@ -138,10 +138,10 @@ fn execute(
             Err(EarlyExit::Finish(reason)) => vec![context.end(JobState::Finished, Some(reason))],
             Err(EarlyExit::Fail(reason)) => vec![context.fail(&reason)],
         };
-        has_written |= round.agency.write(&transactions)?.contains(&true);
+        round.agency.write(&transactions)?;
     }
 
-    Ok(has_written)
+    Ok(ids.len())
 }
 
 /// The ids of at most `MAX_JOBS` jobs that are in this state and have a matching type.

@@ -166,6 +166,30 @@ fn a_follower_in_sync_replaces_a_failed_leader() {
 
 /// Spec: cluster-model.md §7.4
 #[test]
+fn no_other_job_starts_while_a_failover_waits() {
+    for (server, lock, kind) in [
+        ("PRMR-a", "/arango/Supervision/DBServers/PRMR-a", "failedServer"),
+        ("PRMR-a", "/arango/Supervision/Shards/s6", "failedLeader"),
+        ("PRMR-b", "/arango/Supervision/Shards/s6", "failedFollower"),
+    ] {
+        let mut cluster = with_shards(json!(2), &["PRMR-a", "PRMR-b"]);
+        cluster.agency.set(lock, json!("9001"));
+        cluster.suspend(server);
+        cluster.until(|cluster| cluster.status(server) == "FAILED");
+
+        let job = json!({"type": "resignLeadership", "jobId": "202", "creator": "x", "server": "PRMR-d"});
+        cluster.agency.set("/arango/Target/ToDo/202", job);
+        cluster.run(5.0);
+        assert_eq!(states(&cluster, kind), ["ToDo"], "{kind}");
+        assert_eq!(cluster.job("202").0, "ToDo", "{kind}");
+
+        cluster.agency.delete(lock);
+        cluster.until(|cluster| cluster.job("202").0 == "Finished");
+    }
+}
+
+/// Spec: cluster-model.md §7.4
+#[test]
 fn without_a_follower_in_sync_the_shard_waits_for_77_minutes() {
     let mut cluster = with_shards(json!(2), &["PRMR-a", "PRMR-b"]);
     cluster
