@@ -126,8 +126,11 @@ fn to_map(regex: &Regex, captures: &Captures<'_>, index: usize) -> Map {
 /// The result is 0 if `text` does not begin with the number of a group. `groups` includes the whole match.
 fn group_digits(text: &str, groups: usize) -> usize {
     for digits in [2, 1] {
-        let number = text.get(..digits).and_then(|number| number.parse::<usize>().ok());
-        if number.is_some_and(|number| number < groups) {
+        // `parse` alone would also accept a sign, as in `+1`.
+        if let Some(number) = text.get(..digits)
+            && number.bytes().all(|byte| byte.is_ascii_digit())
+            && number.parse::<usize>().is_ok_and(|number| number < groups)
+        {
             return digits;
         }
     }

@@ -467,3 +467,8 @@ fn print_accepts_up_to_eight_values_of_any_type() {
     engine.exec("let x = 1; let f = || x += 1; f.call(); print(x, [x])");
     assert!(engine.output.lock().unwrap().ends_with("2 [ 2 ]\n"));
 }
+
+#[test]
+fn a_sign_after_a_dollar_is_no_group_in_a_replacement() {
+    TestEngine::new().assert_true(r#"regex::replace("a", "(a)", "$+1 $1 $01") == "$+1 a a""#);
+}
