@@ -133,8 +133,11 @@ fn highest_id(tree: &Tree) -> Option<UsedId<'_>> {
 
     // New ids come from Sync/LatestID. That key is a precondition, so the entries need not be.
     let node = |path: &'static str| tree.node(path).unrecorded();
-    for (_, database) in node("Plan/Databases").children() {
-        highest.consider(database.at("id").string(), database);
+    for (name, database) in node("Plan/Databases").children() {
+        // This database has the fixed id 1, which is also the counter's value in a new agency.
+        if name != "_system" {
+            highest.consider(database.at("id").string(), database);
+        }
     }
     for state in JobState::ALL {
         for (id, job) in tree.node(state.path()).unrecorded().children() {
@@ -184,13 +187,13 @@ impl<'a> HighestId<'a> {
     }
 }
 
-/// Reports an id that `Sync/LatestID` has yet to hand out. The fix raises the counter a whole block past it, provided
-/// that the result fits into an `i64`.
+/// Reports an id that `Sync/LatestID` has yet to hand out. Despite its name, that key holds the next free id. The fix
+/// raises the counter a whole block past the id, provided that the result fits into an `i64`.
 fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let counter = tree.node("Sync/LatestID");
     let latest = counter.number()?;
     let UsedId { id, node } = highest_id(tree)?;
-    if id <= latest {
+    if id < latest {
         return None;
     }
 
@@ -203,7 +206,7 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     });
 
     // Clients may choose some ids, such as those of jobs and logs. Only shard ids always come from the counter.
-    let impact = if has_shard_id_above(tree, latest) {
+    let impact = if has_shard_id_at_least(tree, latest) {
         Degraded
     } else {
         Note
@@ -217,12 +220,12 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     )
 }
 
-fn has_shard_id_above(tree: &Tree, limit: u64) -> bool {
+fn has_shard_id_at_least(tree: &Tree, limit: u64) -> bool {
     let unrecorded = tree.without_recording();
     let mut shard_ids = unrecorded
         .shards()
         .filter_map(|shard| shard.name.strip_prefix('s')?.parse::<u64>().ok());
-    shard_ids.any(|id| id > limit)
+    shard_ids.any(|id| id >= limit)
 }
 
 fn short_id_above_latest(_: &Snapshot, tree: &Tree) -> Vec<Problem> {

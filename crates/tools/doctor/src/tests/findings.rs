@@ -550,3 +550,18 @@ fn no_value_at_any_path_causes_a_panic() {
         agencysh_model::repair::rebalance::plan(&snapshot, 10);
     }
 }
+
+#[test]
+fn an_id_that_equals_the_next_free_one_is_reported() {
+    let is_reported = |cluster: &TestCluster| !diagnose(&cluster.snapshot(), &["id-above-latest"]).is_empty();
+
+    // The highest id is that of log 53.
+    assert!(is_reported(healthy().set("Sync/LatestID", json!(53))));
+    assert!(!is_reported(healthy().set("Sync/LatestID", json!(54))));
+
+    let mut new_agency = TestCluster::new();
+    new_agency
+        .set("Plan/Databases", json!({"_system": {"id": "1", "name": "_system"}}))
+        .set("Sync/LatestID", json!(1));
+    assert!(!is_reported(&new_agency));
+}
