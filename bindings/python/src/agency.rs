@@ -46,12 +46,7 @@ impl Agency {
             return absolute_path(path);
         }
 
-        let mut absolute = self.prefix.clone();
-        for segment in segments(path) {
-            absolute.push('/');
-            absolute.push_str(segment);
-        }
-        absolute
+        absolute_path(&format!("{}/{path}", self.prefix))
     }
 
     /// As [`Self::path`], but refuses an empty key, which that function would drop.
@@ -301,12 +296,19 @@ impl Agency {
     ///
     ///     own = agency.prefix("Tests/mine")
     ///     own.set("x", 1)              # at /arango/Tests/mine/x
-    fn prefix(&self, py: Python<'_>, path: &str) -> Self {
-        Self {
+    ///
+    /// As in a write, an empty key is an error. Only an agency without a prefix accepts ``"/"``, for the root.
+    fn prefix(&self, py: Python<'_>, path: &str) -> PyResult<Self> {
+        let prefix = if path == "/" && self.prefix.is_empty() {
+            path.to_owned()
+        } else {
+            self.writable_path(py, path)?
+        };
+        Ok(Self {
             clients: Arc::clone(&self.clients),
-            prefix: self.path(path),
+            prefix,
             value: self.receiver(py),
-        }
+        })
     }
 
     /// Returns the same agency with a deadline ``seconds`` from now: operations that have not finished by then, and all

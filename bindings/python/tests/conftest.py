@@ -28,7 +28,7 @@ def shell() -> Iterator[agencysh.Shell]:
 @pytest.fixture
 def agency(shell: agencysh.Shell, request: pytest.FixtureRequest) -> agencysh.Agency:
     """An agency without keys below its prefix."""
-    return shell.agency.prefix(f"Tests/{request.node.name}")
+    return shell.agency.prefix("Tests/" + request.node.name.replace("/", "|"))
 
 
 @pytest.fixture

@@ -91,7 +91,7 @@ def test_write_returns_a_result_per_transaction(agency: agencysh.Agency) -> None
 
 
 def test_prefixes_apply_to_all_operations(shell: agencysh.Shell, agency: agencysh.Agency) -> None:
-    own = agency.prefix("deep").prefix("/er/")
+    own = agency.prefix("deep").prefix("/er")
     own.set("/a", 1)
     own.set("b/c", 2)
     own.set("arango", 3)
@@ -195,3 +195,14 @@ def test_a_write_refuses_an_empty_key(agency: agencysh.Agency, path: str) -> Non
     with pytest.raises(Exception, match="empty key"):
         agency.set(path, 1)
     assert agency.get("jobs") == {"1": True}
+
+
+@pytest.mark.parametrize("path", ["", "/", "jobs/", "jobs//1"])
+def test_a_prefix_refuses_an_empty_key(agency: agencysh.Agency, path: str) -> None:
+    with pytest.raises(Exception, match="empty key"):
+        agency.prefix(path)
+
+
+def test_the_root_as_a_prefix_can_be_written_to(shell: agencysh.Shell) -> None:
+    shell.agency.prefix("/").set("arango/Tests/from_the_root", 1)
+    assert shell.agency.get("Tests/from_the_root") == 1
