@@ -45,6 +45,7 @@ const CREATE_OPTIONS = READ_OPTIONS + #{
 fn create() { create(#{}, #{}) }
 fn create(config) { create(config, #{}) }
 fn create(config, options) {
+    operation::reject_unit_option(options, "servers");
     let options = errors::check_options(options, global::CREATE_OPTIONS, "other keys belong in the config");
     let config = complete_config(config, options);
 

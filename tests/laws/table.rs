@@ -251,7 +251,7 @@ fn changes_of_logs() -> Vec<Operation> {
             .rival(remove_spare)
             .ready_for("result.append(1)", &["server"])
             .accepts(config, &["()", "#{}"])
-            .accepts("[server, spare]", &["()", "[]"]),
+            .accepts("[server, spare]", &["[]"]),
         row("log::drop", &[]).effect("-fixture::targets().len()"),
         row("log::append", &[r#""coin""#])
             .effect("fixture::coins_in(log)")

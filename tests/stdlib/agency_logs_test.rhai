@@ -45,6 +45,10 @@ fn test_a_log_is_created_in_one_transaction() {
     log.drop();
 }
 
+fn test_a_unit_in_place_of_the_servers_does_not_select_random_ones() {
+    assert::throws(|| logs::create(#{}, #{ servers: () }), "argument.type");
+}
+
 /// Spec: M42
 fn test_a_log_is_a_handle() {
     let log = logs::create(#{ replicationFactor: 2 }, #{ leader: "dbserver4" });
