@@ -450,10 +450,11 @@ impl AgencyClient {
     async fn fetch_fence(&self, budget: &RetryBudget<'_>) -> Result<Fence> {
         let config = self.get_json(CONFIG_PATH, budget).await?;
         let is_leader = leader_id(&config) == own_id(&config);
+        let confirmed_at = if is_leader { Some(self.runtime().now()) } else { None };
         Ok(*lock(&self.inner.fence).insert(Fence {
             term: config["term"].as_u64(),
             index: config["commitIndex"].as_u64().unwrap_or(0),
-            confirmed_at: is_leader.then(|| self.runtime().now()),
+            confirmed_at,
         }))
     }
 

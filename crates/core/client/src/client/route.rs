@@ -166,8 +166,9 @@ impl AgencyClient {
         let silent: Vec<&Endpoint> = given.iter().filter(is_silent).collect();
         // With fewer addresses, one of the agents that have not responded was never asked.
         let has_all = contacts.len() + silent.len() >= members.len();
+        let first_silent = if has_all { silent.first().copied() } else { None };
         Ok(GivenAgents {
-            silent: silent.first().filter(|_| has_all).map(|&endpoint| endpoint.clone()),
+            silent: first_silent.cloned(),
             contacts,
             are_forwarded,
         })

@@ -39,9 +39,9 @@ fn to_text(bytes: Vec<u8>, path: &str, options: &CallOptions) -> Result<String> 
         return Ok(lossy_string(utf16_to_utf8(bytes)));
     }
     let text = match utf16_units(&bytes) {
-        Some(units) => String::from_utf16(&units)
-            .ok()
-            .filter(|_| bytes.len().is_multiple_of(2)),
+        Some(units) if bytes.len().is_multiple_of(2) => String::from_utf16(&units).ok(),
+        // The last byte is half of a unit.
+        Some(_) => None,
         None => String::from_utf8(bytes).ok(),
     };
     text.ok_or_else(|| {

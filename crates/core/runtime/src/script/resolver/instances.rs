@@ -37,9 +37,13 @@ impl Resolver {
     /// # Errors
     /// The other version is in use, and the two may differ.
     pub(super) fn instance_of(&self, wanted: ModuleSource) -> Result<ModuleSource, NativeError> {
-        let Some(language) = self.linker.language().filter(|_| wanted.text.is_none()) else {
+        if wanted.text.is_some() {
+            return Ok(wanted);
+        }
+        let Some(language) = self.linker.language() else {
             return Ok(wanted);
         };
+
         let instances = &mut *lock(&self.instances);
         if let Some(chosen) = instances.chosen.get(&wanted.id) {
             return Ok(chosen.clone());
