@@ -262,6 +262,23 @@ fn test_a_failed_leader_is_replaced_and_stays_removed() {
     log.drop();
 }
 
+fn test_a_malformed_queued_job_does_not_fail_a_change_of_its_log() {
+    let log = logs::create();
+    let follower = log.followers()[0];
+    let job = #{ type: "reconfigureReplicatedLog", database: "shop", logId: log.id, jobId: "1" };
+    servers::set_maintenance(true);
+
+    let malformed = [7, #{}, #{ operation: "remove-participant" }];
+    for rest in [#{}, #{ operations: 7 }, #{ operations: malformed }] {
+        agency::current().set("Target/ToDo/1", job + rest);
+        agency::current().remove(`Target/ToDo/${log.reconfigure(#{ leader: follower }).id}`);
+    }
+
+    agency::current().remove("Target/ToDo/1");
+    servers::set_maintenance(false);
+    log.drop();
+}
+
 fn test_a_job_is_not_finished_while_its_leader_cannot_take_over() {
     let log = logs::create();
     let follower = log.followers()[0];

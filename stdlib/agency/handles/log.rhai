@@ -432,7 +432,7 @@ private fn checked_paths(log, part) {
 private fn after_queued_jobs(log, model, target) {
     let queued = (model.get("Target/ToDo") ?? #{}).values().filter(|job| type_of(job) == "map");
     for job in queued.filter(|job| job?.type == "reconfigureReplicatedLog" && job?.logId == log.id) {
-        for step in job.operations ?? [] {
+        for step in valid_steps(job) {
             if step.operation == "remove-participant" {
                 target.participants.remove(step.participant);
             } else if step.operation == "add-participant" {
@@ -441,6 +441,15 @@ private fn after_queued_jobs(log, model, target) {
         }
     }
     target
+}
+
+/// Lists the well-formed operations of a queued job. One that was written by hand may have others, or none.
+private fn valid_steps(job) {
+    if type_of(job?.operations) != "array" {
+        return [];
+    }
+    let steps = job.operations.filter(|step| type_of(step) == "map");
+    steps.filter(|step| "operation" in step && type_of(step?.participant) == "string")
 }
 
 /// Throws if the log could never be ready with this Target, so that the caller does not wait for its timeout.
