@@ -4,7 +4,7 @@ use std::any::TypeId;
 use std::collections::BTreeSet;
 use std::ops::{Range, RangeInclusive};
 
-use agencysh::Host;
+use agencysh::{Host, Script};
 use rhai::{Array, Dynamic, Engine, FnPtr, INT, ImmutableString, Map};
 use serde_json::{Value, json};
 
@@ -155,6 +155,10 @@ fn lists_and_objects_mix_with_arrays_and_maps() {
             "let a = js::list([1]); let b = a; b += [2]; b += 3; a",
             json!([1, 2, 3]),
         ),
+        (
+            "let a = js::list([1]); a += js::list([2]); a += json::tree(`[3]`); a",
+            json!([1, 2, 3]),
+        ),
         ("let a = js::list([1]); [take(a), a]", json!([[1], null])),
         (
             "json::set([js::object(#{ a: 1 })], `0/b`, 2)",
@@ -178,6 +182,17 @@ fn lists_and_objects_mix_with_arrays_and_maps() {
     ] {
         assert_eq!(evaluate(&host, script), Ok(expected), "{script}");
     }
+}
+
+#[test]
+fn an_array_gets_the_elements_of_a_list_although_a_number_has_the_same_name() {
+    let host = Host::builder().build().unwrap();
+    host.set_variable("a", [1]).unwrap();
+
+    let script = "fn zero() { let a = 0; a } a += js::list([2]); a += json::tree(`[3]`);";
+    host.run(Script::text("script.rhai", script)).unwrap();
+
+    assert_eq!(host.variable::<Value>("a").unwrap(), json!([1, 2, 3]));
 }
 
 #[test]

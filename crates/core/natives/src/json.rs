@@ -140,8 +140,7 @@ pub(super) mod natives {
     /// Rhai copies a map or an array whenever it is passed on; a `Tree`, and each part of it, is passed in constant
     /// time. `type_of` reports it as a map or an array, and it is read like one: members, indexes, `in`, `for` (over
     /// the keys of a map), `==`, printing, and all methods that change nothing. `to_map()` and `to_array()`
-    /// return a mutable copy. Note that `list += tree` adds one element; `list.append(tree)` adds the tree's
-    /// elements.
+    /// return a mutable copy.
     /// Errors: `json.malformed` (number 37) with line and column; `tree.read_only` for a change of the tree.
     ///
     /// ```rhai

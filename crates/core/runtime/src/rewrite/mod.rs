@@ -172,7 +172,7 @@ impl SyntaxTree {
             code.walk_up(&mut key_advice::apply);
         }
         if kind != TextKind::Translated {
-            appended_lists::apply(code, analysis);
+            code.walk_up(&mut appended_lists::apply);
             code.walk_up(&mut write_backs::apply);
         }
     }
