@@ -13,7 +13,6 @@ use agencysh_client::JwtSecret;
 use agencysh_client::http::{HttpClient, Request};
 use agencysh_control::RunControl;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
-use agencysh_os::proc_stat::ProcessStat;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;
@@ -263,10 +262,10 @@ impl SnapshotCluster {
     }
 }
 
-/// Waits until the last thread of a server has ended, for at most `STOP_TIMEOUT`.
+/// Waits until the process of a server has ended, for at most `STOP_TIMEOUT`.
 fn wait_for_end(name: &str, process: ForeignProcess, control: &RunControl) -> Result<()> {
     let begin = Instant::now();
-    while has_live_thread(process) {
+    while process.status().is_some() {
         control.check()?;
         if begin.elapsed() >= STOP_TIMEOUT {
             return Err(ClusterError::NotEnded {
@@ -278,12 +277,6 @@ fn wait_for_end(name: &str, process: ForeignProcess, control: &RunControl) -> Re
     }
 
     Ok(())
-}
-
-/// A process is a zombie as soon as its main thread has ended, but its port stays open until the last thread has.
-fn has_live_thread(process: ForeignProcess) -> bool {
-    process.status().is_some()
-        || ProcessStat::of(process.pid.as_raw()).is_some_and(|stat| stat.state == 'Z' && stat.threads > 1)
 }
 
 fn no_restart() -> ClusterError {

@@ -26,7 +26,7 @@ impl ForeignProcess {
         proc_stat(pid).map(|(start_time, _)| Self { pid, start_time })
     }
 
-    /// Returns `None` when the process has ended.
+    /// Returns `None` once the last thread of the process has ended, even if its parent has not reaped it yet.
     pub fn status(&self) -> Option<ForeignStatus> {
         let (_, status) = proc_stat(self.pid).filter(|(time, _)| *time == self.start_time)?;
         Some(status)
@@ -36,9 +36,7 @@ impl ForeignProcess {
 /// Returns the start time and the status of a process; `None` if it has ended.
 #[cfg(target_os = "linux")]
 fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
-    let stat = crate::proc_stat::ProcessStat::of(pid.as_raw());
-    // A zombie counts as a process that has ended.
-    let stat = stat.filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
+    let stat = crate::proc_stat::ProcessStat::of(pid.as_raw()).filter(|stat| !stat.has_ended())?;
     let status = match stat.state {
         'T' | 't' => ForeignStatus::Stopped,
         _ => ForeignStatus::Running,

@@ -40,6 +40,14 @@ impl ProcessStat {
         Self::parse(&fs::read("/proc/self/stat").ok()?)
     }
 
+    /// Returns whether all threads of the process have ended.
+    ///
+    /// The state alone does not tell. A process is a zombie as soon as its main thread has ended, but its files and
+    /// ports stay open until the last thread has.
+    pub(crate) fn has_ended(&self) -> bool {
+        matches!(self.state, 'Z' | 'X') && self.threads <= 1
+    }
+
     fn parse(line: &[u8]) -> Option<Self> {
         // The second field is the name in parentheses, which may contain any byte.
         let after_name = str::from_utf8(line.rsplit(|byte| *byte == b')').next()?).ok()?;
@@ -88,6 +96,15 @@ mod tests {
         );
         assert_eq!((stat.threads, stat.start_time, stat.virtual_size), (3, 4711, 8192));
         assert_eq!(ProcessStat::parse(b"7 (a) T 1"), None);
+    }
+
+    #[test]
+    fn a_zombie_has_not_ended_while_it_has_another_thread() {
+        for (state, threads, has_ended) in [('S', 1, false), ('Z', 2, false), ('Z', 1, true), ('X', 0, true)] {
+            let line = format!("7 (a) {state} 1 7 7 0 -1 4194304 11 0 2 0 0 0 0 0 20 0 {threads} 0 4711 0 0 1 1\n");
+            let stat = ProcessStat::parse(line.as_bytes()).unwrap();
+            assert_eq!(stat.has_ended(), has_ended, "{line}");
+        }
     }
 
     #[test]

@@ -10,8 +10,7 @@ pub fn own_identity() -> Option<String> {
 }
 
 fn identity(pid: i32) -> Option<String> {
-    // A zombie counts as a process that has ended.
-    let stat = ProcessStat::of(pid).filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
+    let stat = ProcessStat::of(pid).filter(|stat| !stat.has_ended())?;
     Some(format!("{pid}-{}-{}", pid_namespace()?, stat.start_time))
 }
 
