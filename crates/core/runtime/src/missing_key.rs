@@ -23,8 +23,16 @@ pub(crate) struct MissingKey<'a> {
     pub(crate) key: &'a str,
     /// The [`first_keys`] of the map, if that has been found.
     pub(crate) known_keys: Option<Vec<String>>,
-    /// Whether the value was needed as a boolean.
-    pub(crate) is_condition: bool,
+    pub(crate) expected: ExpectedValue,
+}
+
+/// The kind of value that the script needed from a key. The error suggests a remedy that gives such a value.
+#[derive(Clone, Copy, Default)]
+pub(crate) enum ExpectedValue {
+    #[default]
+    Any,
+    /// A condition, or an operand of a logical operator.
+    Boolean,
 }
 
 /// Returns the error for a key whose map is not known.
@@ -114,11 +122,10 @@ impl MissingKey<'_> {
             format!("[{}]", quoted(self.key))
         };
 
-        // `?.` gives `()`, which Rhai does not accept as a condition.
-        if self.is_condition {
-            format!("`(…{step} ?? false)`")
-        } else {
-            format!("`?{step}` or `{step} ?? default`")
+        match self.expected {
+            ExpectedValue::Any => format!("`?{step}` or `{step} ?? default`"),
+            // `?.` gives `()`, which Rhai does not accept as a condition.
+            ExpectedValue::Boolean => format!("`(…{step} ?? false)`"),
         }
     }
 }

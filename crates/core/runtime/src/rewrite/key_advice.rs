@@ -10,19 +10,21 @@ use super::member_path::MemberPath;
 use super::missing_keys::failed_step;
 use super::node;
 use super::visit::{self, ChainStep, Part};
-use crate::missing_key::{MissingKey, first_keys};
+use crate::missing_key::{ExpectedValue, MissingKey, first_keys};
 
 pub(super) fn apply(part: Part<'_>) {
     let Part::Statement(statement) = part else { return };
-    let is_condition = matches!(statement, Stmt::If(..) | Stmt::While(..) | Stmt::Do(..));
+    let expected = match statement {
+        Stmt::If(..) | Stmt::While(..) | Stmt::Do(..) => ExpectedValue::Boolean,
+        _ => ExpectedValue::Any,
+    };
 
     Part::Statement(statement).children(&mut |child| {
         if let Part::Expression(expression) = child
             && reads_key(expression)
         {
             node::wrap_at(expression.position(), expression, move |context, expression| {
-                node::evaluate(context, expression)
-                    .map_err(|error| with_advice(context, expression, is_condition, error))
+                node::evaluate(context, expression).map_err(|error| with_advice(context, expression, expected, error))
             });
         }
     });
@@ -47,7 +49,7 @@ fn reads_key(expression: &mut Expr) -> bool {
 fn with_advice(
     context: &mut EvalContext,
     expression: &Expr,
-    is_condition: bool,
+    expected: ExpectedValue,
     error: Box<EvalAltResult>,
 ) -> Box<EvalAltResult> {
     let EvalAltResult::ErrorPropertyNotFound(key, position) = &*error else {
@@ -58,21 +60,22 @@ fn with_advice(
         key,
         ..MissingKey::default()
     };
-    for_each_expression(&mut expression.clone(), is_condition, &mut |chain, is_condition| {
+    for_each_expression(&mut expression.clone(), expected, &mut |chain, expected| {
         let steps = visit::steps(chain);
         if let Some(failed) = failed_step(&steps, &error) {
             missing.known_keys = keys_at(context, visit::root(chain), &steps[..failed]);
             // Only the last step gives the value of the chain.
-            missing.is_condition = is_condition && failed + 1 == steps.len();
+            let is_last = failed + 1 == steps.len();
+            missing.expected = if is_last { expected } else { ExpectedValue::Any };
         }
     });
     missing.to_error().into_engine_error(*position)
 }
 
-/// Calls `visit` for an expression and for those in it, and tells it whether each is needed as a boolean.
-fn for_each_expression(expression: &mut Expr, is_condition: bool, visit: &mut dyn FnMut(&Expr, bool)) {
+/// Calls `visit` for an expression and for those in it, and tells it the kind of value that each has to give.
+fn for_each_expression(expression: &mut Expr, expected: ExpectedValue, visit: &mut dyn FnMut(&Expr, ExpectedValue)) {
     let expression = node::unwrapped(expression);
-    visit(expression, is_condition);
+    visit(expression, expected);
 
     // So many leading children are needed as booleans. The message of `assert`, for example, is not.
     let mut conditions = match expression {
@@ -82,7 +85,12 @@ fn for_each_expression(expression: &mut Expr, is_condition: bool, visit: &mut dy
     };
     Part::Expression(expression).children(&mut |child| {
         if let Part::Expression(child) = child {
-            for_each_expression(child, conditions > 0, visit);
+            let expected = if conditions > 0 {
+                ExpectedValue::Boolean
+            } else {
+                ExpectedValue::Any
+            };
+            for_each_expression(child, expected, visit);
             conditions = conditions.saturating_sub(1);
         }
     });

@@ -1,19 +1,30 @@
-//! Corrects Rhai's setting that makes a [missing key](crate::missing_key) an error, in two ways.
+//! Decides where a script may use a key that a map lacks.
 //!
-//! The setting knows no form that allows a key to be missing. We have `m.k ?? default` and the comparison with a
-//! literal `()`, which allow the last key, and `?.` and `?[`, which allow all keys of their chain. Such a chain gets a
-//! node that catches the error. Rhai still evaluates the chain, so nothing is copied, and methods work in place.
+//! The engine runs with Rhai's setting `fail_on_invalid_map_property`, under which every read of a
+//! [missing key](crate::missing_key) is an error, and no assignment is. This rule makes the exceptions:
 //!
-//! And the setting lets `m.k += 1` create its key, as `m.k = 1` does. So the key is looked up first.
+//! | Form | If a key is missing |
+//! |---|---|
+//! | `m.a.k ?? 0`, `m.a.k == ()`, `m.a.k != ()`, `assert::equal(m.a.k, ())` | `k` is `()`; `a` is an error |
+//! | `m?.a.k`, `m.a?["k"]` | any key of the chain is `()` |
+//! | `m.a?.k = 1` | without `a`, nothing is assigned |
+//! | `m.k += 1`, and the other compound assignments | it is an error, whereas Rhai would create `k` |
+//!
+//! A *chain* is an expression such as `m.a[i].f()`, and `.a`, `[i]` and `.f()` are its *steps*. A *node* is an
+//! expression that runs Rust code, and may wrap another expression.
+//!
+//! To allow a missing key, a node wraps the chain and catches the error, whose position tells which step has failed.
+//! Rhai still evaluates the chain, so nothing is copied, and methods work in place. To reject a missing key in a
+//! compound assignment, a node looks the key up just before Rhai assigns.
 
 use std::collections::HashSet;
 
-use rhai::{EvalAltResult, EvalContext, Expr, Position, Stmt, StmtBlock, Token};
+use rhai::{BinaryExpr, EvalAltResult, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock, Token};
 
 use super::member_path::MemberPath;
 use super::node::{self, evaluate};
 use super::visit::{self, ChainStep, Part};
-use crate::missing_key::{MissingKey, first_keys};
+use crate::missing_key::{ExpectedValue, MissingKey, first_keys};
 use crate::prelude::*;
 use crate::shared_map::SharedMap;
 
@@ -22,60 +33,79 @@ pub(super) struct MissingKeyRule<'a> {
     pub(super) optional_indexes: &'a HashSet<Position>,
 }
 
+/// The assignments that this rule changes.
+enum AssignmentForm {
+    /// The target has `?.` or `?[`, as in `m.a?.k = 1`.
+    Optional,
+    /// A compound assignment to a key, whose indexes can be evaluated twice: `m[name] += 1`.
+    Compound,
+    /// A compound assignment to a key, with an index that may have a side effect: `m[next_name()] += 1`.
+    CompoundWithSideEffects,
+}
+
 impl MissingKeyRule<'_> {
+    /// Rewrites one statement or expression, without its children.
     pub(super) fn apply(&self, part: Part<'_>) {
         match part {
-            Part::Statement(statement) => self.rewrite_assignment(statement),
+            Part::Statement(statement) => match self.assignment_form(statement) {
+                Some(AssignmentForm::Optional) => wrap_assignment(statement, assign_if_present),
+                Some(AssignmentForm::Compound) => require_key_after_value(statement),
+                Some(AssignmentForm::CompoundWithSideEffects) => wrap_assignment(statement, assign_evaluating_once),
+                None => {}
+            },
             Part::Expression(Expr::Coalesce(operands, _)) => {
                 if let [values @ .., _default] = &mut operands[..] {
                     values.iter_mut().for_each(allow_last_key);
                 }
             }
             Part::Expression(Expr::FnCall(call, _)) => {
-                // `m.k == ()`, `m.k != ()` and `assert::equal(m.k, ())` ask whether the key is there.
-                let is_operator = matches!(call.op_token, Some(Token::EqualsTo | Token::NotEqualsTo));
-                let is_assertion = call.name == "equal" && call.is_qualified();
-                if let [Expr::Unit(_), other, ..] | [other, Expr::Unit(_), ..] = &mut call.args[..]
-                    && (is_operator || is_assertion)
-                {
-                    allow_last_key(other);
+                if let Some(operand) = operand_compared_with_unit(call) {
+                    allow_last_key(operand);
                 }
             }
-            Part::Expression(chain) if self.is_optional(chain) => allow_all_keys(chain),
+            Part::Expression(chain) if self.has_optional_step(chain) => allow_all_keys(chain),
             _ => {}
         }
     }
 
+    /// Returns `None` for a statement that stays as it is.
+    fn assignment_form(&self, statement: &Stmt) -> Option<AssignmentForm> {
+        let Stmt::Assignment(assignment) = statement else {
+            return None;
+        };
+        let (operator, sides) = &**assignment;
+        let target = &sides.lhs;
+
+        if self.has_optional_step(target) {
+            Some(AssignmentForm::Optional)
+        } else if !operator.is_op_assignment() || !ends_with_key(target) {
+            None
+        } else if visit::steps(target).iter().all(ChainStep::is_repeatable) {
+            Some(AssignmentForm::Compound)
+        } else {
+            Some(AssignmentForm::CompoundWithSideEffects)
+        }
+    }
+
     /// Returns whether an expression is a chain with `?.` or `?[`.
-    fn is_optional(&self, chain: &Expr) -> bool {
+    fn has_optional_step(&self, chain: &Expr) -> bool {
         visit::steps(chain)
             .iter()
             .any(|step| step.is_optional() || self.optional_indexes.contains(&step.link.position()))
     }
+}
 
-    /// Lets `m.a?.b = 1` tolerate a missing `a`, and makes `m.k += 1` fail without `k`. Other statements are unchanged.
-    fn rewrite_assignment(&self, statement: &mut Stmt) {
-        let Stmt::Assignment(parts) = statement else { return };
-        let (operator, sides) = &mut **parts;
-        if self.is_optional(&sides.lhs) {
-            return wrap_assignment(statement, assign_if_present);
-        }
-        if !operator.is_op_assignment() || !ends_with_key(&sides.lhs) {
-            return;
-        }
-        if !visit::steps(&sides.lhs).iter().all(ChainStep::is_repeatable) {
-            return wrap_assignment(statement, assign_with_fixed_indexes);
-        }
+/// Returns the `x` of `x == ()`, `x != ()` or `assert::equal(x, ())`. The `()` may also come first.
+fn operand_compared_with_unit(call: &mut FnCallExpr) -> Option<&mut Expr> {
+    let is_equality_operator = matches!(call.op_token, Some(Token::EqualsTo | Token::NotEqualsTo));
+    let is_equality_assertion = call.name == "equal" && call.is_qualified();
+    if !is_equality_operator && !is_equality_assertion {
+        return None;
+    }
 
-        // Rhai evaluates the value before the target, and the value may create the key.
-        let Some(target) = AssignedKey::of(&sides.lhs) else {
-            return;
-        };
-        node::wrap(&mut sides.rhs, move |context, value| {
-            let value = evaluate(context, value)?;
-            target.require_key(context)?;
-            Ok(value)
-        });
+    match &mut call.args[..] {
+        [Expr::Unit(_), operand, ..] | [operand, Expr::Unit(_), ..] => Some(operand),
+        _ => None,
     }
 }
 
@@ -92,15 +122,23 @@ pub(super) fn failed_step(steps: &[ChainStep<'_>], error: &EvalAltResult) -> Opt
         return None;
     };
     steps.iter().position(|step| {
-        // A map fails at the key, and a tree at the dot or bracket.
-        let is_here = *position == step.operand.start_position() || *position == step.link.position();
-        // Positions repeat beyond `MAX_POSITION`, so the key is compared as well.
-        match step.operand {
-            Expr::Property(names, _) => is_here && names.2 == *key,
-            Expr::StringConstant(name, _) => is_here && name == key,
-            _ => is_here && step.may_be_key(),
-        }
+        // A map reports the position of the key, and a JSON tree that of the dot or bracket.
+        let is_at_position = *position == step.operand.start_position() || *position == step.link.position();
+        // Positions are not unique in a very large source, so the key is compared as well.
+        is_at_position && may_read_key(step, key)
     })
+}
+
+/// Returns whether a step names this key, or has a computed index.
+fn may_read_key(step: &ChainStep<'_>, key: &str) -> bool {
+    match step.operand {
+        Expr::Property(property, _) => {
+            let (_getter, _setter, name) = &**property;
+            name.as_str() == key
+        }
+        Expr::StringConstant(name, _) => name.as_str() == key,
+        _ => step.may_be_key(),
+    }
 }
 
 /// Makes a chain give `()` if its last key is missing. In `m.a.b ?? 0`, a missing `a` remains an error.
@@ -112,7 +150,7 @@ fn allow_last_key(chain: &mut Expr) {
         evaluate(context, chain).or_else(|error| {
             let steps = visit::steps(node::inner(chain));
             match failed_step(&steps, &error) {
-                Some(failed) if failed + 1 == steps.len() => Ok(Dynamic::UNIT),
+                Some(failed_index) if failed_index + 1 == steps.len() => Ok(Dynamic::UNIT),
                 _ => Err(error),
             }
         })
@@ -136,27 +174,30 @@ pub fn evaluate_allowing_keys(context: &mut EvalContext, chain: &Expr) -> Engine
         Err(error) => error,
     };
     let steps = visit::steps(node::inner(chain));
-    let Some(failed) = failed_step(&steps, &error) else {
+    let Some(failed_index) = failed_step(&steps, &error) else {
         return Err(error);
     };
 
-    let remaining = &steps[failed + 1..];
-    let next = match remaining.first() {
-        Some(next) if !next.is_optional() => next,
+    // The missing key is the result if the chain ends there, or if a `?.` skips the rest.
+    let remaining_steps = &steps[failed_index + 1..];
+    let next_step = match remaining_steps.first() {
+        Some(step) if !step.is_optional() => step,
         _ => return Ok(Dynamic::UNIT),
     };
 
     // The chain goes on with `()`, which fails unless it calls a method such as `to_string`. Rhai has evaluated all
-    // arguments already, so the missing key stays an error if evaluating them again could repeat an effect.
-    if !remaining.iter().all(ChainStep::is_repeatable) {
+    // arguments already, so the missing key stays an error if evaluating them again could repeat a side effect.
+    if !remaining_steps.iter().all(ChainStep::is_repeatable) {
         return Err(error);
     }
-    let mut rest = next.link.clone();
-    *visit::chain(&mut rest)[0] = Expr::Unit(error.position());
-    evaluate_allowing_keys(context, &rest)
+    // The link of a step is itself a chain: the key that has failed, followed by the remaining steps.
+    let mut remaining_chain = next_step.link.clone();
+    *visit::chain(&mut remaining_chain)[0] = Expr::Unit(error.position());
+    evaluate_allowing_keys(context, &remaining_chain)
 }
 
-/// Replaces an assignment by a node that passes it to `execute`, as the only statement of a block.
+/// Replaces an assignment by a node that calls `execute`. A node can only wrap an expression, so `execute` gets a block
+/// whose only statement is the assignment.
 fn wrap_assignment(statement: &mut Stmt, execute: fn(&mut EvalContext, &Expr) -> EngineResult<Dynamic>) {
     let position = statement.position();
     let mut block = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], position, position)));
@@ -164,83 +205,122 @@ fn wrap_assignment(statement: &mut Stmt, execute: fn(&mut EvalContext, &Expr) ->
     *statement = Stmt::Expr(Box::new(block));
 }
 
-/// Executes an assignment such as `m.a?.b = 1`, which does nothing if `a` is missing.
-fn assign_if_present(context: &mut EvalContext, assignment: &Expr) -> EngineResult<Dynamic> {
-    let result = evaluate(context, assignment);
+/// Executes a block with an assignment such as `m.a?.k = 1`, which does nothing if `a` is missing.
+fn assign_if_present(context: &mut EvalContext, block: &Expr) -> EngineResult<Dynamic> {
+    let result = evaluate(context, block);
     if let Err(error) = &result
-        && let Expr::Stmt(block) = assignment
-        && let [Stmt::Assignment(parts)] = block.statements()
+        && let Expr::Stmt(block) = block
+        && let [Stmt::Assignment(assignment)] = block.statements()
     {
-        let steps = visit::steps(&parts.1.lhs);
-        let next = failed_step(&steps, error).and_then(|failed| steps.get(failed + 1));
-        if next.is_some_and(ChainStep::is_optional) {
+        let (_operator, sides) = &**assignment;
+        let steps = visit::steps(&sides.lhs);
+        let next_step = failed_step(&steps, error).and_then(|failed_index| steps.get(failed_index + 1));
+        if next_step.is_some_and(ChainStep::is_optional) {
             return Ok(Dynamic::UNIT);
         }
     }
     result
 }
 
-/// Executes an assignment such as `m[next_key()] += 1`. Its indexes are needed twice, so it runs as a copy in which
-/// they are replaced by their values.
-fn assign_with_fixed_indexes(context: &mut EvalContext, assignment: &Expr) -> EngineResult<Dynamic> {
-    let mut copy = assignment.clone();
+/// Makes `m[name] += value` fail if the key is missing.
+///
+/// The check wraps the value and runs after it, because Rhai evaluates the value before the target, and the value may
+/// create the key.
+fn require_key_after_value(statement: &mut Stmt) {
+    let Stmt::Assignment(assignment) = statement else {
+        return;
+    };
+    let (_operator, sides) = &mut **assignment;
+    let Some(target) = CompoundTarget::of(&sides.lhs) else {
+        return;
+    };
+
+    node::wrap(&mut sides.rhs, move |context, value| {
+        let value = evaluate(context, value)?;
+        target.require_key(context)?;
+        Ok(value)
+    });
+}
+
+/// Executes a block with an assignment such as `m[next_name()] += 1`, and fails if the key is missing.
+///
+/// Both the check and the assignment need the index, but `next_name` must be called only once. So they work on a copy
+/// of the assignment in which the operands are constants.
+fn assign_evaluating_once(context: &mut EvalContext, block: &Expr) -> EngineResult<Dynamic> {
+    let mut copy = block.clone();
     if let Expr::Stmt(block) = &mut copy
-        && let [Stmt::Assignment(parts)] = &mut block.statements_mut()[..]
+        && let [Stmt::Assignment(assignment)] = &mut block.statements_mut()[..]
     {
-        let sides = &mut parts.1;
-        let steps = visit::chain(&mut sides.lhs).into_iter().skip(1);
-        for operand in [&mut sides.rhs].into_iter().chain(steps) {
-            if !matches!(operand, Expr::Property(..) | Expr::MethodCall(..)) {
-                *operand = node::constant(operand.start_position(), evaluate(context, operand)?.flatten());
-            }
-        }
-        if let Some(target) = AssignedKey::of(&sides.lhs) {
+        let (_operator, sides) = &mut **assignment;
+        replace_operands_by_constants(context, sides)?;
+        if let Some(target) = CompoundTarget::of(&sides.lhs) {
             target.require_key(context)?;
         }
     }
     evaluate(context, &copy)
 }
 
-/// The left side of `+=` or the like.
-struct AssignedKey {
-    place: MemberPath,
-    last_key: Position,
+/// Evaluates the value of an assignment and then the indexes of its target, and replaces each by its result.
+fn replace_operands_by_constants(context: &mut EvalContext, sides: &mut BinaryExpr) -> EngineResult<()> {
+    let mut operands = vec![&mut sides.rhs];
+    // The first part of the chain is the variable that is assigned to.
+    operands.extend(visit::chain(&mut sides.lhs).into_iter().skip(1));
+
+    for operand in operands {
+        if !matches!(operand, Expr::Property(..) | Expr::MethodCall(..)) {
+            let value = evaluate(context, operand)?.flatten();
+            *operand = node::constant(operand.start_position(), value);
+        }
+    }
+    Ok(())
 }
 
-impl AssignedKey {
+/// The left side of a compound assignment.
+struct CompoundTarget {
+    path: MemberPath,
+    /// The position of the last key, at which the error is reported.
+    key_position: Position,
+}
+
+impl CompoundTarget {
+    /// Returns `None` for a target that cannot be looked up, such as one with a method call.
     fn of(chain: &Expr) -> Option<Self> {
         Some(Self {
-            place: MemberPath::of(chain)?,
-            last_key: visit::steps(chain).last()?.operand.start_position(),
+            path: MemberPath::of(chain)?,
+            key_position: visit::steps(chain).last()?.operand.start_position(),
         })
     }
 
     /// Fails if the target is a key that its map lacks. All other mistakes are left to the assignment.
     fn require_key(&self, context: &mut EvalContext) -> EngineResult<()> {
+        // The embedding program may have allowed missing keys everywhere.
         if !context.engine().fail_on_invalid_map_property() {
             return Ok(());
         }
 
-        let keys = self.place.keys(context)?;
-        let Some((key, path)) = keys.split_last() else {
+        let keys = self.path.keys(context)?;
+        let Some((last_key, keys_to_map)) = keys.split_last() else {
             return Ok(());
         };
-        let Ok(key) = key.as_immutable_string_ref() else {
+        let Ok(key) = last_key.as_immutable_string_ref() else {
             return Ok(());
         };
+
         let lacks_key = |container: &Dynamic| match SharedMap::of(container) {
             Some(map) => !map.contains(&key),
             None => container.as_map_ref().is_ok_and(|map| !map.contains_key(key.as_str())),
         };
-        if self.place.read(context, path, &lacks_key) != Some(true) {
+        // A map behind a getter cannot be read here, and so is not checked.
+        let is_missing = self.path.read(context, keys_to_map, &lacks_key).unwrap_or(false);
+        if !is_missing {
             return Ok(());
         }
 
         let missing = MissingKey {
             key: &key,
-            known_keys: self.place.read(context, path, &first_keys).flatten(),
-            is_condition: false,
+            known_keys: self.path.read(context, keys_to_map, &first_keys).flatten(),
+            expected: ExpectedValue::Any,
         };
-        Err(missing.to_error().into_engine_error(self.last_key))
+        Err(missing.to_error().into_engine_error(self.key_position))
     }
 }
