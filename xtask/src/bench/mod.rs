@@ -29,7 +29,8 @@ use crate::workspace::{self, Python};
 type Benchmark = fn(&Bench) -> Result<Vec<Row>>;
 
 /// In the order of the table.
-const BENCHMARKS: [(&str, Benchmark); 13] = [
+const BENCHMARKS: [(&str, Benchmark); 14] = [
+    ("manager", programs::manager),
     ("startup", programs::startup),
     ("scripts", programs::scripts),
     ("overhead", programs::overhead),

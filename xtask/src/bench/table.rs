@@ -107,6 +107,7 @@ impl fmt::Display for Row {
 impl Unit {
     fn format(self, value: f64) -> String {
         match self {
+            Self::Seconds if value < 0.01 => format!("{:.2} ms", value * 1000.0),
             Self::Seconds if value < 1.0 => format!("{:.0} ms", value * 1000.0),
             Self::Seconds => format!("{value:.2} s"),
             Self::PerSecond => format!("{value:.0}/s"),
