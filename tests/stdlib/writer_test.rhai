@@ -89,9 +89,9 @@ fn test_a_missing_document_is_lost() {
 
 fn test_a_missing_update_is_lost_although_another_exists() {
     let orders = db::create("orders");
-    random::seed(1);
-    let writer = stopped_writer(orders, ["insert", "update"]);
-    let document = orders.get(writer.stop().acknowledged).find(|document| updates(document).len() > 1);
+    let has_two_updates = |document| updates(document).len() > 1;
+    let writer = stopped_writer(orders, ["insert", "update"], || orders.all().some(has_two_updates));
+    let document = orders.all().find(has_two_updates);
 
     document.remove(updates(document)[0]);
     orders.replace(document._key, document);
@@ -101,8 +101,13 @@ fn test_a_missing_update_is_lost_although_another_exists() {
 
 fn test_a_removed_document_that_exists_is_resurrected() {
     let orders = db::create("orders");
-    random::seed(1);
-    let writer = stopped_writer(orders, ["insert", "remove"]);
+    let seen = [];
+    let has_removed_one = || {
+        let keys = orders.all().map(|document| document._key);
+        seen += keys;
+        seen.some(|key| key !in keys)
+    };
+    let writer = stopped_writer(orders, ["insert", "remove"], has_removed_one);
     let key = writer.stop().acknowledged.find(|key| !orders.exists(key));
 
     orders.insert(#{ _key: key });
@@ -150,9 +155,13 @@ fn test_writes_that_take_effect_late_are_no_anomalies() {
     assert::equal(writer.anomalies(), []);
 }
 
-fn stopped_writer(orders, operations) {
+fn stopped_writer(orders, operations) { stopped_writer(orders, operations, || true) }
+
+// A writer only inserts until the server has answered, so a test that needs another write has to wait for it.
+fn stopped_writer(orders, operations, has_written_enough) {
     let writer = orders.start_writer(#{ operations: operations, per_second: 100 });
     wait::poll(|| orders.count() >= 20);
+    wait::poll(has_written_enough);
     assert::equal(writer.anomalies(), []);
     writer
 }
