@@ -98,6 +98,19 @@ impl Shop {
         self.advance(ELECTION_SECONDS);
     }
 
+    /// The system collections begin with two replicas on random servers. All of them are distributed like `_users`.
+    fn replicate_system_collections_everywhere(&self) {
+        let change = json!({"replicationFactor": 3});
+        self.cluster
+            .send_to_coordinator("PUT", "/_api/collection/_users/properties", Some(change));
+
+        simulated::wait_until("three replicas of the system collections", || {
+            let tree = self.cluster.client.snapshot_of_tree().unwrap().tree;
+            let mut shards = tree.shards();
+            shards.all(|shard| shard.name == self.shard || shard.in_sync().len() == 3)
+        });
+    }
+
     fn move_carts(&self) {
         let body = json!({"database": "_system", "collection": "carts", "shard": self.shard,
             "fromServer": self.holder, "toServer": self.other});
@@ -170,6 +183,8 @@ fn names_that_look_like_secrets_do_not_change_the_diagnosis_of_a_dump() {
 #[test]
 fn a_server_keeps_restarting() {
     let shop = Shop::open();
+    // Otherwise the two other servers might hold all replicas of these, and could never restart together.
+    shop.replicate_system_collections_everywhere();
     let restart = || {
         shop.kill(&shop.holder);
         shop.cluster.control.restart(&shop.holder).unwrap();
@@ -224,13 +239,14 @@ fn a_server_has_failed_over() {
 #[test]
 fn a_move_hangs() {
     let shop = Shop::open();
-    shop.cluster
-        .control
-        .partition(&[[&shop.holder], [&shop.other]])
-        .unwrap();
+    // Both servers still reach the agency. If they failed, the supervision would end the move.
+    let from = shop.other.clone();
+    let to = shop.holder.clone();
+    shop.cluster.control.inject(agencysh::Fault::Cut { from, to }).unwrap();
     shop.move_carts();
     shop.advance(FAILOVER_SECONDS);
     shop.assert_status("locked by job");
+    shop.assert_status(r#""Nothing is unavailable""#);
 }
 
 #[test]
