@@ -3,8 +3,8 @@
 //! A body can be too large for memory, so [`Filter`] parses it as JSON while it streams, and buffers only a little.
 //! The keys that lead to a value determine its [`Zone`], which says whether the value is a secret as a whole, is
 //! searched for secrets, or is left alone. Keys and whitespace never change. From the first syntax error on, the rest
-//! of the body is searched for secrets as plain text. The filter can also select one member of the outermost object,
-//! and drop everything else.
+//! of the body is searched for secrets as plain text, or dropped if the error is within a secret. The filter can also
+//! select one member of the outermost object, and drop everything else.
 //!
 //! Three types share the work:
 //!
@@ -471,6 +471,11 @@ impl Masker {
             MemberSelection::SearchingKey(_) | MemberSelection::AfterValue
         );
         if is_unselected && !self.containers.is_empty() {
+            return data.len();
+        }
+
+        // After an error within a secret, nothing shows where the secret ends.
+        if self.zone.is_secret() {
             return data.len();
         }
 

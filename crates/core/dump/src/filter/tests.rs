@@ -51,6 +51,19 @@ fn values_of_secret_members_are_masked_whatever_they_are() {
 
 /// Spec: M13
 #[test]
+fn a_secret_that_is_cut_off_or_malformed_is_dropped() {
+    for (before, after) in [
+        (r#"{"a":1,"password":"hunter"#, r#"{"a":1,"password":"#),
+        (r#"{"passwd":["a","hun\qter"]}"#, r#"{"passwd":["***","#),
+        (r#"{"secret":hunter}"#, r#"{"secret":"#),
+        (r#"{"password":"x","a":"cut"#, r#"{"password":"***","a":"cut"#),
+    ] {
+        assert_eq!(masked(before, &[]), after);
+    }
+}
+
+/// Spec: M13
+#[test]
 fn in_a_log_the_operation_stays_and_its_values_are_masked() {
     let before = r#"{"request":{"/arango/x/password":{"op":"set","new":"hidden"},"/a":{"op":"set","new":"seen"}}}"#;
     let after = r#"{"request":{"/arango/x/password":{"op":"set","new":"***"},"/a":{"op":"set","new":"seen"}}}"#;
