@@ -38,7 +38,7 @@ pub(super) mod natives {
     /// Option `timeout: seconds = 10`: capped by the deadline.
     /// Option `connect_timeout: seconds`.
     /// Option `direct: boolean = false`: uses no proxy and no mapped address. If the run has either, the call gets none
-    /// of the target's settings.
+    ///   of the target's settings.
     /// Option `follow_redirects: boolean = true`.
     /// Option `max_redirects: integer = 5`.
     /// Option `body_on_error: boolean = true`.
