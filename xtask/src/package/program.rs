@@ -136,7 +136,7 @@ pub(super) fn package(packager: &Packager, built: Option<PathBuf>) -> Result<()>
     Ok(())
 }
 
-/// Runs the tests without libraries, a shell, `/etc`, `/proc`, `/dev` or `/tmp`.
+/// Runs the tests without libraries, a shell, `/etc`, `/proc` or `/dev`. The tour needs `/tmp` for its dump.
 fn test_in_empty_root(packager: &Packager, program: &Path) -> Result<()> {
     let sh = packager.sh;
     let root = sh.create_dir(packager.work.join("empty"))?;
@@ -147,7 +147,7 @@ fn test_in_empty_root(packager: &Packager, program: &Path) -> Result<()> {
         let name = Path::new(script).file_name().context("a script has a name")?;
         let mut sandbox = cmd!(
             sh,
-            "bwrap --unshare-all --die-with-parent --clearenv --bind {root} / --chdir /"
+            "bwrap --unshare-all --die-with-parent --clearenv --bind {root} / --tmpfs /tmp --chdir /"
         );
         if let Some(qemu) = packager.platform.qemu() {
             sandbox = sandbox.arg("--ro-bind").arg(qemu).args(["/qemu", "/qemu"]);
