@@ -90,7 +90,7 @@ enum Task {
     Book,
     /// Measure the program, and print the figures for docs/explanation/performance.md
     ///
-    /// Takes about six minutes after the build. The peers are arangosh, Python, curl and etcd, if they are
+    /// Takes about ten minutes after the build. The peers are arangosh, Python, curl and etcd, if they are
     /// installed.
     Bench(bench::Options),
 }
