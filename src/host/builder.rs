@@ -236,7 +236,7 @@ impl HostBuilder {
     }
 
     /// The working directory that the translator assumes for JavaScript files; by default the process's own.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "testing")]
     pub(crate) fn javascript_working_dir(mut self, folder: impl Into<PathBuf>) -> Self {
         self.javascript_working_dir = Some(folder.into());
         self
