@@ -50,17 +50,18 @@ impl RecordedLog {
 
     /// The recorded commit index, or the start of the replay if that is later. Without one, all entries count.
     fn commit_index(&self) -> u64 {
-        self.index.unwrap_or(self.last_recorded_index()).max(self.first_index())
-    }
-
-    /// The commit index, or the end of a log that breaks off before it. Even such a log can show that a tree lags.
-    fn last_committed_entry(&self) -> u64 {
-        self.commit_index().min(self.last_recorded_index())
-    }
-
-    fn last_recorded_index(&self) -> u64 {
         let last = self.entries.last().map_or(0, |entry| entry.index);
-        last.max(self.first_index())
+        self.index.unwrap_or(last).max(self.first_index())
+    }
+
+    /// The commit index, or the last entry before the first missing one. Even such a log can show that a tree lags.
+    fn last_committed_entry(&self) -> u64 {
+        let commit_index = self.commit_index();
+        let mut index = self.first_index();
+        while index < commit_index && self.entry(index + 1).is_some() {
+            index += 1;
+        }
+        index
     }
 
     /// The tree that the committed entries produce.

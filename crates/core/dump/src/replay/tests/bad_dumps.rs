@@ -176,6 +176,20 @@ fn a_follower_whose_log_lacks_committed_entries_has_no_committed_tree() {
 }
 
 #[test]
+fn a_gap_does_not_hide_that_a_tree_lags() {
+    let mut document = state();
+    document["log"].as_array_mut().unwrap().remove(2);
+    assert!(dump(&document).unwrap().committed_tree().is_ok());
+
+    document["agency"] = json!({});
+    for commit_index in [2, 3] {
+        document["index"] = json!(commit_index);
+        let error = dump(&document).unwrap().committed_tree().unwrap_err();
+        check(&error, "replay.gap", &["1 is followed by 3"]);
+    }
+}
+
+#[test]
 fn a_log_that_begins_late_needs_a_snapshot() {
     let document = json!({"agency": {}, "log": [entry(7, &json!({"a": 1}))]});
     assert_rejected_document(&document, "replay.no_start", &["begins at entry 7", "compaction"]);
