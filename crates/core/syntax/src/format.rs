@@ -393,6 +393,8 @@ impl Formatter<'_> {
         match (left, right) {
             // `- 1.abs()` and `-1.abs()` differ
             ("-" | "+", _) if self.after_prefix.is_some() && token.kind == TokenKind::Number => Space::Unchanged,
+            // Without the space, the dot may become part of the number, depending on what follows it.
+            (_, ".") if previous.kind == TokenKind::Number => Space::Unchanged,
             _ if let Some(space) = self.after_prefix => space,
             ("{" | "#{", "}") => Space::None,
             ("{" | "#{", _) | (_, "}") => Space::One,

@@ -59,6 +59,9 @@ fn blanks_with_a_meaning_stay() {
     for text in [
         "- 1.abs()\n",
         "1. ..5\n",
+        "if1.5 .\"x\"\n",
+        "5 .\n    abs()\n",
+        "5 . /* c */ abs()\n",
         "- -x\n",
         "if a { } -1\n",
         "`a ${ b+c } d`\n",
