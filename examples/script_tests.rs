@@ -8,6 +8,9 @@
 use std::process::ExitCode;
 
 use agencysh::Harness;
+// Only the tests of agencysh itself need this.
+#[cfg(test)]
+use agencysh_test_setup as _;
 
 fn main() -> ExitCode {
     Harness::new("examples/scripts").main()

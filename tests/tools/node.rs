@@ -27,6 +27,7 @@ fn our_lodash_does_the_same_as_the_real_one() {
     let folder = Folder::new();
     assert_succeeds(
         Command::new("npm")
+            .envs(agencysh_test_setup::REMOVED_VARIABLES.clone())
             .args(["install", "--no-audit", "--no-fund", "--prefer-offline", LODASH_PACKAGE])
             .arg("--prefix")
             .arg(folder.path()),

@@ -41,7 +41,7 @@ fn settled(incident, stage) {
 /// Records an outcome as `name`, and fails if it differs from the committed one.
 fn compare(name, lines) {
     let file = `${name}.outcome.txt`;
-    let folder = env::get("AGENCYSH_RECORDINGS");
+    let folder = env::get("AGENCYSH_TEST_DUMPS");
     if folder != () { fs::write(fs::join(folder, file), lines.join("\n") + "\n"); }
 
     let recorded = read_recording(file);

@@ -76,7 +76,7 @@ fn judge(name, facts, collections) {
             continue;
         }
 
-        let path = fs::join(env::get("AGENCYSH_RECORDINGS"), name);
+        let path = fs::join(env::get("AGENCYSH_TEST_DUMPS"), name);
         fs::copy_file(archive, `${path}.zip`);
         fs::write(`${path}.truth.json`, json::stringify(facts + truth, 2) + "\n");
         print(`${name}: ${status.headline}`);

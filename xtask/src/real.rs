@@ -137,7 +137,7 @@ fn play(sh: &Shell, program: &Path, name: &str, options: &Options) -> Result<()>
     sh.remove_path(&dumps)?;
     sh.create_dir(&dumps)?;
     let _program = sh.push_env("AGENCYSH_PROGRAM", program);
-    let _recordings = sh.push_env("AGENCYSH_RECORDINGS", &dumps);
+    let _recordings = sh.push_env("AGENCYSH_TEST_DUMPS", &dumps);
 
     let played = test(sh, program, &format!("xtask/real/{name}_test.rhai"), options);
     // Record before checking, since a misdiagnosed state makes the most useful recording.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import subprocess
 import sys
@@ -12,6 +13,12 @@ from typing import Callable
 import pytest
 
 import agencysh
+
+# As in the tests in Rust, the settings of the user's shell must not reach the library or the programs of the tests.
+for name in list(os.environ):
+    is_setting = name.startswith("AGENCYSH_") and not name.startswith("AGENCYSH_TEST_")
+    if is_setting or name.lower().endswith("_proxy"):
+        del os.environ[name]
 
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     # shells start background jobs like this, and the programs of the tests would inherit it

@@ -304,7 +304,11 @@ fn the_exit_codes_of_arangosh_apply_only_under_its_name() {
         ("--quiet", "require('internal').exit(4)", 4, 4),
     ] {
         let args = [option, "--javascript.execute-string", code];
-        let renamed = std::process::Command::new(&link).args(args).output().unwrap();
+        let renamed = std::process::Command::new(&link)
+            .env("HOME", folder.path())
+            .args(args)
+            .output()
+            .unwrap();
         assert_eq!(
             (agencysh(&args).code, renamed.status.code()),
             (Some(ours), Some(theirs)),
@@ -322,6 +326,7 @@ fn another_name_runs_the_script_of_its_configuration_or_fails() {
         let mut command = std::process::Command::new(&link);
         command
             .current_dir(folder.path())
+            .env("HOME", folder.path())
             .env("ARANGODB_CONFIG_PATH", ".")
             .output()
             .unwrap()

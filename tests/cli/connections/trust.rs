@@ -196,7 +196,7 @@ fn a_program_named_arangosh_verifies_only_with_a_ca() {
     for (options, expected) in [(&[][..], true), (&["--ca-file", &setup.ca][..], false)] {
         let mut command = std::process::Command::new(&link);
         command
-            .env_clear()
+            .env("HOME", setup.folder.path())
             .args(["--server.endpoint", &setup.url])
             .args(options);
         command

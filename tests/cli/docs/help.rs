@@ -7,7 +7,7 @@ const MAX_COLUMNS: usize = 100;
 
 /// The help that a command line prints into a pipe.
 fn help(args: &[&str]) -> String {
-    let result = output_of(program().env_remove("COLUMNS").args(args));
+    let result = output_of(program().args(args));
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{args:?}");
     result.stdout
 }

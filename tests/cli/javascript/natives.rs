@@ -83,7 +83,12 @@ fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
     let facts = || {
         let code = "const { asan, tsan } = ARANGODB_CLIENT_VERSION(true);
             print(SYS_IS_V8_BUILD, require('internal').isEnterprise(), asan === 'true', tsan === 'true');";
-        let output = Command::new(&shell).args(WITHOUT_SERVER).arg(code).output().unwrap();
+        let output = Command::new(&shell)
+            .env("HOME", folder.path())
+            .args(WITHOUT_SERVER)
+            .arg(code)
+            .output()
+            .unwrap();
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     };
     assert_eq!(facts(), "false false false false\n");
@@ -99,7 +104,11 @@ fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
     for (program, expected) in [(&shell, "true\n"), (&own, "false\n")] {
         let code = "print(ARANGODB_CLIENT_VERSION(true).asan === 'true')";
         let arguments = ["--embedded=1", "--javascript.execute-string", code];
-        let output = Command::new(program).args(arguments).output().unwrap();
+        let output = Command::new(program)
+            .env("HOME", folder.path())
+            .args(arguments)
+            .output()
+            .unwrap();
         assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
     }
 }

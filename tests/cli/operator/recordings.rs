@@ -50,7 +50,7 @@ impl HealthyLog {
 
 /// Fails with the faults of all recordings, so that one run shows them all.
 fn check_each(faults_of: fn(&Path, &Truth) -> Vec<String>) {
-    let folder = std::env::var_os("AGENCYSH_RECORDINGS").map_or_else(|| RECORDINGS.into(), PathBuf::from);
+    let folder = std::env::var_os("AGENCYSH_TEST_DUMPS").map_or_else(|| RECORDINGS.into(), PathBuf::from);
     let files = file_names(&folder);
     let names: Vec<&str> = files
         .iter()

@@ -43,9 +43,6 @@ impl Repl {
     /// As `at_home`, without waiting for the first prompt.
     pub(crate) fn spawn(home: Folder, configure: impl FnOnce(&mut Command)) -> Self {
         let mut command = Terminal::program();
-        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("AGENCYSH_")) {
-            command.env_remove(name);
-        }
         command.env("HOME", home.path()).env("NO_COLOR", "1");
         configure(&mut command);
         Self {

@@ -59,8 +59,8 @@ impl Ending {
         // On a busy machine, a time limit may pass too early.
         for seconds in ["2", "8", "32"] {
             let (reader, writer) = std::io::pipe().unwrap();
-            let mut command = Command::new("env");
-            command.args(["--default-signal=HUP", env!("CARGO_BIN_EXE_agencysh"), arguments[0]]);
+            let mut command = Command::new(env!("CARGO_BIN_EXE_agencysh"));
+            command.arg(arguments[0]);
             match self {
                 Self::Deadline | Self::StalledOutput => command.args(["--deadline", seconds]),
                 Self::TestTimeout => command.args(["--test-timeout", seconds]),

@@ -221,7 +221,7 @@ fn log_lines_are_colored_on_a_terminal_only() {
     let code = "log::error(\"bad\"); log::warn(\"odd\"); log::info(\"well\")";
     let on_a_terminal = |args: &[&str]| {
         let mut command = Terminal::program();
-        command.args(args).args(["eval", code]).env_remove("NO_COLOR");
+        command.args(args).args(["eval", code]);
         Terminal::spawn(command).wait().0
     };
 

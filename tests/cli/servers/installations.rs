@@ -88,10 +88,7 @@ impl Stub {
 fn with_cluster(folder: &Folder, options: &str, code: &str) -> ProgramOutput {
     let script = format!("let c = cluster::launch(#{{ agents: 1, dbservers: 1, coordinators: 1, {options} }}); {code}");
     let mut command = program();
-    command
-        .current_dir(folder.path())
-        .env_remove("ICU_DATA")
-        .env_remove("TZ_DATA");
+    command.current_dir(folder.path());
     output_of(command.args(["--endpoint", "none", "eval", &script]))
 }
 

@@ -48,12 +48,7 @@ impl Agent {
         assert!(self.child.is_none(), "{} is already running", self.id);
 
         let log = OpenOptions::new().create(true).append(true).open(&self.log).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_agencysh"));
-        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("AGENCYSH_")) {
-            command.env_remove(name);
-        }
-
-        let child = command
+        let child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
             .args(&self.args)
             .stdin(Stdio::null())
             .stdout(log.try_clone().unwrap())

@@ -1,6 +1,7 @@
 //! Agents that are stopped or killed, and restarted with their directories (agency-protocol.md, RF4).
 
-use std::io::{BufRead, BufReader, Read};
+use std::io::{BufRead, BufReader};
+use std::os::unix::process::parent_id;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -244,8 +245,7 @@ impl AgencyProcess {
             "--nocapture",
         ]);
         command
-            .env("AGENCY_DIRECTORY", directory)
-            .stdin(Stdio::piped())
+            .env("AGENCYSH_TEST_AGENCY_DIRECTORY", directory)
             .stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();
 
@@ -271,13 +271,16 @@ impl Drop for AgencyProcess {
 #[ignore = "run by other tests in a process of its own"]
 #[allow(clippy::print_stdout, reason = "its output is read by the test that started it")]
 fn agency_to_be_killed() {
-    let Some(directory) = std::env::var_os("AGENCY_DIRECTORY") else {
+    let Some(directory) = std::env::var_os("AGENCYSH_TEST_AGENCY_DIRECTORY") else {
         return;
     };
+    let parent = parent_id();
     let agency = Agency::start_in(Path::new(&directory), compact_often);
     println!("agents: {}", agency.cluster.agent_urls().unwrap().join(" "));
     // This process exits with its parent at the latest.
-    let _ = std::io::stdin().read_to_end(&mut Vec::new());
+    while parent_id() == parent {
+        thread::sleep(std::time::Duration::from_millis(100));
+    }
 }
 
 /// Acknowledged writes are applied exactly once. Each of the others is applied once or not at all, and the agency knows

@@ -25,3 +25,6 @@ use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;
 pub use temporary::is_temporary;
+
+#[cfg(test)]
+use agencysh_test_setup as _;

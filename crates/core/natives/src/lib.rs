@@ -298,3 +298,6 @@ fn poll_files(files: &mut [PollFd<'_>], timeout: Duration) -> nix::Result<bool> 
         polled => polled.map(|ready| ready > 0),
     }
 }
+
+#[cfg(test)]
+use agencysh_test_setup as _;

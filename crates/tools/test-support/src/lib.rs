@@ -23,3 +23,5 @@ pub mod stop_cause;
 pub mod tls;
 pub mod wait;
 pub mod walkthrough;
+
+use agencysh_test_setup as _;

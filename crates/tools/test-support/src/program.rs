@@ -25,13 +25,10 @@ pub(crate) fn binary() -> PathBuf {
     path.expect("`cargo test` sets CARGO_BIN_EXE_agencysh").into()
 }
 
-/// A command for the agencysh binary, without the environment variables that configure it.
+/// A command for the agencysh binary, with a timeout.
 pub fn program() -> Command {
     let mut command = Command::new(binary());
-    for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("AGENCYSH_")) {
-        command.env_remove(name);
-    }
-    command.env_remove("NO_COLOR").timeout(TIMEOUT);
+    command.timeout(TIMEOUT);
     command
 }
 

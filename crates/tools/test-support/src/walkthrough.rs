@@ -136,11 +136,10 @@ struct ShellState {
 
 impl ShellState {
     fn new(folder: &Path, variables: &[(&str, &str)]) -> Self {
-        let inherited = std::env::vars().filter(|(name, _)| !name.starts_with("AGENCYSH_"));
         let given = variables.iter().map(|&(name, value)| (name.into(), value.into()));
         Self {
             folder: folder.to_owned(),
-            variables: inherited.chain(given).collect(),
+            variables: std::env::vars().chain(given).collect(),
             background: Vec::new(),
             commands_run: 0,
         }

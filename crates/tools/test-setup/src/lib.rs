@@ -1,0 +1,99 @@
+//! Gives a test program the same conditions, whichever shell has started it.
+//!
+//! The library, its dependencies and the programs that tests start all depend on state that a process inherits:
+//! variables, ignored signals and the standard input. This crate resets that state once, before `main`, so that no test
+//! has to. A test program only has to link it, with `use agencysh_test_setup as _;` or through `agencysh-test-support`.
+//!
+//! It depends on none of our crates, so that the unit tests of the lowest ones can use it without a rebuild after each
+//! edit above them.
+
+#![allow(clippy::disallowed_methods, reason = "a test program owns its process")]
+
+use std::env;
+use std::ffi::OsString;
+use std::fs::File;
+use std::sync::LazyLock;
+
+use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, Signal, sigaction};
+
+/// The variables that agencysh or one of its libraries reads, apart from `AGENCYSH_…` and the proxies.
+const OTHER_SETTINGS: &[&str] = &[
+    "ARANGODB_SERVER_DIR",
+    "CLICOLOR_FORCE",
+    "COLUMNS",
+    "ICU_DATA",
+    "INSTANCEINFO",
+    "LINES",
+    "NO_COLOR",
+    "PAGER",
+    "SSL_CERT_DIR",
+    "SSL_CERT_FILE",
+    "TZ_DATA",
+];
+
+/// The variables that have been removed, for a test that needs the user's proxy to download a package.
+pub static REMOVED_VARIABLES: LazyLock<Vec<(OsString, OsString)>> = LazyLock::new(|| {
+    env::vars_os()
+        .filter(|(name, _)| is_setting(&name.to_string_lossy()))
+        .collect()
+});
+
+fn is_setting(name: &str) -> bool {
+    // These variables control the tests themselves.
+    if name.starts_with("AGENCYSH_TEST_") {
+        return false;
+    }
+    name.starts_with("AGENCYSH_") || name.to_lowercase().ends_with("_proxy") || OTHER_SETTINGS.contains(&name)
+}
+
+ctor::declarative::ctor! {
+    #[ctor(unsafe)]
+    fn before_main() {
+        // SAFETY: no other thread exists before `main`.
+        unsafe { reset_variables() };
+        reset_signals();
+
+        let empty = File::open("/dev/null").expect("/dev/null can be read");
+        nix::unistd::dup2_stdin(empty).expect("the standard input can be replaced");
+    }
+}
+
+/// # Safety
+/// The process must have only one thread.
+unsafe fn reset_variables() {
+    // SAFETY: the caller guarantees that no other thread reads the environment.
+    unsafe {
+        for (name, _) in REMOVED_VARIABLES.iter() {
+            env::remove_var(name);
+        }
+        // By default, this is the directory of an installed ArangoDB.
+        env::set_var("ARANGODB_CONFIG_PATH", "/dev/null");
+    }
+}
+
+/// Gives the programs that tests start the default action for each signal.
+///
+/// `nohup` ignores SIGHUP, and a shell ignores SIGINT and SIGQUIT for a background job. Children inherit that, but they
+/// do not inherit a handler. So a handler that does nothing takes its place, and this process still outlives a hang-up.
+fn reset_signals() {
+    extern "C" fn do_nothing(_: std::ffi::c_int) {}
+    let default = SigAction::new(SigHandler::SigDfl, SaFlags::empty(), SigSet::empty());
+    let handler = SigAction::new(SigHandler::Handler(do_nothing), SaFlags::SA_RESTART, SigSet::empty());
+
+    for signal in Signal::iterator() {
+        // SAFETY: an empty function is safe in a signal handler, and the previous action is never called.
+        unsafe {
+            // This fails only for SIGKILL and SIGSTOP, which cannot be ignored either.
+            let Ok(previous) = sigaction(signal, &default) else {
+                continue;
+            };
+            let was_ignored = matches!(previous.handler(), SigHandler::SigIgn);
+            let action = if was_ignored { &handler } else { &previous };
+            sigaction(signal, action).expect("the action has just been changed");
+        }
+    }
+    SigSet::empty().thread_set_mask().expect("signals can be unblocked");
+}
+
+#[cfg(test)]
+mod tests;
