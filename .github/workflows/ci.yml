@@ -14,6 +14,10 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+env:
+  # The weekly run draws other cases. Its seeds are far apart, because some tests try hundreds of consecutive ones.
+  AGENCYSH_TEST_SEED: ${{ github.event_name == 'schedule' && format('{0}000', github.run_number) || '' }}
+
 jobs:
   linux:
     runs-on: ubuntu-24.04
@@ -78,7 +82,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/rust
-      - run: AGENCYSH_LAWS_SEED=$GITHUB_RUN_NUMBER cargo test --locked --test laws
+      - run: AGENCYSH_TEST_LAWS=all cargo test --locked --test laws
 
   drivers:
     if: github.event_name == 'schedule'

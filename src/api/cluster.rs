@@ -123,7 +123,7 @@ impl Cluster {
     /// Lets time pass on the clock of the cluster, which takes no real time in a simulation.
     ///
     /// ```
-    /// let cluster = agencysh::Cluster::launch(agencysh::LaunchOptions::simulated(1, 0, 0))?;
+    /// let cluster = agencysh::Cluster::launch(agencysh::LaunchOptions::simulated(1, 0, 0).with_seed(7))?;
     /// let agency = cluster.agency()?.with_deadline(std::time::Duration::from_secs(5));
     /// cluster.sleep(std::time::Duration::from_secs(6))?;
     /// assert!(agency.leader().unwrap_err().is_deadline());

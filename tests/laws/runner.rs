@@ -1,19 +1,17 @@
-//! Checks a law for the rows of the table: for a fixed sample of its cases, or with a seed for all of them.
+//! Checks a law for the rows of the table: for a fixed sample of its cases, or on request for all of them.
 
 use std::env;
 use std::fmt::Debug;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use agencysh_test_setup::seed;
+
 use crate::operation::Operation;
 use crate::table::operations;
 use crate::world::World;
 
-/// Asks for all cases, with this seed.
-const SEED_VARIABLE: &str = "AGENCYSH_LAWS_SEED";
-/// Limits the run to the operations whose name begins with this.
-const ONLY_VARIABLE: &str = "AGENCYSH_LAWS_ONLY";
-
-const SAMPLE_SEED: u64 = 1;
+/// Asks for all cases: `all`, or the beginning of the names of some operations.
+const SELECTION_VARIABLE: &str = "AGENCYSH_TEST_LAWS";
 
 /// A law. Its functions panic if it is broken.
 pub(crate) struct Law<Case> {
@@ -32,15 +30,14 @@ pub(crate) struct Law<Case> {
 impl<Case: Debug> Law<Case> {
     #[allow(clippy::print_stdout, reason = "a long run reports how much it has tried")]
     pub(crate) fn check_table(&self) {
-        let seed = env::var(SEED_VARIABLE)
-            .ok()
-            .map(|seed| seed.parse::<u64>().expect(SEED_VARIABLE));
-        let only = env::var(ONLY_VARIABLE).unwrap_or_default();
+        let selection = env::var(SELECTION_VARIABLE).unwrap_or_default();
+        let is_sample = selection.is_empty();
+        let only = if selection == "all" { "" } else { &selection };
         let mut operations = operations();
-        operations.retain(|operation| operation.name.starts_with(&only));
+        operations.retain(|operation| operation.name.starts_with(only));
         assert!(!operations.is_empty(), "no operation begins with '{only}'");
 
-        let has_all_cases = |operation: &Operation| seed.is_some() || self.sampled_in_full.contains(&operation.name);
+        let has_all_cases = |operation: &Operation| !is_sample || self.sampled_in_full.contains(&operation.name);
         let mut selected = Vec::new();
         for (position, operation) in operations.into_iter().enumerate() {
             if has_all_cases(&operation) || position % self.sample_step == 0 {
@@ -53,7 +50,7 @@ impl<Case: Debug> Law<Case> {
         let mut missed = 0;
         // Operations share a cluster, since a new one takes longer than most of their cases.
         for group in selected.chunk_by(|a, b| a.subject == b.subject) {
-            let start = || World::start(group[0].subject, self.agents, seed.unwrap_or(SAMPLE_SEED));
+            let start = || World::start(group[0].subject, self.agents, seed());
             let mut world = start();
 
             for operation in group {
@@ -72,7 +69,7 @@ impl<Case: Debug> Law<Case> {
             "{} has checked {checked} cases; {missed} did not reach their request",
             self.test
         );
-        if seed.is_some() && only.is_empty() && missed > checked / 10 {
+        if selection == "all" && missed > checked / 10 {
             failures.push("too many calls have ended before the request that was to be disturbed".to_owned());
         }
         assert!(
@@ -106,11 +103,9 @@ impl<Case: Debug> Law<Case> {
 
     /// The command that repeats this run exactly.
     fn command(&self) -> String {
-        let mut command = String::new();
-        for name in [SEED_VARIABLE, ONLY_VARIABLE] {
-            if let Ok(value) = env::var(name) {
-                command += &format!("{name}={value} ");
-            }
+        let mut command = format!("AGENCYSH_TEST_SEED={} ", seed());
+        if let Ok(selection) = env::var(SELECTION_VARIABLE) {
+            command += &format!("{SELECTION_VARIABLE}={selection} ");
         }
         format!("{command}cargo test --test laws {}", self.test)
     }

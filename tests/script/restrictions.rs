@@ -233,10 +233,10 @@ fn a_unix_socket_needs_its_own_permission() {
 
 #[test]
 fn only_permitted_variables_are_visible() {
-    let builder = || host(Permissions::all().variable("HOME").variable("AGENCYSH_TEST_*"));
+    let builder = || host(Permissions::all().variable("HOME").variable("PERMITTED_*"));
     assert_denied(builder(), "env::get(\"PATH\")", "permission.environment");
     assert_denied(builder(), "env::set(\"PATH\", \"x\")", "permission.environment");
-    let script = "env::set(\"AGENCYSH_TEST_A\", 1); [env::get(\"AGENCYSH_TEST_A\"), \"PATH\" in env::all()]";
+    let script = "env::set(\"PERMITTED_A\", 1); [env::get(\"PERMITTED_A\"), \"PATH\" in env::all()]";
     assert_eq!(eval_json(builder(), script), serde_json::json!(["1", false]));
 }
 
@@ -271,7 +271,7 @@ fn the_environment_cannot_be_read_from_proc() {
             folder.path()
         );
 
-        let builder = host(Permissions::all().variable("AGENCYSH_TEST_*"));
+        let builder = host(Permissions::all().variable("PERMITTED_*"));
         assert_denied(builder, &script, "permission.environment");
     }
 
@@ -512,9 +512,9 @@ fn spelling_and_redirects_do_not_hide_a_write() {
 
 #[test]
 fn programs_get_only_the_permitted_variables() {
-    let builder = host(Permissions::all().variable("AGENCYSH_TEST_*"));
-    let script = "env::set(\"AGENCYSH_TEST_A\", 7); process::run(\"env\", [], #{ capture: true }).stdout";
-    assert_eq!(eval_json(builder, script), "AGENCYSH_TEST_A=7\n");
+    let builder = host(Permissions::all().variable("PERMITTED_*"));
+    let script = "env::set(\"PERMITTED_A\", 7); process::run(\"env\", [], #{ capture: true }).stdout";
+    assert_eq!(eval_json(builder, script), "PERMITTED_A=7\n");
 }
 
 /// Permissions and the kinds of their errors.

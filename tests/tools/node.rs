@@ -19,7 +19,7 @@ fn generated_programs_do_the_same_as_under_node() {
         Command::new("node")
             .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/differential/run.js"))
             .arg(env!("CARGO_BIN_EXE_agencysh"))
-            .args(["--from", "1", "--count", "200"]),
+            .args(["--from", &agencysh_test_setup::seed().to_string(), "--count", "200"]),
     );
 }
 

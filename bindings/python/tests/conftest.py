@@ -19,6 +19,8 @@ for name in list(os.environ):
     is_setting = name.startswith("AGENCYSH_") and not name.startswith("AGENCYSH_TEST_")
     if is_setting or name.lower().endswith("_proxy"):
         del os.environ[name]
+if not os.environ.get("AGENCYSH_TEST_SEED"):
+    os.environ["AGENCYSH_TEST_SEED"] = "1"
 
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     # shells start background jobs like this, and the programs of the tests would inherit it

@@ -1,9 +1,10 @@
 //! Whenever `can-restart` says yes in a random cluster, the servers can be suspended, and all shards and logs that had
-//! a leader get one again. `AGENCYSH_RESTART_SEED` is the first seed, `AGENCYSH_RESTART_RUNS` the number of clusters.
+//! a leader get one again. `AGENCYSH_TEST_SEED` is the first seed, `AGENCYSH_TEST_RUNS` the number of clusters.
 
 use agencysh_cluster::LaunchOptions;
 use agencysh_doctor::{Impact, RestartVerdict, can_restart, overview};
 use agencysh_dump::source::Source;
+use agencysh_test_setup::{DEFAULT_SEED, seed, seeds};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -148,20 +149,13 @@ fn run(seed: u64) -> Option<usize> {
     Some(before.len() - with_leader(&tree, &down).len())
 }
 
-fn env_number(name: &str, default: u64) -> u64 {
-    std::env::var(name).map_or(default, |value| value.parse().unwrap())
-}
-
 #[test]
 fn servers_that_can_restart_leave_no_shard_or_log_without_a_leader() {
-    let first = env_number("AGENCYSH_RESTART_SEED", 0);
-    let runs = env_number("AGENCYSH_RESTART_RUNS", 3);
-
-    let replaced: Vec<Option<usize>> = (first..first + runs).map(run).collect();
+    let replaced: Vec<Option<usize>> = seeds(3).map(run).collect();
 
     println!("leaders replaced in each cluster: {replaced:?}");
     assert!(
-        first > 0 || replaced.iter().flatten().any(|number| *number > 0),
+        seed() != DEFAULT_SEED || replaced.iter().flatten().any(|number| *number > 0),
         "no run had a failover"
     );
 }

@@ -32,7 +32,7 @@ pub struct Scenario {
 
 /// Runs a scenario once per seed, each time with new agents.
 pub fn run(options: &ClusterOptions<'_>, body: impl Fn(&mut Scenario)) {
-    for seed in seeds::seeds() {
+    for seed in agencysh_test_setup::seeds(1) {
         let mut scenario = Scenario::new(options, seed);
         body(&mut scenario);
         scenario.verify();
@@ -156,7 +156,7 @@ impl Drop for Scenario {
             return;
         }
 
-        eprintln!("AGENCYSH_FAULTS_SEED={}\n{}", self.seed, self.journal.text());
+        eprintln!("AGENCYSH_TEST_SEED={}\n{}", self.seed, self.journal.text());
         for (number, agent) in self.cluster.agents.iter().enumerate() {
             let sample = self.monitor.last_sample(number);
             eprintln!("agent {number}, {}: {sample}\n{}", agent.id, agent.tail());

@@ -26,8 +26,12 @@ pub trait Simulation: Any + Send + Sync {
 }
 
 /// A seed for a new simulation or test run. The seed is short enough to type.
+///
+/// The tests of agencysh replace it through `AGENCYSH_TEST_SEED`, so that they draw the same cases every time. Unlike
+/// a seed that the user gives, that changes nothing else, and a variable also reaches the programs that they start.
 pub fn random_seed() -> u64 {
-    rand::random_range(0..1_000_000)
+    let fixed = std::env::var("AGENCYSH_TEST_SEED").unwrap_or_default();
+    fixed.parse().unwrap_or_else(|_| rand::random_range(0..1_000_000))
 }
 
 /// A seed that no other run is likely to get. It fits the integers of scripts.

@@ -41,3 +41,6 @@ pub use options::{AgentProcessState, DumpDestination, DumpFormat, DumpOptions, D
 pub use read::{Dump, DumpLogEntry, LoggedOperation, dump_log_entries};
 
 type Result<T, E = DumpError> = std::result::Result<T, E>;
+
+#[cfg(test)]
+use agencysh_test_setup as _;

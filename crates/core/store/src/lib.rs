@@ -33,3 +33,6 @@ use path::{includes_hidden_keys, with_single_slashes};
 pub use store::{OperationError, Store, equal};
 use value::ValueVisitor;
 pub use value::{Object, Value};
+
+#[cfg(test)]
+use agencysh_test_setup as _;

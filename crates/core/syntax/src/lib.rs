@@ -39,3 +39,6 @@ fn repository_scripts() -> Vec<(std::path::PathBuf, String)> {
     assert!(scripts.len() > 50);
     scripts
 }
+
+#[cfg(test)]
+use agencysh_test_setup as _;

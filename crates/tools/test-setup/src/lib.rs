@@ -4,6 +4,8 @@
 //! variables, ignored signals and the standard input. This crate resets that state once, before `main`, so that no test
 //! has to. A test program only has to link it, with `use agencysh_test_setup as _;` or through `agencysh-test-support`.
 //!
+//! It also sets the [`seed`], so that each run draws the same cases.
+//!
 //! It depends on none of our crates, so that the unit tests of the lowest ones can use it without a rebuild after each
 //! edit above them.
 
@@ -12,9 +14,19 @@
 use std::env;
 use std::ffi::OsString;
 use std::fs::File;
+use std::ops::Range;
 use std::sync::LazyLock;
 
 use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, Signal, sigaction};
+
+/// Chooses another seed. `agencysh_control::random_seed` reads it too, also in the programs that tests start.
+const SEED_VARIABLE: &str = "AGENCYSH_TEST_SEED";
+
+/// The seed of an ordinary run.
+pub const DEFAULT_SEED: u64 = 1;
+
+/// Chooses how many seeds the tests that call [`seeds`] try.
+const RUNS_VARIABLE: &str = "AGENCYSH_TEST_RUNS";
 
 /// The variables that agencysh or one of its libraries reads, apart from `AGENCYSH_…` and the proxies.
 const OTHER_SETTINGS: &[&str] = &[
@@ -37,6 +49,31 @@ pub static REMOVED_VARIABLES: LazyLock<Vec<(OsString, OsString)>> = LazyLock::ne
         .filter(|(name, _)| is_setting(&name.to_string_lossy()))
         .collect()
 });
+
+/// The seed of property tests, and of all simulations that do not name their own.
+pub fn seed() -> u64 {
+    number_in(SEED_VARIABLE).unwrap_or(DEFAULT_SEED)
+}
+
+/// Consecutive seeds from [`seed`] on: `default_count` of them, unless `AGENCYSH_TEST_RUNS` has another number.
+pub fn seeds(default_count: u64) -> Range<u64> {
+    let first = seed();
+    first..first + number_in(RUNS_VARIABLE).unwrap_or(default_count)
+}
+
+/// Reads a variable, unless it is missing or empty. Ends the program if it is not a number.
+fn number_in(variable: &str) -> Option<u64> {
+    let value = env::var_os(variable).filter(|value| !value.is_empty())?;
+    let Ok(number) = value.to_string_lossy().parse::<u32>() else {
+        eprintln!(
+            "error: {variable} must be a whole number from 0 to {}, not {value:?}",
+            u32::MAX
+        );
+        // A panic before `main` would abort the process.
+        std::process::exit(2);
+    };
+    Some(number.into())
+}
 
 fn is_setting(name: &str) -> bool {
     // These variables control the tests themselves.
@@ -68,6 +105,11 @@ unsafe fn reset_variables() {
         }
         // By default, this is the directory of an installed ArangoDB.
         env::set_var("ARANGODB_CONFIG_PATH", "/dev/null");
+
+        env::set_var(SEED_VARIABLE, seed().to_string());
+        env::set_var("PROPTEST_RNG_SEED", seed().to_string());
+        // The seed repeats a failure, so no file in the checkout has to.
+        env::set_var("PROPTEST_DISABLE_FAILURE_PERSISTENCE", "1");
     }
 }
 

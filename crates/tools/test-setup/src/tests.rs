@@ -32,3 +32,9 @@ fn a_test_program_inherits_no_settings_signals_or_input() {
         nix::sys::signal::raise(signal).unwrap();
     }
 }
+
+#[test]
+fn property_tests_use_the_seed() {
+    let config = proptest::test_runner::Config::default();
+    assert_eq!(config.rng_seed, proptest::test_runner::RngSeed::Fixed(seed()));
+}

@@ -4,7 +4,7 @@
 //! A seed determines the shape of the cluster, the faults and the schedule. `cargo test` tries the first few; for more:
 //!
 //! ```sh
-//! AGENCYSH_FAULTS_SEED=1 AGENCYSH_FAULTS_ROUNDS=10000 cargo test --release --test servers soak
+//! AGENCYSH_TEST_RUNS=10000 cargo test --release --test servers soak
 //! ```
 //!
 //! * `faults.rhai`: the faults and the writers of documents, both from the standard library
@@ -15,6 +15,7 @@ mod invariants;
 mod workload;
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
@@ -71,8 +72,12 @@ fn run(seed: u64) -> Result<Value, String> {
 
 /// As [`run`], but the tests share one run of seed 1.
 fn shared_run(seed: u64) -> Result<Value, String> {
-    static FIRST: LazyLock<Result<Value, String>> = LazyLock::new(|| run(1));
-    if seed == 1 { FIRST.clone() } else { run(seed) }
+    static FIRST: LazyLock<Result<Value, String>> = LazyLock::new(|| run(agencysh_test_setup::seed()));
+    if seed == agencysh_test_setup::seed() {
+        FIRST.clone()
+    } else {
+        run(seed)
+    }
 }
 
 /// Runs the faults beside the clients. Returns the final state of the first agent, or the violations.
@@ -100,9 +105,20 @@ fn check(cluster: &Cluster, host: &Host, seed: u64) -> Result<Value, String> {
 
 #[test]
 fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
-    let seeds: Vec<u64> = seeds::fixed(DEFAULT_ROUNDS).collect();
+    check_seeds(agencysh_test_setup::seeds(DEFAULT_ROUNDS));
+}
+
+#[test]
+#[ignore = "run by .ci/run: tries more seeds"]
+fn three_more_seeds_lose_nothing_either() {
+    let next = agencysh_test_setup::seeds(DEFAULT_ROUNDS).end;
+    check_seeds(next..next + 3);
+}
+
+fn check_seeds(seeds: Range<u64>) {
+    let seeds: Vec<u64> = seeds.collect();
     check_all(2, &seeds, |&seed| {
-        let hint = format!("AGENCYSH_FAULTS_SEED={seed} AGENCYSH_FAULTS_ROUNDS=1 repeats this");
+        let hint = format!("AGENCYSH_TEST_SEED={seed} AGENCYSH_TEST_RUNS=1 repeats this in soak::nothing");
         shared_run(seed)
             .map(drop)
             .map_err(|violations| format!("{violations}\n\n{hint}"))
@@ -111,7 +127,7 @@ fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
 
 #[test]
 fn a_seed_determines_every_entry_of_the_log() {
-    for seed in seeds::fixed(1) {
+    for seed in agencysh_test_setup::seeds(1) {
         let first = shared_run(seed).unwrap();
         let second = run(seed).unwrap();
         let [first_log, second_log] = [&first, &second].map(|state| state["log"].as_array().unwrap());

@@ -1,7 +1,7 @@
 //! The property of all repairs: in any state, and whatever happens between reading and writing, they lose nothing.
 //!
 //! The invariants are computed from the JSON, without the model, so that a wrong rule in it shows here.
-//! `AGENCYSH_REPAIR_SEED` is the first seed, `AGENCYSH_REPAIR_RUNS` the number of runs.
+//! `AGENCYSH_TEST_SEED` is the first seed, `AGENCYSH_TEST_RUNS` the number of runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -386,11 +386,10 @@ fn run(seed: u64) -> Option<(&'static str, bool)> {
 
 #[test]
 fn no_repair_and_no_undo_loses_anything_whatever_happens_meanwhile() {
-    let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse::<u64>().unwrap());
-    let first = setting("AGENCYSH_REPAIR_SEED", 0);
-    let runs = setting("AGENCYSH_REPAIR_RUNS", 800);
+    let seeds = agencysh_test_setup::seeds(800);
+    let runs = seeds.end - seeds.start;
     let mut applied: BTreeMap<&str, [u64; 2]> = BTreeMap::new();
-    for (kind, is_undone) in (first..first + runs).filter_map(run) {
+    for (kind, is_undone) in seeds.filter_map(run) {
         applied.entry(kind).or_default()[0] += 1;
         applied.entry(kind).or_default()[1] += u64::from(is_undone);
     }

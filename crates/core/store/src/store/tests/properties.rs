@@ -261,7 +261,7 @@ fn transaction((operations, conditions): &Draft, tree: &Json) -> Json {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(200))]
 
     #[test]
     fn transactions_do_what_the_model_does(tree in tree(), drafts in vec(draft(), 1..6)) {

@@ -153,7 +153,7 @@ struct Simulation {
 impl Drop for Simulation {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            eprintln!("failed with AGENCYSH_SIMULATION_SEED={}", self.seed);
+            eprintln!("failed with AGENCYSH_TEST_SEED={}", self.seed);
         }
     }
 }
@@ -738,19 +738,15 @@ impl Simulation {
     }
 }
 
-fn setting(name: &str, default: u64) -> u64 {
-    std::env::var(name).map_or(default, |text| text.parse().expect("a number"))
-}
-
 #[test]
 fn committed_entries_are_never_lost_and_commits_continue() {
-    let first = setting("AGENCYSH_SIMULATION_SEED", 0);
-    let runs = setting("AGENCYSH_SIMULATION_RUNS", 30);
+    let seeds = agencysh_test_setup::seeds(30);
+    let runs = seeds.end - seeds.start;
     let mut entries = 0;
     let mut terms = 0;
     let mut losses = 0;
 
-    for seed in first..first + runs {
+    for seed in seeds {
         let mut simulation = Simulation::new(seed);
         for _ in 0..STEPS {
             simulation.step();
