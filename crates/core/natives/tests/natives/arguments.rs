@@ -1,10 +1,11 @@
 //! Built-in functions with arguments of any type may return errors, but never panic or hang.
 
-use std::sync::LazyLock;
-
 use agencysh_natives::NAMESPACES;
 use agencysh_natives::reference::reference;
-use proptest::prelude::*;
+use agencysh_runtime::{Permission, Permissions};
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
 
 use crate::engine::TestEngine;
 
@@ -33,20 +34,8 @@ const VALUES: &[&str] = &[
     "|x| x",
 ];
 
-/// Namespaces with effects outside the test's directory.
-const EXCLUDED_NAMESPACES: &[&str] = &["fs", "http", "agency"];
-
-/// Functions that block, read the terminal, or have effects outside the test's directory.
-const EXCLUDED: &[&str] = &[
-    "sleep",
-    "read_line",
-    "read_password",
-    "poll_input",
-    "pbkdf2",
-    "can_connect",
-    "launch",
-    "add_dbserver",
-];
+/// Functions that block for as long as an argument says.
+const BLOCKING: &[&str] = &["sleep", "pbkdf2"];
 
 /// The qualified name and the number of parameters of each function to test.
 fn calls() -> Vec<(String, usize)> {
@@ -60,7 +49,7 @@ fn calls() -> Vec<(String, usize)> {
 
     for (namespace, manifest) in NAMESPACES {
         for native in manifest.functions() {
-            if EXCLUDED.contains(&native.name()) || EXCLUDED_NAMESPACES.contains(namespace) {
+            if BLOCKING.contains(&native.name()) {
                 continue;
             }
             // Methods need a receiver of the right type.
@@ -74,21 +63,28 @@ fn calls() -> Vec<(String, usize)> {
     calls
 }
 
-static CALLS: LazyLock<Vec<(String, usize)>> = LazyLock::new(calls);
+/// An engine that cannot reach processes, files or the network, since any number may be a pid or a port, and any string
+/// a path. Its changes of the environment stay within the run.
+fn restricted_engine() -> TestEngine {
+    TestEngine::with(|builder| builder.permissions(Permissions::none().allow(Permission::Environment)))
+}
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(500))]
-    #[test]
-    fn no_argument_makes_a_function_panic(
-        call in any::<prop::sample::Index>(),
-        picks in prop::collection::vec(any::<prop::sample::Index>(), 8),
-    ) {
-        let (name, arity) = call.get(CALLS.as_slice());
-        let arguments: Vec<&str> = picks.iter().take(*arity).map(|pick| *pick.get(VALUES)).collect();
-        let script = format!("{name}({})", arguments.join(", "));
+#[test]
+fn no_argument_makes_a_function_panic() {
+    let calls = calls();
+    for seed in agencysh_test_setup::seeds(2) {
+        let mut random = StdRng::seed_from_u64(seed);
+        for (name, arity) in &calls {
+            let arguments: Vec<&str> = (0..*arity).map(|_| *VALUES.choose(&mut random).unwrap()).collect();
+            let script = format!("{name}({})", arguments.join(", "));
 
-        if let Err(error) = TestEngine::new().try_eval(&script) {
-            prop_assert!(!error.to_string().contains(&format!("Function not found: {name}")), "{script}: {error}");
+            let Ok(result) = std::panic::catch_unwind(|| restricted_engine().try_eval(&script)) else {
+                panic!("{script} has panicked");
+            };
+            if let Err(error) = result {
+                let is_missing = error.to_string().contains(&format!("Function not found: {name}"));
+                assert!(!is_missing, "{script}: {error}");
+            }
         }
     }
 }
