@@ -471,7 +471,7 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
         fn test_a() {}
         fn test_b() {
             let victim = cluster::current().find(\"dbserver1\").status().pid;
-            process::run(\"kill\", [\"-9\", victim.to_string()]);
+            process::run(\"sh\", [\"-c\", `kill -9 ${victim}`]);
             let a = agency::current();
             let has_failed_server = |health| health.values().filter(|record| record.Status == \"FAILED\").len() == 1;
             a.wait_until(\"Supervision/Health\", has_failed_server);

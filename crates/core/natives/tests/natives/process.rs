@@ -619,8 +619,7 @@ fn set_priority_changes_the_nice_value() {
         r#"
             {RUNNING_CHILD}
             process::set_priority(child.pid, 15);
-            process::run("ps", ["-o", "ni=", "-p", child.pid], #{{ capture: true }}).stdout.contains("15")
-                || fs::read(`/proc/${{child.pid}}/stat`).split(" ")[18] == "15"
+            fs::read(`/proc/${{child.pid}}/stat`).split(" ")[18] == "15"
         "#
     ));
 
