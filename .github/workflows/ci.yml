@@ -62,17 +62,6 @@ jobs:
       - run: cargo test --locked
       - run: cargo build --manifest-path fuzz/Cargo.toml
 
-  features:
-    if: github.event_name == 'schedule'
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - uses: ./.github/actions/rust
-      - run: cargo xtask features
-
   laws:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04

@@ -12,6 +12,8 @@ const CORE_FOLDER: &str = "crates/core";
 
 /// Each feature is disabled in one combination. In another, it is enabled without the features that imply it.
 /// The default build covers all features together, and [`check_core`] none.
+///
+/// The last one is what the embedding guide and the C library use, and `testing` is the C library without its defaults.
 const COMBINATIONS: [&str; 3] = ["emulator,doctor,lint", "testing", "emulator,javascript"];
 
 /// Lints the build without features, and checks that it consists of the crates in [`CORE_FOLDER`].
