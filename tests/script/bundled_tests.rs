@@ -30,8 +30,11 @@ fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Select
     let mut options = serde_json::Map::new();
     options.insert("program".to_owned(), env!("CARGO_BIN_EXE_agencysh").into());
 
-    let builder = Host::builder().permissions(Permissions::all()).options(options).seed(1);
-    let host = builder
+    let temporary = tempfile::tempdir().unwrap();
+    let host = Host::builder()
+        .permissions(Permissions::all())
+        .options(options)
+        .temp_dir(temporary.path())
         .server_program(env!("CARGO_BIN_EXE_agencysh"))
         .target(target)
         .build()

@@ -589,11 +589,13 @@ fn call_of(doc: &NativeDoc) -> String {
 #[cfg(feature = "emulator")]
 fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
     let folder = tempfile::tempdir().unwrap();
+    let temporary = tempfile::tempdir().unwrap();
     // Process control is always denied, as all threads use the same servers.
     let denied = [permission, Permission::Processes];
     let permissions = Permissions::all().deny(permission).deny(Permission::Processes);
     let host = host(permissions)
         .target(cluster.clone())
+        .temp_dir(temporary.path())
         .deadline(Duration::from_secs(5))
         .build()
         .unwrap();

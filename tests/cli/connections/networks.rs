@@ -259,7 +259,8 @@ fn the_proxy_variables_are_for_other_servers_outside_this_machine() {
     let proxy = MockProxy::start();
     let hook = stranger();
     let remote = hook.url.replace("127.0.0.1", "hook.invalid");
-    let target = hook.url.replace("127.0.0.1", "target.invalid");
+    // The resolver rejects a name with an empty label without asking a name server.
+    let target = hook.url.replace("127.0.0.1", "target..invalid");
 
     let script = format!(
         "http::get(`{}`); http::get(`{remote}`); try {{ http::get(`/x`, #{{ timeout: 1 }}); }} catch {{}}",

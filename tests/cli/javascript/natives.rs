@@ -76,10 +76,15 @@ fn console_assert_throws_for_a_falsy_condition() {
 
 #[test]
 fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
-    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let folder = tempfile::tempdir().unwrap();
     let shell = folder.path().join("arangosh");
     let server = folder.path().join("arangod");
-    fs::hard_link(env!("CARGO_BIN_EXE_agencysh"), &shell).unwrap();
+    // A child writes the copy, or children of other tests would inherit our descriptor and keep the file busy.
+    let copied = Command::new("cp")
+        .arg(env!("CARGO_BIN_EXE_agencysh"))
+        .arg(&shell)
+        .status();
+    assert!(copied.unwrap().success());
     let facts = || {
         let code = "const { asan, tsan } = ARANGODB_CLIENT_VERSION(true);
             print(SYS_IS_V8_BUILD, require('internal').isEnterprise(), asan === 'true', tsan === 'true');";

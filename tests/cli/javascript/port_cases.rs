@@ -32,11 +32,14 @@ fn has_extension(file: &Path, extension: &str) -> bool {
 
 /// Runs the program in a copy of the cases.
 fn agencysh_in(copy: &Folder, args: &[&str]) -> ProgramOutput {
+    // A run keeps the temporary files that its script has left.
+    let temporary = Folder::new();
     let module_path = copy.path().join("lib");
     output_of(
         program()
             .current_dir(copy.path())
             .env("AGENCYSH_MODULE_PATH", module_path)
+            .env("TMPDIR", temporary.path())
             .args(args),
     )
 }

@@ -19,7 +19,7 @@ fn suite(body: &str) -> String {
 fn frontend(role: &'static str) -> MockServer {
     let has_leftovers = AtomicBool::new(false);
     let health = serde_json::json!({"Health": {
-        "AGNT-1": {"Role": "Agent", "Endpoint": "unknown"},
+        "AGNT-1": {"Role": "Agent", "Endpoint": "no..host"},
         "CRDN-1": {"Role": "Coordinator", "Endpoint": closed_port()},
     }});
 

@@ -5,7 +5,9 @@ use std::process::{Command, Stdio};
 
 use nix::sys::signal::{Signal, kill};
 
-use crate::support::{AGENT, Folder, agencysh, assert_contains, embedded, pid_of, test, with_enough_time};
+use crate::support::{
+    AGENT, Folder, agencysh, assert_contains, embedded, output_of, pid_of, program, test, with_enough_time,
+};
 use crate::wait::wait_until;
 
 fn lines<'a>(text: &'a str, beginning: &str) -> Vec<&'a str> {
@@ -480,7 +482,10 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
     ";
     folder.file("a_test.rhai", script);
 
-    let result = test(&folder, &["--no-dump", "--legacy-reports", "r"]);
+    // The directory of a cluster is kept after a crash.
+    let mut command = program();
+    command.current_dir(folder.path()).env("TMPDIR", folder.path());
+    let result = output_of(command.args(["test", "--no-dump", "--legacy-reports", "r"]));
     assert_eq!(result.code, Some(1), "{}", result.stdout);
 
     let out = &result.stdout;

@@ -806,7 +806,7 @@ fn empty_secrets_are_rejected() {
         "--cluster.my-role",
         "DBSERVER",
         "--cluster.agency-endpoint",
-        "tcp://127.0.0.1:9",
+        "tcp://127.0.0.1:1",
     ];
 
     for (args, more, part) in [

@@ -386,11 +386,11 @@ fn a_member_waits_for_the_agency_and_does_not_respond_meanwhile() {
     for is_early in [false, true] {
         let address = format!("127.0.0.1:{}", reserve_ports(1));
         let line = format!(
-            "--cluster.my-role DBSERVER --cluster.agency-endpoint tcp://127.0.0.1:9 --server.authentication false \
+            "--cluster.my-role DBSERVER --cluster.agency-endpoint tcp://127.0.0.1:1 --server.authentication false \
              --server.early-connections {is_early}"
         );
         let mut member = Member::start_at(&format!("tcp://{address}"), &line.split(' ').collect::<Vec<_>>());
-        member.logs("waiting for the agency at tcp://127.0.0.1:9");
+        member.logs("waiting for the agency at tcp://127.0.0.1:1");
 
         let mut stream = TcpStream::connect(&address).unwrap();
         stream.write_all(b"GET /_api/version HTTP/1.1\r\n\r\n").unwrap();
@@ -425,7 +425,7 @@ fn an_agent_unknown_to_a_complete_agency_keeps_running_alone() {
     let read = ureq::post(format!("http://{address}/_api/agency/read")).send(r#"[["/"]]"#);
     assert!(matches!(read, Err(ureq::Error::StatusCode(503))), "{read:?}");
 
-    Member::start(&with_peer("tcp://127.0.0.1:9")).logs("1 of 3 are known (http://127.0.0.1:9: Connection refused");
+    Member::start(&with_peer("tcp://127.0.0.1:1")).logs("1 of 3 are known (http://127.0.0.1:1: Connection refused");
 }
 
 #[test]
@@ -527,7 +527,7 @@ fn a_member_rejects_the_data_folder_of_another_one() {
             "--cluster.my-role",
             role,
             "--cluster.agency-endpoint",
-            "tcp://127.0.0.1:9",
+            "tcp://127.0.0.1:1",
         ];
         let more = ["--server.authentication", "false", "--database.directory", &data];
         Member::start(&[&args[..], &more].concat())
@@ -583,7 +583,7 @@ fn a_dbserver_that_cannot_write_its_logs_exits() {
 
 #[test]
 fn arangod_reports_invalid_member_options() {
-    let agency = ["--cluster.agency-endpoint", "tcp://127.0.0.1:9"];
+    let agency = ["--cluster.agency-endpoint", "tcp://127.0.0.1:1"];
     for (args, part) in [
         (&["--cluster.my-role", "SINGLE"][..], "there is no single server"),
         (&["--cluster.my-role", "BOSS"], "unknown role 'BOSS'"),
@@ -675,7 +675,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     let pool = data.path().join("pool.json");
     wait_until("the saved address", || {
         // These messages report moves of another agent, after which the pool is saved.
-        for endpoint in ["tcp://127.0.0.1:9", others[0]["endpoint"].as_str().unwrap()] {
+        for endpoint in ["tcp://127.0.0.1:1", others[0]["endpoint"].as_str().unwrap()] {
             let message = json!({ "id": others[0]["id"], "endpoint": endpoint, "pool": {} });
             ureq::post(format!("http://{free}/_api/agency_priv/gossip"))
                 .send(message.to_string())

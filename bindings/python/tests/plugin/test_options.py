@@ -187,9 +187,9 @@ def test_unreachable_agents_are_reported(suite, with_enough_time):
     suite.python("def test_a(agency): pass")
 
     def check(seconds):
-        result = suite.run("--agencysh-endpoint=http://127.0.0.1:9", f"--agencysh-deadline={seconds}")
+        result = suite.run("--agencysh-endpoint=http://127.0.0.1:1", f"--agencysh-deadline={seconds}")
         result.assert_outcomes(errors=1)
-        assert "http://127.0.0.1:9" in result.stdout.str()
+        assert "http://127.0.0.1:1" in result.stdout.str()
 
     with_enough_time(2, check)
 

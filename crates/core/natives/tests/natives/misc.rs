@@ -397,14 +397,13 @@ fn addresses_are_distinguished() {
     engine.assert_true(&format!(
         r#"net::can_connect("0.0.0.0:{port}") && net::can_connect({port}.0)"#
     ));
-    engine.assert_true(&format!(r#"!net::can_connect("240.0.0.0:{port}", 0.05)"#));
+    engine.assert_true(&format!(r#"!net::can_connect("127.0.0.2:{port}", 0.05)"#));
     engine.assert_true(&format!(
         r#"net::can_connect("localhost:{port}") && !net::port_free("localhost:{port}")"#
     ));
-    engine.assert_true(
-        r#"!net::can_connect("no-such-host.invalid:80") && !net::can_connect(1, 0) && !net::can_connect(1, -5)"#,
-    );
-    assert_eq!(engine.error_num(r#"net::port_free("no-such-host.invalid:80")"#), 10);
+    // The resolver rejects a name with an empty label without asking a name server.
+    engine.assert_true(r#"!net::can_connect("no..host:80") && !net::can_connect(1, 0) && !net::can_connect(1, -5)"#);
+    assert_eq!(engine.error_num(r#"net::port_free("no..host:80")"#), 10);
     assert_eq!(
         engine.error_num("time::set_deadline(0.001); sleep(1); net::can_connect(1)"),
         36

@@ -625,7 +625,7 @@ fn set_priority_changes_the_nice_value() {
 
     for bad in ["20", "-21", "9223372036854775807", "1.5"] {
         assert_eq!(
-            engine.error_num(&format!("process::set_priority(1, {bad})")),
+            engine.error_num(&format!("process::set_priority(2147483647, {bad})")),
             10,
             "{bad}"
         );

@@ -140,12 +140,12 @@ fn process_functions_check_the_deadline_except_for_cleanup() {
     for checked in [
         r#"process::start("true", [])"#,
         r#"process::run("true", [])"#,
-        "process::status(1)",
-        "process::set_priority(1, 1)",
-        "process::monitor(1)",
-        "process::unmonitor(1)",
-        "process::read_pipe(1)",
-        r#"process::write_pipe(1, "")"#,
+        "process::status(2147483647)",
+        "process::set_priority(2147483647, 1)",
+        "process::monitor(2147483647)",
+        "process::unmonitor(2147483647)",
+        "process::read_pipe(2147483647)",
+        r#"process::write_pipe(2147483647, "")"#,
     ] {
         assert_eq!(engine.error_num(checked), 36, "{checked}");
     }
@@ -249,7 +249,7 @@ fn monitoring_an_exited_child_triggers_immediately_and_an_unknown_one_raises() {
     );
     wait_until("the expired deadline", || engine.try_eval("sleep(0)").is_err());
     engine.exec("time::clear_deadline()");
-    assert_eq!(engine.error_num("process::monitor(1)"), 1203);
+    assert_eq!(engine.error_num("process::monitor(process::id())"), 1203);
     engine.exec("process::unmonitor(1)");
 }
 
