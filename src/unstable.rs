@@ -7,7 +7,9 @@
 pub use {
     agencysh_client::{AgencyClient, ClientError, Transaction, json_excerpt},
     agencysh_cluster::{Cluster, ServerWatch},
-    agencysh_control::{Environment, OnCancel, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds},
+    agencysh_control::{
+        Environment, OnCancel, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds, random_seed,
+    },
     agencysh_natives::{
         DataHandle, ErrorName, LargeInteger, NativeContext, NativeError, NativeResult, handle, of_tree, reference,
         to_json, to_plain,

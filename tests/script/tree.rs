@@ -93,7 +93,7 @@ fn reading_steps(type_name: &str) -> [&'static [&'static str]; 2] {
 #[test]
 fn any_chain_of_reads_gives_the_same_for_a_tree_and_a_map() {
     let host = Host::builder().build().unwrap();
-    let mut random = StdRng::seed_from_u64(1);
+    let mut random = StdRng::seed_from_u64(agencysh_test_setup::seed());
     let places = [
         "let t = VALUE; let r = tCHAIN;",
         "const t = VALUE; let r = tCHAIN;",

@@ -133,6 +133,12 @@ pub(crate) fn find_tests(py: Python<'_>, folder: PathBuf) -> PyResult<(Vec<PathB
     Ok((found.files, found.notes))
 }
 
+/// Returns a seed for a run that has none.
+#[pyfunction]
+pub(crate) fn random_seed() -> u64 {
+    agencysh::unstable::random_seed()
+}
+
 /// Converts the arguments `timeout` and `jobs` of `Shell.test`.
 ///
 /// # Errors

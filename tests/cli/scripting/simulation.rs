@@ -1,6 +1,6 @@
 //! Runs in simulated time: `--simulated`, `--seed`, and `test` with its default backend.
 
-use crate::support::{AGENT, Folder, ProgramOutput, agencysh, agencysh_in, assert_contains, test};
+use crate::support::{AGENT, Folder, ProgramOutput, agencysh, agencysh_in, assert_contains, output_of, program, test};
 
 /// Prints the log of the agency after the failure of a DB-server and the loss of the leader.
 const FAILOVER: &str = r#"
@@ -93,7 +93,7 @@ fn assert_run_is_repeated(first: &ProgramOutput) {
         .split_once("note: to repeat with the same seed: agencysh ")
         .unwrap();
     let words = shlex::split(command).unwrap();
-    let again = agencysh(&words.iter().map(String::as_str).collect::<Vec<_>>());
+    let again = with_random_seed(&Folder::new(), &words.iter().map(String::as_str).collect::<Vec<_>>());
     let note = format!(
         "note: the same command with `--seed {}` generates the same random numbers\n",
         words[1]
@@ -119,7 +119,7 @@ fn a_seed_gives_a_test_the_same_numbers_on_every_backend_and_alone() {
     let command = command_to_repeat(&first);
     let words: Vec<&str> = command.iter().map(String::as_str).collect();
     assert_eq!(words[3..6], ["--backend=embedded", "a_test.rhai::test_b", "--seed"]);
-    assert_eq!(errors(&test(&folder, &words[2..])), errors(&first));
+    assert_eq!(errors(&with_random_seed(&folder, &words[1..])), errors(&first));
 
     let simulated = test(&folder, &["--no-dump", "--jobs=1", "--seeds=2", "--seed", words[6]]);
     assert_eq!(errors(&simulated)[0], errors(&first)[0]);
@@ -404,5 +404,24 @@ fn a_file_behind_two_dashes_can_be_repeated() {
     let first = test(&folder, &["--no-dump", "--", "-a_test.rhai"]);
     let command = command_to_repeat(&first);
     let words: Vec<&str> = command.iter().map(String::as_str).collect();
-    assert_eq!(errors(&test(&folder, &words[2..])), errors(&first));
+    assert_eq!(errors(&with_random_seed(&folder, &words[1..])), errors(&first));
+}
+
+#[test]
+fn the_seed_of_a_simulation_is_fixed_only_for_our_tests() {
+    let arguments = ["--simulated=1,0,0", "eval", "cluster::current().seed"];
+    assert_eq!(
+        agencysh(&arguments).stdout,
+        format!("{}\n", agencysh_test_setup::seed())
+    );
+
+    let [first, second, third] = [(); 3].map(|()| with_random_seed(&Folder::new(), &arguments).stdout);
+    assert!(first != second || second != third, "{first}");
+}
+
+/// Runs agencysh as for a user, where two runs agree only if they are given the same seed.
+fn with_random_seed(folder: &Folder, arguments: &[&str]) -> ProgramOutput {
+    let mut command = program();
+    command.current_dir(folder.path()).env_remove("AGENCYSH_TEST_SEED");
+    output_of(command.args(arguments))
 }

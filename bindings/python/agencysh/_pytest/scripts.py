@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import fnmatch
 import os
-import random
 import sys
 import types
 from collections.abc import Callable, Iterator, Mapping
@@ -225,9 +224,11 @@ class ScriptFile(pytest.Module):
         return FileRun(self.path, settings, session_of(self.config).deadline, folder, self._collected)
 
     def _shell_settings(self, cluster: Optional[Cluster], settings: Mapping[str, Any]) -> dict[str, Any]:
+        from agencysh._agencysh import random_seed
+
         target = session_of(self.config).target
         servers = target.script_shell() if cluster is None else {"cluster": cluster, **target.route}
-        self.seed = settings.get("seed", _random_seed() if target.seed is None else target.seed)
+        self.seed = settings.get("seed", random_seed() if target.seed is None else target.seed)
         return shell_settings({"seed": self.seed, **servers}, settings)
 
     @contextlib.contextmanager
@@ -337,11 +338,6 @@ def complete(item: pytest.Item, report: pytest.TestReport) -> None:
             dumps.attach_seed(item.parent, report, item.parent.seed)
         for archive in item.stash.get(_ARCHIVES, []):
             dumps.attach(item, report, archive.absolute())
-
-
-def _random_seed() -> int:
-    """Returns a seed that is short enough to be typed; other plugins may have seeded the module ``random``."""
-    return random.SystemRandom().randrange(1_000_000)
 
 
 def _tags_of(path: Path) -> list[str]:

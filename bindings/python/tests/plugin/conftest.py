@@ -50,9 +50,8 @@ def _without_margin(text: str) -> str:
 
 @pytest.fixture
 def suite(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> Suite:
-    for name in [name for name in os.environ if name.startswith(("AGENCYSH_", "PYTEST_XDIST_"))]:
-        if name != "AGENCYSH_PROGRAM":
-            monkeypatch.delenv(name)
+    for name in [name for name in os.environ if name.startswith("PYTEST_XDIST_")]:
+        monkeypatch.delenv(name)
     # the inner pytest has its own options
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     return Suite(pytester)

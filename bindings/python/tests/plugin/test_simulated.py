@@ -37,7 +37,10 @@ def assert_is_repeated(suite, *options):
     first = suite.run(*options).stdout.str()
     (command,) = re.findall(r"^to repeat with the same seed: pytest (.*)", first, re.M)
 
-    again = suite.run(*shlex.split(command)).stdout.str()
+    with pytest.MonkeyPatch.context() as patch:
+        # Otherwise the runs would agree even without the seed in the command.
+        patch.delenv("AGENCYSH_TEST_SEED")
+        again = suite.run(*shlex.split(command)).stdout.str()
     seen = re.search(r"seen AGNT-.*", first).group()
     assert seen in again and command in again
 

@@ -28,7 +28,7 @@ pub const DEFAULT_SEED: u64 = 1;
 /// Chooses how many seeds the tests that call [`seeds`] try.
 const RUNS_VARIABLE: &str = "AGENCYSH_TEST_RUNS";
 
-/// The variables that agencysh or one of its libraries reads, apart from `AGENCYSH_…` and the proxies.
+/// The variables that would change the results of tests, apart from `AGENCYSH_…` and the proxies.
 const OTHER_SETTINGS: &[&str] = &[
     "ARANGODB_SERVER_DIR",
     "CLICOLOR_FORCE",

@@ -4,7 +4,7 @@
 //! A seed determines the shape of the cluster, the faults and the schedule. `cargo test` tries the first few; for more:
 //!
 //! ```sh
-//! AGENCYSH_TEST_RUNS=10000 cargo test --release --test servers soak
+//! AGENCYSH_TEST_RUNS=10000 cargo test --release --test servers soak::nothing
 //! ```
 //!
 //! * `faults.rhai`: the faults and the writers of documents, both from the standard library
@@ -70,7 +70,7 @@ fn run(seed: u64) -> Result<Value, String> {
     check(&cluster, &host, seed).map_err(|violations| format!("{violations}\n\n{}", journal.lock().unwrap().join("\n")))
 }
 
-/// As [`run`], but the tests share one run of seed 1.
+/// As [`run`], but the tests share one run of the first seed.
 fn shared_run(seed: u64) -> Result<Value, String> {
     static FIRST: LazyLock<Result<Value, String>> = LazyLock::new(|| run(agencysh_test_setup::seed()));
     if seed == agencysh_test_setup::seed() {

@@ -345,7 +345,7 @@ fn random_story(seed: u64) -> Story {
 
 #[test]
 fn the_last_event_of_a_collection_agrees_with_the_diagnosis() {
-    for seed in 0..40 {
+    for seed in agencysh_test_setup::seeds(40) {
         let story = random_story(seed);
         let events = story.recorder().events();
         let findings = diagnose(&story.cluster.snapshot(), &[]);

@@ -414,7 +414,7 @@ impl Walk {
 /// Spec: cluster-model.md §4.10
 #[test]
 fn rounds_stop_writing_whatever_the_tree_contains() {
-    for seed in 0..6 {
+    for seed in agencysh_test_setup::seeds(6) {
         let mut walk = Walk::new(seed);
         for _ in 0..walk.random.random_range(1..25) {
             walk.random_event();

@@ -194,7 +194,7 @@ fn run_rounds(
 #[test]
 fn jobs_end_and_release_their_locks_after_random_events() {
     let mut ends: BTreeSet<(String, &str)> = BTreeSet::new();
-    for seed in 0..3 {
+    for seed in agencysh_test_setup::seeds(3) {
         let mut random = StdRng::seed_from_u64(seed);
         let mut cluster = random_cluster(&mut random);
         let mut suspended = BTreeSet::new();

@@ -258,7 +258,7 @@ fn usable(cluster: &Cluster, health: &HealthMap) -> Option<Vec<String>> {
 #[test]
 fn terms_increase_and_logs_converge_after_random_events() {
     let mut seen = BTreeSet::new();
-    for seed in 0..20 {
+    for seed in agencysh_test_setup::seeds(20) {
         let mut walk = Walk::new(seed);
         walk.run(120);
         assert_ne!(walk.cluster.get("Plan", ""), Json::Null);
