@@ -293,8 +293,7 @@ fn a_file_of_a_javascript_option_needs_no_extension() {
 #[test]
 fn the_exit_codes_of_arangosh_apply_only_under_its_name() {
     let folder = Folder::new();
-    let link = folder.path().join("arangosh");
-    std::os::unix::fs::symlink(program().get_program(), &link).unwrap();
+    let link = folder.install_program("bin/arangosh");
 
     for (option, code, ours, theirs) in [
         ("--server.endpoint=tcp://127.0.0.1:1", "db._databases()", 3, 1),
@@ -320,8 +319,7 @@ fn the_exit_codes_of_arangosh_apply_only_under_its_name() {
 #[test]
 fn another_name_runs_the_script_of_its_configuration_or_fails() {
     let folder = Folder::new();
-    let link = folder.path().join("foxx-manager");
-    std::os::unix::fs::symlink(program().get_program(), &link).unwrap();
+    let link = folder.install_program("bin/foxx-manager");
     let run = || {
         let mut command = std::process::Command::new(&link);
         command

@@ -190,8 +190,7 @@ fn only_the_api_of_arangosh_accepts_any_certificate_and_only_without_a_ca() {
 #[test]
 fn a_program_named_arangosh_verifies_only_with_a_ca() {
     let setup = Setup::new("server", "other-root");
-    let link = setup.folder.path().join("arangosh");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_agencysh"), &link).unwrap();
+    let link = setup.folder.install_program("bin/arangosh");
 
     for (options, expected) in [(&[][..], true), (&["--ca-file", &setup.ca][..], false)] {
         let mut command = std::process::Command::new(&link);

@@ -7,7 +7,7 @@ use std::process::Command;
 use agencysh_natives::arangosh_names::replaced_names;
 use agencysh_natives::reference::reference;
 
-use crate::support::agencysh;
+use crate::support::{Folder, agencysh};
 
 /// The objects of arangosh whose members are native functions, and how a script gets them.
 const OBJECTS: &[(&str, &str)] = &[
@@ -76,15 +76,9 @@ fn console_assert_throws_for_a_falsy_condition() {
 
 #[test]
 fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
-    let folder = tempfile::tempdir().unwrap();
-    let shell = folder.path().join("arangosh");
-    let server = folder.path().join("arangod");
-    // A child writes the copy, or children of other tests would inherit our descriptor and keep the file busy.
-    let copied = Command::new("cp")
-        .arg(env!("CARGO_BIN_EXE_agencysh"))
-        .arg(&shell)
-        .status();
-    assert!(copied.unwrap().success());
+    let folder = Folder::new();
+    let shell = folder.install_program("bin/arangosh");
+    let server = shell.with_file_name("arangod");
     let facts = || {
         let code = "const { asan, tsan } = ARANGODB_CLIENT_VERSION(true);
             print(SYS_IS_V8_BUILD, require('internal').isEnterprise(), asan === 'true', tsan === 'true');";
@@ -104,8 +98,7 @@ fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
     assert_eq!(facts(), "true true true false\n");
 
     // Under its own name, the shell prefers its target.
-    let own = folder.path().join("agencysh");
-    fs::hard_link(&shell, &own).unwrap();
+    let own = folder.install_program("bin/agencysh");
     for (program, expected) in [(&shell, "true\n"), (&own, "false\n")] {
         let code = "print(ARANGODB_CLIENT_VERSION(true).asan === 'true')";
         let arguments = ["--embedded=1", "--javascript.execute-string", code];

@@ -563,10 +563,7 @@ fn a_collection_is_remembered_and_has_the_older_methods() {
 #[test]
 fn a_section_for_an_edition_applies_if_the_server_beside_the_shell_has_it() {
     let folder = Folder::new();
-    let shell = folder.path().join("arangosh");
-    std::fs::hard_link(AGENCYSH, &shell)
-        .or_else(|_| std::fs::copy(AGENCYSH, &shell).map(drop))
-        .unwrap();
+    let shell = folder.install_program("arangosh");
     let sections =
         ["enterprise", "community"].map(|name| format!("[javascript:{name}]\nexecute-string = print('{name}')\n"));
     let settings = folder.file("shell.conf", format!("server.endpoint = none\n{}", sections.concat()));

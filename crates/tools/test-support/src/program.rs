@@ -84,6 +84,18 @@ impl Folder {
         std::fs::read_to_string(self.path().join(name)).unwrap()
     }
 
+    /// Installs agencysh under another name, such as `bin/arangosh`, and returns its path. Unlike a symbolic link, this
+    /// makes it look for other programs in that directory.
+    pub fn install_program(&self, name: &str) -> PathBuf {
+        let path = self.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        if std::fs::hard_link(binary(), &path).is_err() {
+            // A child writes the copy, or children of other tests would inherit our descriptor and keep the file busy.
+            Command::new("cp").arg(binary()).arg(&path).assert().success();
+        }
+        path
+    }
+
     /// Writes a file that can be executed, and returns its path.
     pub fn executable(&self, name: &str, script: &str) -> String {
         let path = self.file(name, script);

@@ -3,7 +3,7 @@
 //! "Pages whose commands are run" in `docs/CONTRIBUTING.md` has the conventions.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -129,7 +129,7 @@ fn apply_diff(path: &Path, diff: &str) {
 /// The state that a shell keeps from one command to the next.
 struct ShellState {
     folder: PathBuf,
-    variables: BTreeMap<String, String>,
+    variables: BTreeMap<OsString, OsString>,
     background: Vec<RunningCommand>,
     commands_run: usize,
 }
@@ -139,7 +139,7 @@ impl ShellState {
         let given = variables.iter().map(|&(name, value)| (name.into(), value.into()));
         Self {
             folder: folder.to_owned(),
-            variables: std::env::vars().chain(given).collect(),
+            variables: std::env::vars_os().chain(given).collect(),
             background: Vec::new(),
             commands_run: 0,
         }
@@ -152,10 +152,10 @@ impl ShellState {
             Some(("cd", folder)) => self.folder.push(folder),
             Some(("export", assignment)) => {
                 let (name, value) = assignment.split_once('=').unwrap();
-                self.variables.insert(name.to_owned(), value.to_owned());
+                self.variables.insert(name.into(), value.into());
             }
             Some(("unset", name)) => {
-                self.variables.remove(name);
+                self.variables.remove(OsStr::new(name));
             }
             _ if step.command.ends_with('&') => self.run_in_background(step),
             _ => self.run_in_foreground(step),

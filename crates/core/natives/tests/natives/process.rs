@@ -513,11 +513,8 @@ fn process_groups_are_rejected_and_exited_processes_not_found() {
         r#"
             let child = process::start("true", []);
             process::status(child.pid, #{ wait: true });
-            let gone = process::kill(child.pid);
-            gone.status == "NOT-FOUND"
-                && gone.error_message.len > 0
-                && !process::suspend(child.pid)
-                && !process::resume(child.pid)
+            let gone = process::kill(child.pid, 0);
+            gone.status == "NOT-FOUND" && gone.error_message.len > 0
         "#,
     );
 
@@ -525,6 +522,7 @@ fn process_groups_are_rejected_and_exited_processes_not_found() {
         engine.assert_true(&format!(
             r#"process::kill({missing}).status == "NOT-FOUND" && !process::suspend({missing})"#
         ));
+        engine.assert_true(&format!("!process::resume({missing})"));
     }
 
     for bad in ["-1", "65", "9223372036854775807", r#""TERM""#, "40"] {
@@ -558,7 +556,7 @@ fn a_foreign_process_is_signalled_but_not_awaited() {
         Some(15),
         "its exit status is still available"
     );
-    engine.assert_true(&format!(r#"process::kill({pid}).status == "NOT-FOUND""#));
+    engine.assert_true(&format!(r#"process::kill({pid}, 0).status == "NOT-FOUND""#));
 }
 
 /// Spec: P13
@@ -618,8 +616,8 @@ fn set_priority_changes_the_nice_value() {
     engine.assert_true(&format!(
         r#"
             {RUNNING_CHILD}
-            process::set_priority(child.pid, 15);
-            fs::read(`/proc/${{child.pid}}/stat`).split(" ")[18] == "15"
+            process::set_priority(child.pid, 19);
+            fs::read(`/proc/${{child.pid}}/stat`).split(" ")[18] == "19"
         "#
     ));
 
