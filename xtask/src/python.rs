@@ -78,8 +78,16 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     // The examples of this page are tests.
     sh.copy_file("docs/guides/embedding.md", sh.create_dir(work.join("docs/guides"))?)?;
 
+    // Some tests crash a server, whose directory is then kept.
+    let leftovers = sh.create_temp_dir()?;
+    let _leftovers = sh.push_env("TMPDIR", leftovers.path());
+
     let _directory = sh.push_dir(work);
-    cmd!(sh, "{python} -m pytest -p no:cacheprovider --numprocesses 2 tests").run()?;
+    cmd!(sh, "{python} -m pytest -p no:cacheprovider --numprocesses 2 tests")
+        // The default would be too long there for the paths of Unix sockets.
+        .arg("--basetemp")
+        .arg(leftovers.path().join("t"))
+        .run()?;
     cmd!(sh, "{python} -m mypy --strict --package agencysh").run()?;
     cmd!(sh, "{python} -m mypy --strict tests/test_manager.py").run()?;
     cmd!(sh, "{python} -m mypy.stubtest agencysh").run()?;

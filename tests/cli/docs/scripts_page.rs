@@ -34,7 +34,10 @@ fn the_guide_to_logs_and_jobs_runs() {
     let result = agencysh_in(&folder, &["run", &authentication]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);
 
-    let result = agencysh(&["run", "--simulated=3,4,1", "--seed", "1", &script]);
+    let result = agencysh_in(
+        &folder,
+        &["run", "--simulated=3,4,1", "--seed=1", "--temp-dir=.", &script],
+    );
     assert_eq!(result.code, Some(0), "{}", result.stderr);
     assert!(result.stdout.contains(" leads log shop/"), "{}", result.stdout);
 }
