@@ -184,28 +184,6 @@ fn as_json(result: &Result<Dynamic, HostError>) -> Value {
     }
 }
 
-#[test]
-fn a_renewal_makes_a_waiter_start_its_lease_again() {
-    let mut world = World::start(Subject::Keys, 3, 1);
-    let take_over = row("locks::acquire", &["lock.path"]).effect("agency.get(lock.path).holder != lock.holder");
-    let swap = world.requests_of(&take_over).len() - 1;
-
-    world.prepare(&take_over);
-    let holder = world.other.clone();
-    let handle = Box::new(move |exchange: Exchange| {
-        holder.run("locks::renew(lock)");
-        exchange.send()
-    });
-    let call = world.call(&take_over.call(), Some(Interception { number: swap, handle }));
-
-    // The lease of the fixture's lock is one second.
-    assert!(
-        call.result.is_ok() && call.duration >= Duration::from_secs(2),
-        "{:?}",
-        call.duration
-    );
-}
-
 /// The rolling restart has too many cases for the sample, so this is the one that matters most.
 #[test]
 fn a_rolling_restart_leaves_the_maintenance_that_an_operator_has_started_meanwhile() {

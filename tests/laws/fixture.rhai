@@ -7,8 +7,7 @@ fn reset(subject) {
     end_faults();
 
     if subject == "Keys" {
-        let lock = #{ holder: 0, lease: 1, renewals: 0 };
-        agency.set("Test", #{ own: #{ count: 0, list: [1, 2, 3], holders: #{}, lock: lock }, bystander: 1 });
+        agency.set("Test", #{ own: #{ count: 0, list: [1, 2, 3], holders: #{} }, bystander: 1 });
         return;
     }
 
@@ -97,8 +96,7 @@ fn handles(subject) {
     if subject == "Keys" {
         let leader = cluster.leader();
         let follower = cluster.servers("agent").find(|agent| agent != leader);
-        let lock = #{ path: "Test/own/lock", holder: 0, cluster: () };
-        return handles + #{ leader: leader, follower: follower, lock: lock };
+        return handles + #{ leader: leader, follower: follower };
     }
 
     let dbservers = cluster.servers("dbserver");

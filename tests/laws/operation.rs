@@ -9,7 +9,7 @@ const RECEIVERS: [&str; 6] = ["agency", "cluster", "job", "log", "server", "shar
 /// The state that the fixture prepares for an operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) enum Subject {
-    /// Keys and a lock, in an agency without other servers.
+    /// Keys, in an agency without other servers.
     #[default]
     Keys,
     Servers,

@@ -8,14 +8,13 @@ use crate::slips::ANY_VALUE;
 
 /// These send no request, or are themselves the faults and the life cycle of a cluster.
 #[rustfmt::skip]
-const NOT_OPERATIONS: [(&str, &[&str]); 6] = [
+const NOT_OPERATIONS: [(&str, &[&str]); 5] = [
     ("agency", &["connect", "current", "endpoints", "with_velocypack"]),
     ("agents", &["credentials_in"]),
     ("cluster", &[
         "adopt", "agency", "capabilities", "check_alive", "current", "cut", "delay", "heal", "launch",
         "lose_responses", "partition", "run_tool", "shutdown", "snapshot", "start_tool", "stop_tool", "wait_tool",
     ]),
-    ("locks", &["precondition"]),
     ("nemesis", &["run", "schedule"]),
     ("server", &["expect_down", "kill", "log_tail", "power_off", "resume", "state", "status", "stop", "suspend"]),
 ];
@@ -38,7 +37,6 @@ pub(crate) fn operations() -> Vec<Operation> {
         (Subject::Keys, reads_of_keys()),
         (Subject::Keys, writes_of_keys()),
         (Subject::Keys, transactions()),
-        (Subject::Keys, locks()),
         (Subject::Keys, agents()),
         (Subject::Log, reads_of_logs()),
         (Subject::Log, changes_of_logs()),
@@ -157,36 +155,6 @@ fn transactions() -> Vec<Operation> {
             .accepts(change, &["#{}"])
             .accepts(condition, &["#{}"])
             .accepts(bump, &["()", "[]"]),
-    ]
-}
-
-fn locks() -> Vec<Operation> {
-    let free = r#""Test/own/free""#;
-    let take_over = "locks::acquire(lock.path, #{ lease: 2 })";
-    let count_up = r#"|held| state::update(
-        #{ "Test/own/count": (agency::current().get("Test/own/count") ?? 0) + 1 },
-        #{ preconditions: locks::precondition(held) }
-    )"#;
-    vec![
-        row("locks::acquire", &[free])
-            .option("lease", 1)
-            .effect(r#"agency.exists("Test/own/free")"#)
-            .accepts("1", &["()"]),
-        row("locks::acquire", &[r#""Test/own/lock""#])
-            .option("lease", 3)
-            .effect("agency.get(lock.path).lease == 3")
-            .rival("locks::release(lock)")
-            .accepts("3", &["()"]),
-        row("locks::renew", &["lock"])
-            .effect("agency.get(lock.path).renewals")
-            .rival(take_over),
-        row("locks::release", &["lock"])
-            .effect("!agency.exists(lock.path)")
-            .rival(take_over),
-        row("locks::hold", &[free, count_up])
-            .option("lease", 1)
-            .effect(COUNT)
-            .accepts("1", &["()"]),
     ]
 }
 

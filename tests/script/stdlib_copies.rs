@@ -19,7 +19,6 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 /// The files in `tests/stdlib` that are run against the copies.
 const TESTS: &[&str] = &[
     "agency_agents_test.rhai",
-    "agency_locks_test.rhai",
     "agency_logs_test.rhai",
     "agency_nemesis_test.rhai",
     "agency_servers_test.rhai",

@@ -48,11 +48,10 @@ pub fn module_source(name: &str) -> Option<&'static str> {
 }
 
 /// The modules that need no import, each with the name under which scripts use it.
-pub const PRELUDE: [(&str, &str); 9] = [
+pub const PRELUDE: [(&str, &str); 8] = [
     ("agents", "agency/agents"),
     ("db", "db"),
     ("jobs", "agency/jobs"),
-    ("locks", "agency/locks"),
     ("logs", "agency/logs"),
     ("nemesis", "agency/nemesis"),
     ("recovery", "agency/recovery"),
