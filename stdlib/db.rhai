@@ -217,7 +217,7 @@ fn cursor(text, bind_vars, options) {
 
     let batch = support::first_batch(#{}, text, take(bind_vars), options);
     let properties = #{ _database: name(), _count: batch?.count };
-    properties._state = support::shared_state(#{ batch: take(batch), position: 0 });
+    properties._state = cell::create(#{ batch: take(batch), position: 0 });
     new_handle("Cursor", "cursor", properties)
 }
 
@@ -282,7 +282,7 @@ fn begin(collections) { begin(collections, #{}) }
 fn begin(collections, options) {
     let options = errors::check_options(options, global::TRANSACTION_OPTIONS);
     let id = send("POST", "/_api/transaction/begin", transaction_body(collections, options), options).result.id;
-    let state = support::shared_state(#{ has_ended: false });
+    let state = cell::create(#{ has_ended: false });
     new_handle("Transaction", `transaction ${id}`, #{ id: id, _database: name(), _state: state })
 }
 

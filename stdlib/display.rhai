@@ -23,7 +23,7 @@ fn cursor(kind, handle) {
     // This runs the query of an example cursor, and fetches the next batch if the script has read all of the last one.
     let state = if kind == "Cursor" {
         handle.has_next();
-        handle._state.call(|| this)
+        handle._state.get()
     } else {
         handle.hasNext();
         let cursor = handle._cursor ?? handle;

@@ -16,8 +16,8 @@ import "<stdlib>/arangosh/support/values" as values;
 // The transport errors which mean that the response to a request was lost.
 const LOST = ["http.broken", "http.closed", "http.timeout", "http.truncated"];
 
-// Holds the `secret` set by `setJwtSecret`.
-const STATE = shared_map::create(#{ secret: () });
+// The secret set by `setJwtSecret`.
+const JWT_SECRET = cell::create(());
 
 /// Sends a GET request and returns the parsed body.
 ///
@@ -127,7 +127,7 @@ fn SEND_FILE(path, file, headers) { POST(path, fs::read_blob(file), headers) }
 ///
 /// `arango::setJwtSecret(secret: string) -> boolean`
 fn setJwtSecret(secret) {
-    global::STATE.secret = secret;
+    global::JWT_SECRET.set(secret);
     true
 }
 
@@ -143,7 +143,7 @@ fn reconnect(endpoint, database, user, password) { reconnect(endpoint, database,
 fn reconnect(endpoint, database, user, password, warn) { reconnect(endpoint, database, user, password, warn, ()) }
 fn reconnect(endpoint, database, user, password, warn, secret) {
     let options = #{ database: values::given_or(database, "_system"), warn: js::truthy(warn ?? true) };
-    let secret = secret ?? global::STATE.secret;
+    let secret = secret ?? global::JWT_SECRET.get();
     if js::truthy(secret) {
         options.jwt_secret = secret;
     } else if !js::is_nil(user) {

@@ -17,7 +17,7 @@ import "<stdlib>/arangosh/support/servers" as servers;
 export const agencyMgr = js::require("arangosh/agency_mgr");
 
 // `handle` and `database` of the connection that `rememberConnection` has saved.
-const REMEMBERED = shared_map::create(#{});
+const REMEMBERED = cell::create(());
 
 /// The servers: agents, DB-servers, coordinators; or the single server.
 ///
@@ -81,8 +81,7 @@ fn reconnect() { servers::frontends()[0].connect() }
 ///
 /// `instance_manager::rememberConnection() -> ()`
 fn rememberConnection() {
-    global::REMEMBERED.handle = arango::handle();
-    global::REMEMBERED.database = arango::database();
+    global::REMEMBERED.set(#{ handle: arango::handle(), database: arango::database() });
     arango::set_database("_system");
 }
 
@@ -90,8 +89,8 @@ fn rememberConnection() {
 ///
 /// `instance_manager::reconnectMe() -> boolean`
 fn reconnectMe() {
-    let remembered = global::REMEMBERED;
-    if "handle" !in remembered {
+    let remembered = global::REMEMBERED.get();
+    if remembered == () {
         return reconnect();
     }
     arango::use_handle(remembered.handle) && arango::set_database(remembered.database)

@@ -76,15 +76,14 @@ fn Cursor.close(options) {
     }
 }
 
-// The properties of a handle are constant, so the current `batch` and the `position` in it are kept in a shared map
-// (see `support::shared_state`). Only the functions below access it. `cursor._state.call(…)` runs a closure with that
-// map as `this`, so that the closure can change it in place.
+// The properties of a handle are constant, so the current `batch` and the `position` in it are kept in a cell.
+// Only the functions below access it. They also read with `modify`, because `get` would copy the batch.
 
 /// Requests batches until one has an unread row, and returns whether there is such a row.
 private fn fill_batch(cursor) {
     let state = cursor._state;
     let database = cursor._database;
-    state.call(|| {
+    state.modify(|| {
         // A batch of a streaming query may be empty.
         while this.position >= this.batch.result.len() && this.batch?.hasMore == true {
             this.batch = support::next_batch(database, this.batch.id);
@@ -95,7 +94,7 @@ private fn fill_batch(cursor) {
 }
 
 private fn take_row(cursor) {
-    cursor._state.call(|| {
+    cursor._state.modify(|| {
         this.position += 1;
         this.batch.result[this.position - 1]
     })
@@ -103,18 +102,18 @@ private fn take_row(cursor) {
 
 /// Removes the unread rows from the batch, and returns them. The position is then at the end of the batch.
 private fn take_rest_of_batch(cursor) {
-    cursor._state.call(|| this.batch.result.split(this.position))
+    cursor._state.modify(|| this.batch.result.split(this.position))
 }
 
 private fn extra_of_batch(cursor) {
-    cursor._state.call(|| this.batch.extra ?? #{})
+    cursor._state.modify(|| this.batch.extra ?? #{})
 }
 
 /// Returns the id of the cursor if the server still has batches to send, and `()` otherwise.
 private fn id_on_server(cursor) {
-    cursor._state.call(|| if this.batch?.hasMore == true { this.batch.id })
+    cursor._state.modify(|| if this.batch?.hasMore == true { this.batch.id })
 }
 
 private fn mark_closed(cursor) {
-    cursor._state.call(|| { this.batch.hasMore = false; });
+    cursor._state.modify(|| { this.batch.hasMore = false; });
 }

@@ -125,18 +125,11 @@ fn collection(description, database, transaction) {
 ///
 /// Errors: 1650 if it has ended.
 fn scope_of(transaction) {
-    if transaction._state.call(|| this.has_ended) {
+    if transaction._state.get().has_ended {
         throw error(errors::TRANSACTION_INTERNAL, `transaction ${transaction.id} has ended`);
     }
     #{ database: transaction._database, transaction: transaction.id }
 }
-
-/// Returns a function that calls its argument with `state` as `this`.
-///
-/// `support::shared_state(state: map) -> function`
-///
-/// The properties of a handle are constant. This is how its copies share mutable state.
-fn shared_state(state) { |action| state.call(action) }
 
 /// Runs a query, and returns the response with its first batch. The last arguments are those of `db::query`.
 ///

@@ -69,5 +69,5 @@ private fn send(transaction, method, limit) {
 
 private fn end(transaction, method, limit) {
     send(transaction, method, limit);
-    transaction._state.call(|| { this.has_ended = true; });
+    transaction._state.modify(|| { this.has_ended = true; });
 }

@@ -573,6 +573,7 @@ fn call_of(doc: &NativeDoc) -> String {
     let receiver = match name.split_once('.') {
         None => return format!("{name}({arguments})"),
         Some(("agency", _)) => "agency::current()",
+        Some(("cell", _)) => "cell::create(1)",
         Some(("cluster", _)) => "cluster::current()",
         Some(("server", _)) => "cluster::current().find(\"dbserver1\")",
         Some(("shard", _)) => "cluster::current().shards(\"_users\")[0]",

@@ -25,6 +25,7 @@ __all__ = [
     "AgencyshError",
     "AssertionFailed",
     "CancelToken",
+    "Cell",
     "Change",
     "Changes",
     "Cluster",

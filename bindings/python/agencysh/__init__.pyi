@@ -20,6 +20,7 @@ from agencysh._errors import TestsFailed as TestsFailed
 from agencysh._handles import Handle as Handle
 from agencysh._harness import ServerControl as ServerControl
 from agencysh._manager import BaseAgency, BaseShell
+from agencysh._manager import Cell as Cell
 from agencysh._manager import Collection as Collection
 from agencysh._manager import Cursor as Cursor
 from agencysh._manager import Job as Job
@@ -36,6 +37,7 @@ __all__ = [
     "AgencyshError",
     "AssertionFailed",
     "CancelToken",
+    "Cell",
     "Change",
     "Changes",
     "Cluster",

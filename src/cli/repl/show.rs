@@ -119,7 +119,7 @@ pub(super) fn is_opaque(value: &Dynamic) -> bool {
 fn kind_of(session: &ReplSession, value: &Dynamic) -> Option<String> {
     match session.type_name(value) {
         // These have no state to show.
-        "Agency" | "Cluster" | "Writer" => None,
+        "Agency" | "Cell" | "Cluster" | "Writer" => None,
         name if HandleType::of(value).is_some() => Some(name.to_owned()),
         _ => inspection::arangosh_module(value),
     }

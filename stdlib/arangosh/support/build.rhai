@@ -11,7 +11,7 @@ import "<stdlib>/arangosh/support/requests" as requests;
 export const API_VERSION = "3.12.0";
 
 // The facts of the `program` beside the shell, and those of each server by its endpoint.
-const CACHE = shared_map::create(#{});
+const CACHE = cell::create(#{});
 
 /// Returns the facts as strings by their names, such as `failure-tests`.
 ///
@@ -37,10 +37,11 @@ fn details() {
 /// Returns the cached facts of the `arangod` beside this program; `()` if there is none, or the run may not start it.
 private fn of_program() {
     let cache = global::CACHE;
-    if "program" !in cache {
-        cache.program = js::value(ask_program());
+    if "program" !in cache.get() {
+        let facts = js::value(ask_program());
+        cache.modify(|| this.program = facts);
     }
-    cache.program
+    cache.get().program
 }
 
 /// Runs `arangod --version`, and collects its lines of the form `name: value`. Returns `()` if it cannot be run.
@@ -76,9 +77,9 @@ private fn ask_program() {
 private fn of_server() {
     let cache = global::CACHE;
     let endpoint = requests::if_connected(|| arango::endpoint()) ?? return;
-    if endpoint !in cache && arango::is_connected() {
+    if endpoint !in cache.get() && arango::is_connected() {
         let version = requests::send("GET", "/_api/version?details=true");
-        cache[endpoint] = js::assign(js::pick(version, ["license"]), version.details);
+        cache.modify(|| this[endpoint] = js::assign(js::pick(version, ["license"]), version.details));
     }
-    cache.get(endpoint)
+    cache.get().get(endpoint)
 }

@@ -8,17 +8,16 @@
 //! assert::equal(env::get("COLOUR"), "green");
 //! ```
 
-const STATE = shared_map::create(#{});
+const VARIABLES = cell::create(());
 
 /// Returns the environment variables, always the same object.
 ///
 /// `environment::variables() -> Object`
 fn variables() {
-    let state = global::STATE;
-    if "variables" !in state {
-        state.variables = js::assign(js::create(js::require("arangosh/env")), env::all());
+    if global::VARIABLES.get() == () {
+        global::VARIABLES.set(js::assign(js::create(js::require("arangosh/env")), env::all()));
     }
-    state.variables
+    global::VARIABLES.get()
 }
 
 /// Passes the object's variables on to the programs that the run starts.

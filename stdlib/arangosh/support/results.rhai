@@ -6,8 +6,8 @@
 //! assert(!result.status && "closed" in result.message);
 //! ```
 
-// Holds the `file` that `current` returns. The members of an object can change even though it is a constant.
-const STATE = shared_map::create(#{ file: () });
+// The result of `current`.
+const CURRENT_FILE = cell::create(());
 
 // The framework does not treat these members of a file's result as tests.
 const RESERVED_NAMES = [
@@ -21,11 +21,10 @@ const RESERVED_NAMES = [
 /// It has the `path`, if a harness runs the file; the list `filters`; the number of tests that have `passed`; and the
 /// `result` so far. `is_done` says whether that result has been reported.
 fn current() {
-    let state = global::STATE;
-    if state.file == () {
-        state.file = new_file((), ());
+    if global::CURRENT_FILE.get() == () {
+        global::CURRENT_FILE.set(new_file((), ()));
     }
-    state.file
+    global::CURRENT_FILE.get()
 }
 
 /// Forgets results that `jsunity::done` has reported, unless a harness runs the file.
@@ -50,11 +49,10 @@ fn filters(filter) { js::without(js::compact(js::concat([], filter)), "undefined
 /// The file starts without results, and those of the caller are restored afterwards.
 /// Errors: none. An error of `action` becomes the `message` of the result.
 fn of_file(path, filter, action) {
-    let state = global::STATE;
     let outer = current();
     let file = new_file(path, filter);
 
-    state.file = file;
+    global::CURRENT_FILE.set(file);
     // The file runs as the only test of a contained suite, so that its failure is recorded and does not fail the run.
     let load = || { js::set_member(file, "value", action.call()); };
     test::run_suite([["test_file", load]], #{}, |outcome| {
@@ -62,7 +60,7 @@ fn of_file(path, filter, action) {
             add_failure(path, failure);
         }
     }, #{ contained: true });
-    state.file = outer;
+    global::CURRENT_FILE.set(outer);
 
     if file.result.status { file.value } else { file.result }
 }

@@ -13,7 +13,7 @@ import "<stdlib>/arangosh/support/values" as values;
 const HANDLES = js::object();
 
 // The `details` of the servers' version, which are requested once.
-const BUILD = shared_map::create(#{});
+const BUILD = cell::create(());
 
 /// Returns the agency of the run's cluster.
 ///
@@ -126,16 +126,16 @@ fn structure() {
 /// Returns the build details that the servers report.
 private fn build_details() {
     let build = global::BUILD;
-    if "details" !in build {
+    if build.get() == () {
         // A test may have stopped the frontend, and the others may be unreachable.
         let running = all_instances().filter(|instance| may_respond(instance));
         let instance = running.find(|instance| instance.role == "coordinator") ?? running.get(0);
         if instance == () {
             return #{};
         }
-        build.details = json::parse(instance.request("GET", "/_api/version?details=true").body).details ?? #{};
+        build.set(json::parse(instance.request("GET", "/_api/version?details=true").body).details ?? #{});
     }
-    build.details
+    build.get()
 }
 
 /// Lists all servers. Unlike `cluster.servers`, arangosh keeps those that have been removed from the agency.

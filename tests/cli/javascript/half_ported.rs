@@ -129,7 +129,7 @@ fn the_names_of_a_file_that_returns_are_not_global() {
 fn a_change_that_is_lost_in_a_module_is_reported_at_the_call() {
     let folder = Folder::new();
     folder.file("checks.rhai", "fn inspect(report) { report.problems.push(1); }");
-    for (wrapper, is_lost) in [("", true), ("shared_map::create", false), ("js::object", false)] {
+    for (wrapper, is_lost) in [("", true), ("js::object", false)] {
         let code =
             format!(r#"import "./checks" as checks; let r = {wrapper}(#{{ problems: [] }}); checks::inspect(r);"#);
         let result = agencysh_in(&folder, &["eval", &code]);

@@ -11,6 +11,7 @@ pub mod arango;
 pub mod arangosh_names;
 mod assertions;
 mod caught_error;
+mod cell;
 pub mod cluster;
 pub mod command_line;
 mod crypto;
@@ -43,7 +44,6 @@ pub mod reference;
 mod regex;
 mod required_permissions;
 mod response;
-mod shared_map;
 mod signature;
 mod table;
 pub mod target;
@@ -130,6 +130,7 @@ namespaces! {
     "agency": agency, agency::reading, agency::watching, agency::writing;
     "arango": arango::api, arango::connections, arango::requests;
     "assert": assertions::functions;
+    "cell": cell;
     "cluster": cluster, cluster::methods, cluster::tools;
     "crypto": crypto;
     "dump": dump, dump::create;
@@ -148,7 +149,6 @@ namespaces! {
     "regex": regex;
     "server": cluster::server;
     "shard": cluster::shard;
-    "shared_map": shared_map;
     "term": term;
     "test": test;
     "time": time;
@@ -191,6 +191,7 @@ pub fn register_functions(engine: &mut Engine, context: Arc<NativeContext>) {
         replace_sleep(&mut module);
         assertions::register_assert(&mut module);
         handle::register(&mut module);
+        cell::refuse_comparisons(&mut module);
         module.into()
     });
     engine.register_global_module(Shared::clone(&GLOBALS));

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use rhai::{Array, Dynamic, ImmutableString, Map};
 
-use crate::shared_map::SharedMap;
 use crate::tree::{expand_trees, of_tree, top_level};
 
 /// Maximum depth of the arrays and maps that handles are converted to.
@@ -57,12 +56,9 @@ impl DataHandle {
         Self(data)
     }
 
-    /// Returns the handle in a script value, or one for a shared map. Returns `None` for other values.
+    /// Returns the handle in a script value, or `None` for other values.
     pub fn of(value: &Dynamic) -> Option<Self> {
-        match value.read_lock::<Self>() {
-            Some(handle) => Some(handle.clone()),
-            None => SharedMap::of(value).map(|map| map.to_handle()),
-        }
+        value.read_lock::<Self>().map(|handle| handle.clone())
     }
 
     /// The data, if it is of this type.
@@ -113,7 +109,7 @@ pub fn into_plain(mut value: Dynamic) -> Dynamic {
 /// Searches arrays and maps for handles, and replaces each with a plain copy of its data. `depth` is the number of
 /// containers around `value`.
 fn replace_handles(value: &mut Dynamic, depth: usize) {
-    if value.is::<DataHandle>() || value.is::<SharedMap>() {
+    if value.is::<DataHandle>() {
         *value = to_plain_within(value, &mut Vec::new());
         return;
     }
@@ -161,16 +157,7 @@ fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic 
         return expand_trees(value.flatten_clone());
     }
     let Some(handle) = DataHandle::of(value) else {
-        // A shared map holds arrays and maps, which may have handles in turn.
-        let mut plain = value.flatten_clone();
-        let mut convert = |part: &mut Dynamic| *part = to_plain_within(part, enclosing);
-        if let Ok(mut elements) = plain.as_array_mut() {
-            elements.iter_mut().for_each(&mut convert);
-        }
-        if let Ok(mut members) = plain.as_map_mut() {
-            members.values_mut().for_each(&mut convert);
-        }
-        return plain;
+        return value.flatten_clone();
     };
     if enclosing.len() == MAX_PLAIN_DEPTH || enclosing.contains(&handle) {
         return Dynamic::UNIT;

@@ -25,6 +25,8 @@ pub struct HandleType {
     pub key_property: Option<&'static str>,
     /// Names that are often taken for members, each with the expression that has their value.
     pub alternatives: &'static [(&'static str, &'static str)],
+    /// The remedy for any unknown member, if a similar name would not help.
+    pub usage: Option<&'static str>,
     /// The name and the number of arguments of each overload of its methods, sorted.
     pub methods: Vec<(&'static str, usize)>,
     /// Returns the text with which a value of this type is printed.

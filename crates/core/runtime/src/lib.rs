@@ -12,7 +12,6 @@
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`overrides`] | additions to Rhai's functions, and replacements for them |
-//! | [`shared_map`] | the state that functions share |
 //! | [`tree`], [`missing_key`] | read-only views of large JSON; the error of a key that a map or a tree lacks |
 //! | [`handle`], `data_handle` | opaque values, such as servers; values that refer to shared data |
 //!
@@ -76,7 +75,6 @@ pub mod random;
 pub mod rewrite;
 pub mod script;
 mod script_error;
-pub mod shared_map;
 pub mod source;
 mod suggestion;
 pub mod tree;
@@ -116,7 +114,6 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
     static FUNCTIONS: LazyLock<Shared<Module>> = LazyLock::new(|| {
         let mut module = overrides::module();
         tree::register(&mut module);
-        shared_map::register(&mut module);
         large_integer::register(&mut module);
         link::register_functions(&mut module);
         rewrite::node::register_function(&mut module);

@@ -5,7 +5,6 @@
 
 use crate::difference::brief;
 use crate::prelude::*;
-use crate::shared_map::SharedMap;
 use crate::{nearest, tree};
 
 /// The kind of the error.
@@ -48,15 +47,6 @@ pub fn error(key: &str) -> NativeError {
 pub(crate) fn first_keys(container: &Dynamic) -> Option<Vec<String>> {
     if let Ok(map) = container.as_map_ref() {
         return Some(map.keys().take(MAX_SEARCHED_KEYS).map(ToString::to_string).collect());
-    }
-    if let Some(map) = SharedMap::of(container) {
-        return Some(
-            map.keys()
-                .iter()
-                .take(MAX_SEARCHED_KEYS)
-                .map(ToString::to_string)
-                .collect(),
-        );
     }
     let json = tree::of_tree(container)?;
     Some(

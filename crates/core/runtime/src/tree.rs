@@ -256,7 +256,7 @@ pub fn script_value(run: &Run, value: &Value) -> Result<Dynamic> {
     })
 }
 
-pub(crate) fn length(count: usize) -> INT {
+fn length(count: usize) -> INT {
     INT::try_from(count).unwrap_or(INT::MAX)
 }
 
@@ -382,7 +382,7 @@ fn add_method(
 }
 
 /// Adds a function that gets its first argument by reference, even if that is a constant.
-pub(crate) fn add_by_reference(
+fn add_by_reference(
     module: &mut Module,
     name: &str,
     types: &[TypeId],

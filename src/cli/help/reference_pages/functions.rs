@@ -16,6 +16,10 @@ const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("agency", "The agency client: reads, writes, transactions and waits."),
     ("arango", "Requests to the current server, such as a coordinator."),
     ("assert", "Assertions for tests, besides `assert(condition, message?)`."),
+    (
+        "cell",
+        "State that the functions of a module, or hooks and tests, share.",
+    ),
     ("cluster", "Starts and controls clusters; the methods of a cluster."),
     ("crypto", "Hashes, signatures and encodings."),
     ("doctor", "The findings and events of a cluster, as data."),
@@ -38,10 +42,6 @@ const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("regex", "Searches and replaces with regular expressions."),
     ("server", "The methods of one server of a cluster."),
     ("shard", "The methods of a shard."),
-    (
-        "shared_map",
-        "State that the functions of a module, or hooks and tests, share.",
-    ),
     ("term", "Formatted output, colours and terminal input."),
     ("test", "Functions for the running test."),
     ("time", "Clocks, timestamps, pauses and deadlines."),

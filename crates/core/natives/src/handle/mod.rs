@@ -21,6 +21,7 @@ use agencysh_runtime::{call, nearest};
 use rhai::Module;
 
 use crate::NAMESPACES;
+use crate::cell::Cell;
 use crate::cluster::{ServerHandle, Shard};
 use crate::writer::SharedWriter;
 use scripted::ScriptedHandle;
@@ -38,6 +39,7 @@ pub(crate) struct HandleDeclaration {
     pub(crate) private_properties: &'static [&'static str],
     pub(crate) key_property: Option<&'static str>,
     pub(crate) alternatives: &'static [(&'static str, &'static str)],
+    pub(crate) usage: Option<&'static str>,
 }
 
 impl HandleDeclaration {
@@ -51,6 +53,7 @@ impl HandleDeclaration {
             private_properties: &[],
             key_property: None,
             alternatives: &[],
+            usage: None,
         }
     }
 }
@@ -141,6 +144,7 @@ handle_types!(
     ServerHandle,
     Shard,
     SharedWriter,
+    Cell,
     ScriptedHandle<scripted::CollectionKind>,
     ScriptedHandle<scripted::CursorKind>,
     ScriptedHandle<scripted::JobKind>,
@@ -189,6 +193,7 @@ pub fn unknown_property(handle: &HandleType, name: &str) -> String {
         Some(call) if method_names(handle).contains(&name) => {
             return format!("'{name}' of {noun} is a method: write {call}");
         }
+        _ if let Some(usage) = handle.usage => usage.to_owned(),
         Some(member) => format!("did you mean '{member}'?"),
         None if handle.properties.is_empty() => format!("it has only the methods {}", method_names(handle).join(", ")),
         None => format!("the properties are {}", handle.properties.join(", ")),
@@ -206,6 +211,7 @@ fn describe<T: Handle>() -> HandleType {
         properties,
         key_property,
         alternatives,
+        usage,
         ..
     } = T::DECLARATION;
     let id = TypeId::of::<T>();
@@ -229,6 +235,7 @@ fn describe<T: Handle>() -> HandleType {
         properties,
         key_property,
         alternatives,
+        usage,
         methods,
         label: |value| Some(value.read_lock::<T>()?.label()),
         key: |value| value.read_lock::<T>()?.key(),

@@ -7,7 +7,6 @@ use rhai::{EvalContext, Expr, Namespace};
 use super::node::evaluate;
 use super::visit::{self, ChainStep};
 use crate::prelude::*;
-use crate::shared_map::SharedMap;
 use crate::tree;
 
 /// A variable or `this`, and the properties and indexes that follow it.
@@ -102,9 +101,6 @@ fn read_member<T>(value: &Dynamic, keys: &[Dynamic], action: &dyn Fn(&Dynamic) -
             index += INT::try_from(array.len()).ok()?;
         }
         return read_member(array.get(usize::try_from(index).ok()?)?, rest, action);
-    }
-    if let Some(map) = SharedMap::of(&value) {
-        return read_member(&map.get(&key.as_immutable_string_ref().ok()?)?, rest, action);
     }
     read_member(&tree::child(&value, key)?, rest, action)
 }

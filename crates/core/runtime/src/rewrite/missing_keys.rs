@@ -26,7 +26,6 @@ use super::node::{self, evaluate};
 use super::visit::{self, ChainStep, Part};
 use crate::missing_key::{ExpectedValue, MissingKey, first_keys};
 use crate::prelude::*;
-use crate::shared_map::SharedMap;
 
 pub(super) struct MissingKeyRule<'a> {
     /// The positions of the tokens `?[`. Rhai's parser forgets that one is optional if a dot follows its index.
@@ -306,10 +305,7 @@ impl CompoundTarget {
             return Ok(());
         };
 
-        let lacks_key = |container: &Dynamic| match SharedMap::of(container) {
-            Some(map) => !map.contains(&key),
-            None => container.as_map_ref().is_ok_and(|map| !map.contains_key(key.as_str())),
-        };
+        let lacks_key = |container: &Dynamic| container.as_map_ref().is_ok_and(|map| !map.contains_key(key.as_str()));
         // A map behind a getter cannot be read here, and so is not checked.
         let is_missing = self.path.read(context, keys_to_map, &lacks_key).unwrap_or(false);
         if !is_missing {

@@ -180,7 +180,7 @@ fn blamed_method_position(chain: &mut Expr) -> Position {
 /// Trees and the objects of `js` count as handles here, because their copies are the same value, too.
 fn is_handle(variable: &Dynamic) -> bool {
     variable.read_lock::<Dynamic>().is_some_and(|value| {
-        DataHandle::of(&value).is_some() || HandleType::of(&value).is_some() || tree::of_tree(&value).is_some()
+        value.is::<DataHandle>() || HandleType::of(&value).is_some() || tree::of_tree(&value).is_some()
     })
 }
 

@@ -26,12 +26,6 @@ fn to_property_owner(ctx: &Call, value: Dynamic) -> Result {
     if is_nil(&value) {
         return Err(error::type_error(ctx, "cannot convert undefined or null to an object"));
     }
-    if value.is::<agencysh_runtime::shared_map::SharedMap>() {
-        return Err(error::type_error(
-            ctx,
-            "a shared map is no object of JavaScript: pass its to_map()",
-        ));
-    }
     Ok(to_js(if value.is_fnptr() { holder(ctx, &value) } else { value }))
 }
 

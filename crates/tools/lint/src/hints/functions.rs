@@ -98,9 +98,6 @@ fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     }
 
     match call.types {
-        ["SharedMap", ..] if call.is_method => Some(Hint::new(
-            "a shared map has get, contains, remove, keys, values, len, is_empty, clear and to_map, which copies it",
-        )),
         ["map", key, ..] if ["get", "remove", "set"].contains(&call.name) => handles::key_hint(type_named(key)?),
         // `item in handle` calls `contains`
         [receiver, ..] if call.is_method || call.name == "contains" => {

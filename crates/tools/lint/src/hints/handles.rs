@@ -21,6 +21,9 @@ pub(crate) fn current_hint(namespace: &str, method: &str) -> Option<Hint> {
 
 /// Returns the hint for a call that matches no method of a handle. `range` is the location of the name.
 pub(crate) fn method_hint(handle: &HandleType, name: &str, range: Range<usize>) -> Hint {
+    if let Some(usage) = handle.usage {
+        return Hint::new(usage);
+    }
     if let Some(method) = methods_of(handle).find(|method| method.name == name) {
         return Hint::new(format!("it is {}", method.signature));
     }
@@ -48,6 +51,10 @@ pub(crate) fn method_hint(handle: &HandleType, name: &str, range: Range<usize>) 
 
 /// Returns the hint for an assignment to a member of a handle.
 pub(crate) fn assignment_hint(handle: &HandleType, name: &str) -> Hint {
+    if let Some(usage) = handle.usage {
+        return Hint::new(usage);
+    }
+
     let receiver = handle.name.to_lowercase();
     let setter = format!("set_{name}");
     Hint::new(if handle.accepts(&setter, 1) {
@@ -70,6 +77,21 @@ pub(crate) fn key_hint(handle: &HandleType) -> Option<Hint> {
 #[cfg(test)]
 mod tests {
     use crate::testing::assert_hints;
+
+    #[test]
+    fn a_cell_that_is_used_as_its_value_shows_the_right_form() {
+        for mistake in [
+            "c.push(1)",
+            "c.len()",
+            "c.count = 1",
+            "c.get(`a`)",
+            "1 in c",
+            "c[0]",
+            "c[`a`] = 1",
+        ] {
+            assert_hints(&[(format!("let c = cell::create([]); {mistake}").as_str(), "modify(||")]);
+        }
+    }
 
     #[test]
     fn the_errors_of_a_run_propose_the_right_call() {

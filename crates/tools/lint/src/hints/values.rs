@@ -105,6 +105,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>)
             ("char", "string") => "a character is written in single quotes: 'a'",
             _ => return None,
         },
+        EvalAltResult::ErrorIndexingType(types, _) => handle::type_named(types.split(' ').next()?)?.usage?,
         // A handle has its own error for a property that is read, so this is an assignment.
         EvalAltResult::ErrorDotExpr(message, _)
             if let Some(handle) = handle::types()
@@ -119,7 +120,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>)
         EvalAltResult::ErrorFor(_) => return Some(loop_hint(offset, &names.source.index)),
         EvalAltResult::ErrorNonPureMethodCallOnConstant(..) | EvalAltResult::ErrorAssignmentToConstant(..) => {
             "the parts of a constant cannot be changed either: declare it with let; for state that functions change, \
-             write const state = shared_map::create(#{ … }); and assign to its members"
+             write const state = cell::create(…); and call its get, set and modify"
         }
         EvalAltResult::ErrorArithmetic(message, _) if message.contains("negative power") => {
             "use a float for this power: 10.0 ** -2, x.to_float() ** n"

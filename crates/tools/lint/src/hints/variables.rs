@@ -80,15 +80,10 @@ fn scope_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Option<Hint>
         format!("it is declared later, in line {line}")
     } else if declaration.full_range.contains(&offset) {
         format!("it does not exist yet: declare it first, let {name} = (); in a closure of a map, the map is `this`")
-    } else if declaration.is_global && index.token(declaration.value.start) == "#{" {
-        format!(
-            "functions see only their parameters: pass '{name}' of line {line} as one\nto share it, write \
-             const {name} = shared_map::create(#{{ … }}); and use global::{name}"
-        )
     } else if declaration.is_global {
         format!(
             "functions see only their parameters: pass '{name}' of line {line} as one\nto share it, write \
-             const state = shared_map::create(#{{ {name}: … }}); and use global::state.{name}"
+             const {name} = cell::create(…); and call get, set or modify of global::{name}"
         )
     } else {
         format!("'{name}' of line {line} is out of scope: it ends with its block")
@@ -161,8 +156,8 @@ mod tests {
     fn hints_say_why_a_variable_is_not_visible() {
         assert_hints(&[
             ("let limit = 1;\nfn f() { limit }", "pass 'limit' of line 1"),
-            ("let count = 0; fn set_up() { count += 1; }", "shared_map::create"),
-            ("const all = []; all.push(1);", "shared_map::create"),
+            ("let count = 0; fn set_up() { count += 1; }", "cell::create"),
+            ("const all = []; all.push(1);", "cell::create"),
             ("fn f() { agency.get(`A`) }", "agency::current().get("),
             ("agency::get(`A`)", "agency::current().get("),
             ("cluster::start(#{})", "cluster::launch"),

@@ -7,6 +7,9 @@ use agencysh_natives::handle;
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
 
+pub(super) const CELL_HINT: &str =
+    "change the value in place, as in modify(|| this.push(x)), or store the copy with set";
+
 pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
     let variable = usage.variable()?;
     let change = usage.change()?;
@@ -57,6 +60,7 @@ fn describe_original(variable: Variable<'_>, change: Mutation<'_>) -> Option<(St
             "the argument".to_owned(),
             format!("return '{name}' and assign the result; or change `this` in a method"),
         ),
+        NodeKind::Let if declaration.child(0).is_copy_from_cell() => ("its cell".to_owned(), CELL_HINT.to_owned()),
         // Assigning to the whole variable is not an attempt to change the original.
         NodeKind::Let if change.depth > 0 => {
             let original = copied_from(declaration.child(0)).or_else(|| stored_in(variable, change))?;
@@ -193,7 +197,7 @@ mod tests {
                 "let servers = [#{ n: 1 }]; for server in servers { if server.n > 0 { server.n = 0; } }",
                 r#"for server in agency::current().get("x").values() { server.remove("a"); }"#,
                 "for x in [1, 2] { x *= 2; }",
-                "const s = shared_map::create(#{ a: [#{}] }); fn f() { for x in global::s.a { x.n = 1; } }",
+                "const s = cell::create(#{ a: [#{}] }); fn f() { for x in global::s.get().a { x.n = 1; } }",
                 "let all = []; let one = #{}; all.push(one); one.n = 1; print(all);",
                 "let one = []; let all = #{ a: one }; one.push(1); print(all);",
                 "let all = [#{ n: 1 }]; let one = all.find(|x| x.n == 1); one.n = 2;",
@@ -201,7 +205,7 @@ mod tests {
                 "fn f(object) { js::plain(object).push(1); }",
                 "let m = #{ a: #{} }; for k in m.keys() { m[k] = #{ k: k, b: () }; } for x in m.values() { x.n = 1; }",
                 "let m = #{ a: #{ n: 0 } }; for k in m.keys() { m[k].n += k; } for x in m.values() { x.n = 1; }",
-                "const s = shared_map::create(#{ a: [] }); fn f() { let list = global::s.a; list.push(1); }",
+                "const s = cell::create(#{ a: [] }); fn f() { let list = global::s.get().a; list.push(1); }",
                 r#"agency::current().update("Shop", |shop| { shop.coins = 5; });"#,
                 r#"print(["a"].reduce(|counts, key| { counts[key] = 1; }, #{}));"#,
                 "print([#{ n: 1 }].map(|server| { server.n = 0; }));",
@@ -226,7 +230,7 @@ mod tests {
             "let a = []; a.push(1);",
             "let all = []; let row = [1]; all.push(row); row.clear(); print(all);",
             "let before = []; let a = []; before = a; a.push(1); print(before);",
-            "const s = shared_map::create(#{ a: [] }); fn f(x) { global::s.a = x; let a = global::s.a; a.push(1); }",
+            "const s = cell::create(()); fn f() { global::s.set(js::list()); let a = global::s.get(); a.push(1); }",
             "for i in 0..9 { i += 1; print(i); }",
             "fn add(x) { this.push(x); } let a = []; a.add(1);",
         ]);
@@ -236,8 +240,8 @@ mod tests {
     fn values_that_may_be_shared_are_not_reported() {
         assert_silent(&[
             "fn add(list, x) { list.push(x); }",
-            "const s = shared_map::create(#{ a: [] }); fn f() { let same = global::s; same.a.push(1); }",
-            "fn add(state) { state.a.push(1); } add(shared_map::create(#{ a: [] }));",
+            "const s = cell::create(#{ a: [] }); fn f() { let same = global::s; same.set(1); }",
+            "fn add(state) { state.modify(|| this.a.push(1)); } add(cell::create(#{ a: [] }));",
             "fn clear(store) { store.remove(`a`); } clear(agency::current());",
             "fn add(list, x) { list.push(x); } add(js::value([]), 1);",
             "let all = []; all.push(js::value(#{})); for object in all { object.a = 1; }",

@@ -58,7 +58,7 @@ fn check_call(name: &str, call: Node<'_>, module: &AnalyzedScript<'_>) -> Option
         {
             let message = format!("'{name}' changes only its copy of '{original}'");
             let hint = format!(
-                "let it return '{}' and assign the result; or pass a shared_map::create(#{{ … }})",
+                "let it return '{}' and assign the result; or pass a cell::create(…), and use its modify",
                 parameter.name()
             );
             return Some(

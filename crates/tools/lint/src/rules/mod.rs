@@ -15,6 +15,7 @@ mod impossible_state;
 mod integer_division;
 mod loop_closure;
 mod lost_change;
+mod lost_in_cell;
 mod lost_in_module;
 mod reduce_start;
 mod response_status;
@@ -52,6 +53,8 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
     integer_division::check,
     loop_closure::check,
     lost_change::check,
+    lost_in_cell::changed_copy,
+    lost_in_cell::idle_modify,
     reduce_start::check,
     response_status::check,
     string_subtraction::check,

@@ -14,7 +14,8 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     }
 
     let receiver = call.child(0);
-    if !is_temporary(receiver) {
+    // `lost_in_cell` reports the copy of a cell's value.
+    if !is_temporary(receiver) || receiver.is_copy_from_cell() {
         return None;
     }
     let is_copy = receiver.is_data(0) || (has_literal_default(receiver) && !call.script.uses_js());

@@ -9,7 +9,7 @@ use super::origin::{ITERATING_METHODS, MAX_STEPS};
 use super::{Node, NodeKind, RhaiType, Variable};
 
 /// The namespaces whose functions may return handles, besides the modules of the standard library.
-const NAMESPACES_WITH_HANDLES: &[&str] = &["agency", "cluster", "writer"];
+const NAMESPACES_WITH_HANDLES: &[&str] = &["agency", "cell", "cluster", "writer"];
 
 /// What a value is known to be: one handle, or an array of handles of the same type.
 #[derive(Clone, Copy, PartialEq)]

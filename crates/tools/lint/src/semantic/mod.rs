@@ -7,6 +7,7 @@
 //! value (`types`, `handles`), where it comes from (`origin`), whether it is used (`values`), and what modifies it
 //! (`changes`).
 
+mod cells;
 mod changes;
 mod handles;
 mod lowering;

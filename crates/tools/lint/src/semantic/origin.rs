@@ -47,22 +47,6 @@ impl Node<'_> {
     pub(crate) fn is_plain_copy(self) -> bool {
         self.built_in_call() == Some((Some("js"), "plain")) && self.arguments().len() == 1
     }
-
-    /// If this names a variable or `global::` constant that is declared as a shared map, returns its first members.
-    fn shared_members(self) -> Option<Self> {
-        let variable = match self.kind() {
-            NodeKind::ModuleVariable { module, name } if module == "global" => {
-                let mut variables = self.script.nodes().flat_map(Node::declared);
-                variables.find(|variable| variable.name() == *name && variable.is_top_level())
-            }
-            _ => self.variable(),
-        };
-        let value = variable?.initial_value()?;
-        if value.built_in_call() != Some((Some("shared_map"), "create")) {
-            return None;
-        }
-        value.arguments().next()
-    }
 }
 
 fn is_method_of_agency(call: Node<'_>) -> bool {
@@ -97,9 +81,10 @@ impl OriginSearch {
         match value.kind() {
             // `depth` is at least 1 here: at depth 0, the type of the literal has decided above.
             NodeKind::Array | NodeKind::Map(_) => value.children().all(|part| self.is_plain(part, depth - 1)),
-            NodeKind::Member(key) if let Some(members) = value.child(0).shared_members() => {
-                self.is_plain_member(members, key, depth)
-            }
+            _ if depth == 0 && value.begins_as_container() => true,
+            // Any file may have stored the value. It may well be a handle, but hardly an object of `js` unless this
+            // file works with those.
+            _ if value.reads_cell() => self.allows_handles && !value.script.uses_js(),
             NodeKind::Member(_) | NodeKind::Index => self.is_plain(value.child(0), depth + 1),
             NodeKind::Operator(_) => value.children().all(|operand| self.is_plain(operand, depth)),
             NodeKind::Block | NodeKind::If => value.tails().into_iter().all(|tail| self.is_plain(tail, depth)),
@@ -108,25 +93,6 @@ impl OriginSearch {
                 .is_some_and(|variable| self.holds_plain(variable, depth)),
             _ => self.returns_plain(value, depth),
         }
-    }
-
-    /// Returns whether a member of a shared map begins as a plain value, and the script stores no other in any member
-    /// of that name.
-    fn is_plain_member(&mut self, members: Node<'_>, key: &str, depth: usize) -> bool {
-        let NodeKind::Map(keys) = members.kind() else {
-            return false;
-        };
-        let Some(position) = keys.iter().position(|(known, _)| known == key) else {
-            return false;
-        };
-        let uses = members
-            .script
-            .nodes()
-            .filter(|node| matches!(node.kind(), NodeKind::Member(name) if name == key));
-        self.is_plain(members.child(position), depth)
-            && uses
-                .filter_map(Node::change)
-                .all(|change| self.stores_plain(change, depth))
     }
 
     /// Returns whether the result of a call is plain. A node that is no call is not.
@@ -144,8 +110,7 @@ impl OriginSearch {
             Some((None, "get")) if !self.allows_handles && is_method_of_agency(call) => true,
             // A function that takes a callback may pass on whatever that returns.
             Some((Some(namespace), _)) => {
-                !matches!(namespace, "js" | "shared_map")
-                    && call.arguments().all(|argument| argument.closure().is_none())
+                !matches!(namespace, "cell" | "js") && call.arguments().all(|argument| argument.closure().is_none())
             }
             Some((None, "keys")) if call.method().is_some() => self.is_plain(call.child(0), 0),
             Some((None, "filter" | "values")) if call.method().is_some() => self.is_plain(call.child(0), depth),
