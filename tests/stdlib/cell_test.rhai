@@ -36,7 +36,7 @@ fn test_modify_returns_the_result_and_keeps_the_changes_before_an_error() {
 
 fn test_a_callback_can_change_the_cell_whose_copy_it_visits() {
     let open = cell::create(#{ a: 1, b: 2 });
-    assert::equal(open.get().keys().map(|key| open.modify(|| this.remove(key))), [1, 2]);
+    assert::equal(open.modify(|| this.keys()).map(|key| open.modify(|| this.remove(key))), [1, 2]);
     assert::equal(open.get(), #{});
 }
 
@@ -50,6 +50,7 @@ fn test_mistakes_show_the_right_form() {
     for mistake in [|| global::state.count, || global::state.modify(|value| value)] {
         assert::contains(assert::throws(mistake, "argument.invalid").message, "modify(|| this.push(x))");
     }
+    assert::throws(|| global::state == (), "argument.type");
     assert::throws(|| global::state != #{}, "argument.type");
     assert::throws(|| global::state.modify(|| this.cuont += 1), "script.unknown_key");
 }

@@ -138,6 +138,20 @@ fn a_change_that_is_lost_in_a_module_is_reported_at_the_call() {
 }
 
 #[test]
+fn a_change_of_what_a_module_has_read_from_its_cell_is_reported() {
+    let folder = Folder::new();
+    folder.file(
+        "problems.rhai",
+        "const list = cell::create([]); fn all() { global::list.get() }",
+    );
+    for (method, is_lost) in [("push(1)", true), ("len()", false)] {
+        let code = format!(r#"import "./problems" as problems; problems::all().{method};"#);
+        let result = agencysh_in(&folder, &["eval", &code]);
+        assert_eq!(result.stderr.contains("warning.lost_change"), is_lost, "{result:?}");
+    }
+}
+
+#[test]
 fn a_global_constant_for_a_literal_stays_a_constant() {
     let folder = Folder::new();
     folder.file("helper.js", "exports.seen = () => name;");

@@ -98,9 +98,10 @@ pub(crate) fn refuse_comparisons(module: &mut Module) {
         TypeId::of::<INT>(),
         TypeId::of::<FLOAT>(),
         TypeId::of::<bool>(),
+        TypeId::of::<()>(),
     ];
     for types in data.into_iter().flat_map(|other| [[cell, other], [other, cell]]) {
-        for operator in ["==", "!=", "<", "<=", ">", ">="] {
+        for operator in ["==", "!="] {
             add_function(module, FuncRegistration::new(operator), types, |call, _| {
                 Err(not_comparable().into_engine_error(call.call_position()))
             });
@@ -146,8 +147,8 @@ pub(crate) mod natives {
     ///
     /// `cell.get() -> any`
     ///
-    /// Changing the copy does not change the cell, and gets the warning `lost_change`. To read a part of a large value
-    /// without copying the rest, use `modify`, as in `modify(|| this.len())`.
+    /// Changing the copy does not change the cell. The warning `lost_change` reports that, unless the script goes on to
+    /// read the copy. To read a part of a large value without a copy, use `modify`, as in `modify(|| this.len())`.
     /// Errors: `cell.in_use` inside the cell's own `modify`.
     ///
     /// ```rhai
@@ -190,7 +191,7 @@ pub(crate) mod natives {
     fn modify(ctx: &Call, cell: &mut Cell, change: FnPtr) -> EngineResult<Dynamic> {
         let at_call = |error: NativeError| error.into_engine_error(ctx.call_position());
         if !takes_only_this(ctx, &change) {
-            let message = "modify takes a function without parameters, in which the value is `this`: \
+            let message = "modify takes a Rhai function without parameters, in which the value is `this`: \
                            write modify(|| this.push(x))";
             return Err(at_call(NativeError::bad_parameter(message)));
         }

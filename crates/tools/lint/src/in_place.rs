@@ -44,8 +44,3 @@ pub(crate) fn copying_method(method: &str) -> Option<&'static str> {
     let (_, _, copying) = WITHOUT_RESULT.iter().find(|(name, ..)| *name == method)?;
     *copying
 }
-
-/// Returns whether a method returns a changed copy of its receiver.
-pub(crate) fn is_copying_method(method: &str) -> bool {
-    WITHOUT_RESULT.iter().any(|(.., copying)| *copying == Some(method))
-}

@@ -60,7 +60,7 @@ fn describe_original(variable: Variable<'_>, change: Mutation<'_>) -> Option<(St
             "the argument".to_owned(),
             format!("return '{name}' and assign the result; or change `this` in a method"),
         ),
-        NodeKind::Let if declaration.child(0).is_copy_from_cell() => ("its cell".to_owned(), CELL_HINT.to_owned()),
+        NodeKind::Let if declaration.child(0).comes_from_cell() => ("its cell".to_owned(), CELL_HINT.to_owned()),
         // Assigning to the whole variable is not an attempt to change the original.
         NodeKind::Let if change.depth > 0 => {
             let original = copied_from(declaration.child(0)).or_else(|| stored_in(variable, change))?;

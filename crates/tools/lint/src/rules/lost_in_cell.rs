@@ -1,8 +1,9 @@
 //! `problems.get().push(x)` and `count.modify(|| this + 1);`: changes that do not reach their cell.
 //!
-//! `lost_change` reports a copy that is changed in a variable.
+//! `lost_change` reports the built-in changes of a copy in a variable, and `lost_in_module` the copies from modules.
 
-use super::lost_change::{CELL_HINT, changes_copy};
+use super::lost_change::{CELL_HINT, changes_copy, is_never_read};
+use super::temporary_copy::is_temporary;
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::in_place::changes_receiver;
 use crate::semantic::{Mutation, Node, NodeKind};
@@ -10,18 +11,52 @@ use crate::semantic::{Mutation, Node, NodeKind};
 /// Maximum number of the script's own methods through which a change is traced. The limit also stops recursion.
 const MAX_CALLS: usize = 3;
 
-/// Reports a method that changes the result of `get`, even if its own result is used, as with `queue.get().pop()`.
+/// The functions and methods with which a script computes a new value, and which have no other effect.
+const COMPUTING: &[&str] = &[
+    "abs",
+    "contains",
+    "extract",
+    "filter",
+    "keys",
+    "len",
+    "map",
+    "max",
+    "min",
+    "order",
+    "order_by",
+    "order_desc",
+    "reduce",
+    "replaced",
+    "reversed",
+    "sub_string",
+    "sum",
+    "to_lower",
+    "to_upper",
+    "trimmed",
+    "values",
+];
+
+/// Reports a method that changes a copy of a cell's value, even if its result is used, as with `queue.get().pop()`.
 pub(super) fn changed_copy(call: Node<'_>) -> Option<Diagnostic> {
     let method = call.method()?;
     let receiver = call.child(0);
-    if !receiver.is_copy_from_cell() || !is_changing_call(call, MAX_CALLS) {
-        return None;
-    }
-    if !changes_copy(receiver, Mutation { node: call, depth: 1 }) {
+    let change = Mutation { node: call, depth: 1 };
+    let is_lost = if is_temporary(receiver) {
+        receiver.comes_from_cell()
+    } else {
+        let variable = receiver.root().variable()?;
+        let is_known_to_lost_change = receiver.root().change().is_some();
+        let outlives_entry = call.script.is_entry && variable.is_top_level();
+        variable.initial_value()?.comes_from_cell()
+            && !is_known_to_lost_change
+            && !outlives_entry
+            && is_never_read(variable, change)
+    };
+    if !is_lost || !is_changing_call(call, MAX_CALLS) || !changes_copy(receiver, change) {
         return None;
     }
 
-    let message = format!("'{method}' changes the copy that get() has returned, and not the cell");
+    let message = format!("'{method}' changes a copy of the value in a cell, and not the cell");
     Some(
         call.diagnostic("warning.lost_change", message)
             .with_hint(Hint::new(CELL_HINT)),
@@ -35,13 +70,23 @@ pub(super) fn idle_modify(call: Node<'_>) -> Option<Diagnostic> {
     }
     let function = call.arguments().next()?.closure()?;
     // A function with a parameter is an error when it runs.
-    if function.declared().len() > 0 || uses_of_this(function).any(may_be_changed) {
+    if function.declared().len() > 0 || function.descendants().any(may_have_effect) {
         return None;
     }
 
     let message = "this does not change the cell, since modify does not store the result of its function";
     let hint = Hint::new("change `this`, as in modify(|| this += 1) or modify(|| this = this.filter(…))");
     Some(call.diagnostic("warning.lost_change", message).with_hint(hint))
+}
+
+/// Returns the change that a method makes to the result of a call, as in `problems::all().push(x)`.
+pub(super) fn change_of_result(call: Node<'_>) -> Option<Mutation<'_>> {
+    let node = user_of(call).filter(|user| is_changing_call(*user, MAX_CALLS))?;
+    let members = call.ancestors().take_while(|step| *step != node).count();
+    Some(Mutation {
+        node,
+        depth: members + 1,
+    })
 }
 
 /// The uses of `this` in a function, without those in its closures, which have their own.
@@ -78,35 +123,43 @@ fn is_changing_call(call: Node<'_>, calls_left: usize) -> bool {
     })
 }
 
-/// Returns false only if a use of `this` certainly leaves it as it is.
-fn may_be_changed(this: Node<'_>) -> bool {
-    let Some(user) = user_of(this) else { return false };
-    match user.kind() {
-        // A function may get its first argument by reference.
-        NodeKind::Assignment { .. } | NodeKind::Call { .. } => true,
-        NodeKind::Method(name) => {
-            let only_reads = agencysh_runtime::tree::is_reader(name) || crate::in_place::is_copying_method(name);
-            !only_reads || this.script.may_define(name) || name == "for_each"
+/// Returns false only if a node does nothing but compute a value. A script may also use `modify` to look at one.
+fn may_have_effect(node: Node<'_>) -> bool {
+    match node.kind() {
+        NodeKind::Assignment { .. } | NodeKind::Throw => true,
+        NodeKind::Call { .. } | NodeKind::Method(_) => {
+            !matches!(node.built_in_call(), Some((None, name)) if COMPUTING.contains(&name))
         }
         _ => false,
     }
 }
 
-/// Returns whether the result of a call is not meant to be used. The last statement of a function gives it a value even
-/// with a semicolon, but its author then hardly means that.
+/// Returns whether the result of a call is not meant to be used.
 fn is_unused(call: Node<'_>) -> bool {
     if call.is_used() {
         return false;
     }
 
+    // Without a call in this script, an importer may use the result, but the test runner does not.
+    let is_ignored_by_callers = call.function().is_some_and(|function| match function.kind() {
+        NodeKind::Function { name: Some(name) } if is_called_by_runner(name) => true,
+        _ => function.callers().any(is_statement),
+    });
+    is_statement(call) || is_ignored_by_callers
+}
+
+fn is_called_by_runner(function: &str) -> bool {
+    ["test_", "set_up", "tear_down"]
+        .iter()
+        .any(|prefix| function.starts_with(prefix))
+}
+
+/// The last statement of a function gives it a value even with a semicolon, but its author then hardly means that.
+fn is_statement(call: Node<'_>) -> bool {
     let index = &call.script.source.index;
     let open = index.token_at(call.offset()) + 1;
     let close = (open..index.code.len()).find(|at| index.open_index(*at) == Some(open));
-    let has_semicolon = close.is_some_and(|close| index.token(close + 1) == ";");
-    let is_dropped_by_caller = call
-        .function()
-        .is_some_and(|function| function.callers().any(Node::is_dropped));
-    call.is_dropped() || has_semicolon || is_dropped_by_caller
+    call.is_dropped() || close.is_some_and(|close| index.token(close + 1) == ";")
 }
 
 #[cfg(test)]
@@ -128,8 +181,15 @@ mod tests {
                 "fn f(c) { let count = c.get(); count += 1; }",
                 "fn f(c) { let state = c.get(); state.count = 1; }",
                 "fn f(c) { c.modify(|| this + 1); }",
+                "fn set_up(c) { c.modify(|| max(this, 5)) }",
+                "fn note() { this.push(1); } fn f(c) { let list = c.get(); list.note(); }",
+                "fn state(c) { c.get() } fn f(c) { state(c).keys.push(1); }",
+                "fn f(c) { js::truthy(1); c.get().find(|list| true).push(1); }",
+                "fn f(c) { c.modify(|| { this.n += 1; for job in this.jobs { job.done = true; } }); }",
+                "fn f(c) { c.modify(|| { this.n += 1; let job = this.jobs.find(|job| true); job.done = true; }); }",
+                "fn add(list) { list.push(1); } fn f(c) { c.modify(|| add(this)); }",
                 "fn f(c) { c.modify(|| this.filter(|x| x > 1)); 1 }",
-                "fn f(c) { c.modify(|| []) } f(cell::create(1)); 1",
+                "fn f(c) { c.modify(|| []) } f(cell::create(1));",
             ],
         );
     }
@@ -139,6 +199,7 @@ mod tests {
         assert_silent(&[
             "fn f(c) { c.modify(|| this.list.push(1)); c.modify(|| this = []); c.modify(|| this.set(`a`, 1)); }",
             "fn note() { this.push(1); } fn f(c) { c.modify(|| this.note()); c.modify(|| push(this, 1)); }",
+            "fn f(c) { c.modify(|| assert::equal(this.len(), 1)); c.modify(|| for inner in this { inner.set(1); }); }",
             "fn count(c) { c.modify(|| this.len()) }",
             "fn f(c) { let list = c.get(); list.push(1); c.set(list); }",
             "const c = cell::create(#{ log: () }); c.get().log.append(1); c.get().log.remove(`a`);",

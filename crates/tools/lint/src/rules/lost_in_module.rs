@@ -1,11 +1,12 @@
 //! `checks::inspect(problems)`, where the module's function only changes its copy of the argument.
 //!
 //! `lost_change` cannot report that in the module, because another caller may pass a shared value. So the call is
-//! reported, if its argument is certainly copied.
+//! reported, if its argument is certainly copied. So is `problems::all().push(x)`, if that returns the value of a cell.
 
 use std::collections::BTreeMap;
 
 use super::lost_change::{changes_copy, is_never_read};
+use super::lost_in_cell::change_of_result;
 use crate::Linter;
 use crate::diagnostic::{Diagnostic, Hint, IndexedSource};
 use crate::semantic::{AnalyzedScript, Node, NodeKind};
@@ -17,7 +18,7 @@ pub(super) fn check(script: &AnalyzedScript<'_>, linter: &Linter<'_>) -> Vec<Dia
             module: Some(alias),
             name,
         } = call.kind()
-            && call.arguments().any(|argument| argument.holder().is_some())
+            && (call.arguments().any(|argument| argument.holder().is_some()) || change_of_result(call).is_some())
             && let Some(path) = script.source.index.import_path(alias)
         {
             calls.entry(path).or_default().push((name, call));
@@ -48,6 +49,16 @@ pub(super) fn check(script: &AnalyzedScript<'_>, linter: &Linter<'_>) -> Vec<Dia
 fn check_call(name: &str, call: Node<'_>, module: &AnalyzedScript<'_>) -> Option<Diagnostic> {
     let mut overloads = module.functions_named(name);
     let function = overloads.find(|function| function.declared().len() == call.arguments().len())?;
+
+    if let Some(change) = change_of_result(call)
+        && function
+            .result_from_cell()
+            .is_some_and(|result| changes_copy(result, change))
+    {
+        let message = format!("'{name}' returns a copy of the value in a cell, so this change is lost");
+        let hint = Hint::new("give the module a function that changes its cell with modify");
+        return Some(change.node.diagnostic("warning.lost_change", message).with_hint(hint));
+    }
 
     for (parameter, argument) in function.declared().zip(call.arguments()) {
         let is_replaced = parameter.changes().any(|change| change.depth == 0);

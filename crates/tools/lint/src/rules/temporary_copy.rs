@@ -15,7 +15,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
 
     let receiver = call.child(0);
     // `lost_in_cell` reports the copy of a cell's value.
-    if !is_temporary(receiver) || receiver.is_copy_from_cell() {
+    if !is_temporary(receiver) || receiver.comes_from_cell() {
         return None;
     }
     let is_copy = receiver.is_data(0) || (has_literal_default(receiver) && !call.script.uses_js());
@@ -40,7 +40,7 @@ fn only_changes_receiver(call: Node<'_>, method: &str) -> bool {
 }
 
 /// Returns whether a value is a computed result or a part of one, such as `f().list`, rather than part of a variable.
-fn is_temporary(value: Node<'_>) -> bool {
+pub(super) fn is_temporary(value: Node<'_>) -> bool {
     match value.kind() {
         NodeKind::Member(_) | NodeKind::Index => is_temporary(value.child(0)),
         // `list.sort().reverse()` is reported by `unit_result`.

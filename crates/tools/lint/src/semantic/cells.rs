@@ -6,17 +6,72 @@
 use super::{Node, NodeKind};
 
 impl Node<'_> {
-    /// Returns whether this is a call of a cell's `get`.
-    pub(crate) fn reads_cell(self) -> bool {
-        self.calls_cell("get", 0)
+    /// Returns whether this is the value of a cell: the result of `get`, or `this` in `modify`.
+    pub(super) fn is_cell_value(self) -> bool {
+        self.cell_of_value().is_some()
     }
 
-    /// Returns whether this is the result of a cell's `get`, or a part of it.
-    pub(crate) fn is_copy_from_cell(self) -> bool {
-        match self.kind() {
-            NodeKind::Member(_) | NodeKind::Index => self.child(0).is_copy_from_cell(),
-            _ => self.reads_cell(),
+    fn cell_of_value(self) -> Option<Self> {
+        if self.calls_cell("get", 0) {
+            return Some(self.child(0));
         }
+        if *self.kind() != NodeKind::This {
+            return None;
+        }
+        let call = self.function()?.parent()?;
+        if call.calls_cell("modify", 1) {
+            Some(call.child(0))
+        } else {
+            None
+        }
+    }
+
+    /// Returns whether this is the value of a cell or a part of it, possibly passed on by a function of the script.
+    pub(crate) fn comes_from_cell(self) -> bool {
+        let whole = self.whole();
+        match (whole.kind(), whole.callee()) {
+            (NodeKind::Call { .. }, Some(function)) => function.result_from_cell().is_some(),
+            _ => whole.is_cell_value(),
+        }
+    }
+
+    /// Returns the result of a function that returns the value of a cell or a part of it, and nothing else.
+    pub(crate) fn result_from_cell(self) -> Option<Self> {
+        match self.results()[..] {
+            [result] if result.whole().is_cell_value() => Some(result),
+            _ => None,
+        }
+    }
+
+    /// Returns the value of which this selects a part: the `a` of `a.list.find(…)`.
+    fn whole(self) -> Self {
+        match self.kind() {
+            NodeKind::Member(_) | NodeKind::Index => self.child(0).whole(),
+            NodeKind::Method(name) if (name == "find" || name == "get") && self.arguments().len() == 1 => {
+                self.child(0).whole()
+            }
+            _ => self,
+        }
+    }
+
+    /// Returns whether the script uses `js`, and stores the result of a function that may return one of its objects.
+    pub(super) fn may_have_js_in_cells(self) -> bool {
+        let mut stores = self
+            .script
+            .nodes()
+            .filter(|call| call.is_cell_creation() || call.calls_cell("set", 1) || call.calls_cell("modify", 1));
+        let may_return_object = |node: Self| match node.kind() {
+            NodeKind::Call {
+                module: Some(module), ..
+            } => module == "js",
+            NodeKind::Call { module: None, .. } => node.callee().is_some(),
+            _ => false,
+        };
+        self.script.uses_js() && stores.any(|call| call.descendants().any(may_return_object))
+    }
+
+    fn is_cell_creation(self) -> bool {
+        self.built_in_call() == Some((Some("cell"), "create"))
     }
 
     /// Returns whether this calls a method of a cell with so many arguments.
@@ -36,8 +91,8 @@ impl Node<'_> {
 
     /// For `state.get().list`, returns the `[]` in `cell::create(#{ list: [] })`.
     fn first_value_in_cell(self) -> Option<Self> {
-        if self.reads_cell() {
-            return self.child(0).created_with();
+        if let Some(cell) = self.cell_of_value() {
+            return cell.created_with();
         }
 
         let NodeKind::Member(key) = self.kind() else {
@@ -58,7 +113,7 @@ impl Node<'_> {
             _ => self.variable(),
         };
         let value = variable?.initial_value()?;
-        if value.built_in_call() != Some((Some("cell"), "create")) {
+        if !value.is_cell_creation() {
             return None;
         }
         value.arguments().next()

@@ -82,9 +82,8 @@ impl OriginSearch {
             // `depth` is at least 1 here: at depth 0, the type of the literal has decided above.
             NodeKind::Array | NodeKind::Map(_) => value.children().all(|part| self.is_plain(part, depth - 1)),
             _ if depth == 0 && value.begins_as_container() => true,
-            // Any file may have stored the value. It may well be a handle, but hardly an object of `js` unless this
-            // file works with those.
-            _ if value.reads_cell() => self.allows_handles && !value.script.uses_js(),
+            // Any file may have stored the value. It may well be a handle, but an object of `js` needs no cell.
+            _ if value.is_cell_value() => self.allows_handles && !value.may_have_js_in_cells(),
             NodeKind::Member(_) | NodeKind::Index => self.is_plain(value.child(0), depth + 1),
             NodeKind::Operator(_) => value.children().all(|operand| self.is_plain(operand, depth)),
             NodeKind::Block | NodeKind::If => value.tails().into_iter().all(|tail| self.is_plain(tail, depth)),
