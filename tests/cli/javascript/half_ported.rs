@@ -161,3 +161,20 @@ fn a_global_constant_for_a_literal_stays_a_constant() {
     assert!(ported.contains("const name"), "{ported}");
     assert_prints(&agencysh_in(&folder, &["run", "main.rhai"]), "x x\n");
 }
+
+#[test]
+fn an_unknown_member_of_a_rhai_value_does_not_overflow_the_stack() {
+    let folder = Folder::new();
+    folder.file(
+        "values.rhai",
+        "fn state() { cell::create([]) } fn now() { timestamp() }",
+    );
+    folder.file(
+        "main.js",
+        "const values = require('./values'); print(values.now().size); values.state().size;",
+    );
+
+    let result = agencysh_in(&folder, &["run", "main.js"]);
+    assert_eq!(result.stdout, "undefined\n");
+    assert_exit(&result, 1, "a cell has no property 'size'");
+}

@@ -302,9 +302,14 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
 fn member_of_rhai_type(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
     use rhai::EvalAltResult::{ErrorDotExpr, ErrorFunctionNotFound, ErrorIndexingType};
 
+    // The getters of a JavaScript file take any value and lead here, so they must not be found again.
+    let mut global = ctx.global_runtime_state().clone();
+    global.lib.clear();
+    let outside = Call::from((ctx.engine(), ctx.fn_name(), None, &global, ctx.call_position()));
+
     // `call` returns `None` if the type has no such function.
     let is_method_call = true;
-    let call = |name: &str, args: &mut [&mut Dynamic]| match ctx.call_native_fn_raw(name, is_method_call, args) {
+    let call = |name: &str, args: &mut [&mut Dynamic]| match outside.call_native_fn_raw(name, is_method_call, args) {
         Err(error)
             if matches!(
                 *error,
