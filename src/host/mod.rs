@@ -43,6 +43,7 @@ mod settings;
 mod target;
 pub mod target_choice;
 mod target_settings;
+pub(crate) mod test_files;
 #[cfg(feature = "testing")]
 pub(crate) mod testing;
 mod variables;

@@ -137,6 +137,9 @@ impl Host {
     /// The file cannot be read or translated, or the script fails. It also fails if it calls `exit` with a code other
     /// than 0 (`script.exit`), or if it ends without `exit` after a jsunity suite has failed (`test.suite_failed`).
     pub fn run(&self, script: Script) -> Result<ScriptOutcome, HostError> {
+        if script.kind == ScriptKind::File {
+            self.refuse_test_file(&script.name)?;
+        }
         self.run_pausing(script, || ())
     }
 
@@ -144,6 +147,7 @@ impl Host {
     ///
     /// # Errors
     /// As [`Self::run`].
+    /// A test file fails with `run.test_file`, because its tests would not run.
     pub fn run_file(&self, path: impl AsRef<Path>) -> Result<ScriptOutcome, HostError> {
         self.run(Script::file(path.as_ref()))
     }
@@ -169,12 +173,15 @@ impl Host {
         permitted.map_err(ScriptError::from)?;
 
         // A missing file has the same error in both languages.
-        let is_named = self.builder.javascript_files.iter().any(|file| file == path);
-        if (is_named || is_javascript(path)) && path.exists() {
+        if self.reads_as_javascript(path) && path.exists() {
             let translated = translate_script(&self.interpreter.resolver, path);
             return Ok(translated.map_err(ScriptError::from)?);
         }
         Ok(read_script(path)?)
+    }
+
+    pub(super) fn reads_as_javascript(&self, path: &Path) -> bool {
+        is_javascript(path) || self.builder.javascript_files.iter().any(|file| file == path)
     }
 
     /// Runs code without any check or warning. Errors call it `<eval>`.

@@ -170,6 +170,25 @@ fn hosts_in_one_process_are_isolated() {
 }
 
 #[test]
+fn a_test_file_is_refused_as_a_script() {
+    let folder = tempfile::tempdir().unwrap();
+    let host = Host::builder().build().unwrap();
+    for (name, text, kind) in [
+        ("a_test.rhai", "fn test_a() {} print(1);", Some("run.test_file")),
+        ("checks.rhai", "fn test_a() {}", Some("run.test_file")),
+        ("task.rhai", "fn test_connection() {} print(1);", None),
+    ] {
+        let file = folder.path().join(name);
+        std::fs::write(&file, text).unwrap();
+        assert_eq!(
+            host.run_file(file).as_ref().err().map(|error| error.kind()),
+            kind,
+            "{name}"
+        );
+    }
+}
+
+#[test]
 fn a_changed_module_file_is_reloaded() {
     let folder = tempfile::tempdir().unwrap();
     let module = folder.path().join("m.rhai");

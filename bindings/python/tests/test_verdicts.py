@@ -20,7 +20,10 @@ def test_every_failure_is_an_error_everywhere(row, tmp_path):
     tests.write_text(f"fn test_a() {{ {code} }}")
 
     with agencysh.Shell() as shell:
-        shell.run(tests)
+        with pytest.raises(agencysh.AgencyshError, match="is a test file"):
+            shell.run(tests)
+
+        shell.eval(tests.read_text())
         for run in [
             lambda: shell.call("test_a"),
             lambda: asyncio.run(shell.call_async("test_a")),

@@ -14,9 +14,6 @@ use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::{open_source, source_error};
-use agencysh_runtime::script::read_script_bytes;
-use agencysh_syntax::index::ScriptIndex;
-use agencysh_syntax::test_file::{has_test_name, may_define_tests};
 use agencysh_testing::{ClusterRequirements, is_ported_suite};
 
 use super::watch::FileWatch;
@@ -28,6 +25,7 @@ use crate::cli::repl::show::print_handles;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt};
 use crate::host::project::ProjectSettings;
 use crate::host::target_choice::{RunKind, Servers};
+use crate::host::test_files::TEST_FILE_KIND;
 use crate::host::testing::LaunchOverrides;
 use crate::host::{
     Host, HostBuilder, HostError, ReplSession, RunResult, Script, ScriptKind, ScriptOutcome, Target, read_script_from,
@@ -40,9 +38,6 @@ pub(crate) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
     if file == Path::new("-") {
         return run_stdin(options, arguments);
     }
-    if is_test_file(options, file) {
-        return Ok(reject_test_file(options, file));
-    }
 
     let host = options::build(file_builder(options, file)?.leak_data())?;
     let result = read_and_run(
@@ -53,12 +48,11 @@ pub(crate) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
     );
     drop(host);
 
-    if let Err(error) = &result
-        && error.is_missing_script()
-    {
-        return Ok(report_missing_script(options, file, error));
-    }
-    Ok(report_result(options, &result, |_| ExitCode::OK))
+    Ok(match &result {
+        Err(error) if error.is_missing_script() => report_missing_script(options, file, error),
+        Err(error) if error.kind() == TEST_FILE_KIND => reject_test_file(options, file, error),
+        _ => report_result(options, &result, |_| ExitCode::OK),
+    })
 }
 
 /// Reports that a script does not exist, and suggests a command with a similar name.
@@ -76,36 +70,13 @@ fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError
     ExitCode::of_error(error)
 }
 
-/// Returns whether a file is meant for `agencysh test`. `run` would succeed without running any of its tests.
-fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
-    // A pipe can be read only once.
-    if !file.is_file() || options.is_javascript(file) {
-        return false;
-    }
-    let Ok(bytes) = read_script_bytes(file) else {
-        return false;
-    };
-    // Indexing a long script takes time, and no deadline applies yet.
-    let text = String::from_utf8_lossy(&bytes);
-    if !may_define_tests(&text) {
-        return false;
-    }
-    let index = ScriptIndex::new(text.into_owned());
-
-    // A ported suite runs its tests itself, as in arangosh. But `jsunity::run` omits a function that was added later.
-    if is_ported_suite(file) {
-        return index.has_test_functions() && !index.runs_own_tests();
-    }
-    // A file with another name is an ordinary script, unless it has no top-level call.
-    index.defines_tests() && (has_test_name(file) || !index.has_top_level_call())
-}
-
-fn reject_test_file(options: &GlobalOptions, file: &Path) -> ExitCode {
+fn reject_test_file(options: &GlobalOptions, file: &Path, error: &HostError) -> ExitCode {
     let name = file.to_string_lossy();
     let command = shlex::try_join(["agencysh", "test", &name]).unwrap_or_default();
 
-    let message = format!("'{name}' is a test file, and `run` does not run its tests");
-    options.reporter().message(&message, Some(&format!("use `{command}`")));
+    options
+        .reporter()
+        .message(error.message(), Some(&format!("use `{command}`")));
     ExitCode::USAGE
 }
 
@@ -184,9 +155,6 @@ pub(crate) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         let problem = format!("'{}' is not a regular file", file.display());
         return Err(UsageError::option("--watch", problem));
     }
-    if is_test_file(options, file) {
-        return Ok(reject_test_file(options, file));
-    }
 
     run_on_changes(options, file, arguments)
 }
@@ -218,6 +186,11 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
 
         let script = read_file(&host, file).map(|text| Script::of_kind(ScriptKind::File, file, &text));
         let result = script.and_then(|script| host.run(script.arguments(arguments)));
+        if let Err(error) = &result
+            && error.kind() == TEST_FILE_KIND
+        {
+            return Ok(reject_test_file(options, file, error));
+        }
         after_run(options, &host, &result);
         // A failure does not end the watch, so the exit code is not needed.
         report_result(options, &result, |_| ExitCode::OK);

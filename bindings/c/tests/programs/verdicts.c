@@ -8,9 +8,13 @@ int main(int count, char **arguments) {
     const char *kind = row[0], *code = row[1], *script = row[2], *tests = row[3];
     agencysh_error *error;
     agencysh_host *host = agencysh_host_new(NULL, &error);
-    CHECK_VALUE(agencysh_run_file(host, tests, NULL, &error), "null", error);
+    char *value = agencysh_run_file(host, tests, NULL, &error);
+    CHECK_ERROR(value == NULL, "run.test_file", error);
 
-    char *value = agencysh_call(host, "test_a", NULL, &error);
+    char function[4096];
+    snprintf(function, sizeof function, "fn test_a() { %s }", code);
+    CHECK_VALUE(agencysh_eval(host, function, &error), "null", error);
+    value = agencysh_call(host, "test_a", NULL, &error);
     CHECK_ERROR(value == NULL, kind, error);
     value = agencysh_eval(host, code, &error);
     CHECK_ERROR(value == NULL, kind, error);
