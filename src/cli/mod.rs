@@ -84,6 +84,12 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
+    /// Start the REPL, as `agencysh` alone does
+    ///
+    /// Without a terminal, it runs the standard input as a script.
+    #[command(after_help = examples(&["repl", "repl --endpoint http://127.0.0.1:8531"]))]
+    #[command(add = shared_options::REPL)]
+    Repl,
     /// Run code and print its value; `-e CODE` for short
     ///
     /// The exit code is 1 for false and errors, 0 for all other values.
@@ -431,8 +437,7 @@ fn pin_scripts(options: &GlobalOptions, steps: &[ScriptAction]) {
     }
 }
 
-/// Runs a command. Without one, starts the REPL on a terminal, and otherwise runs stdin as a script: as JavaScript if
-/// the command line was written for arangosh.
+/// Runs a command, which is `repl` by default.
 fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     let Cli { options, repl } = cli;
     let options = match command.as_ref().and_then(paused_failures) {
@@ -440,18 +445,26 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         None => options.into(),
     };
 
-    let result = match command {
-        Some(command) => run_command(&options, name, command),
-        None if output::is_interactive() => repl::run(&options, &repl),
-        None if options.profile.is_arangosh() => repl::run_piped(&options, &repl),
-        None if options.connection.arangosh.decisive_option().is_some() => run::run_javascript_from_stdin(&options),
-        None => run::run_stdin(&options, &[]),
-    };
+    let result = run_command(&options, &repl, name, command.unwrap_or(Command::Repl));
     code_or_report(&options, result)
 }
 
+/// Starts the REPL on a terminal, and otherwise runs stdin as a script: as JavaScript if the command line was written
+/// for arangosh.
+fn run_input(options: &GlobalOptions, args: &repl::ReplArgs) -> CommandResult {
+    if output::is_interactive() {
+        repl::run(options, args)
+    } else if options.profile.is_arangosh() {
+        repl::run_piped(options, args)
+    } else if options.connection.arangosh.decisive_option().is_some() {
+        run::run_javascript_from_stdin(options)
+    } else {
+        run::run_stdin(options, &[])
+    }
+}
+
 /// Calls the implementation of a command. `name` is its name on the command line.
-fn run_command(options: &GlobalOptions, name: &str, command: Command) -> CommandResult {
+fn run_command(options: &GlobalOptions, repl: &repl::ReplArgs, name: &str, command: Command) -> CommandResult {
     match command {
         Command::Run {
             watch: true,
@@ -473,6 +486,7 @@ fn run_command(options: &GlobalOptions, name: &str, command: Command) -> Command
             };
             run::eval(options, &source, &code, &arguments, of_outcome)
         }
+        Command::Repl => run_input(options, repl),
         Command::Test(test) => test::run(options, &test),
         Command::Check { paths } => check::run(options, &paths),
         Command::Fmt(fmt) => Ok(fmt::run(options, &fmt)),

@@ -152,6 +152,17 @@ pub(crate) const RUN: SharedOptions = SharedOptions::new(
     ],
     &[CLIENT, HOST, RESTRICTIONS, SCRIPTS, &[LOG_OUTPUT, FORMAT]],
 );
+pub(crate) const REPL: SharedOptions = SharedOptions::new(
+    &[
+        RUNNING_SERVERS,
+        SECRET,
+        USER,
+        OWN_SERVERS,
+        MODULES,
+        &["no-init", "no-history", "prompt"],
+    ],
+    RUN.rare,
+);
 pub(crate) const EVAL: SharedOptions = SharedOptions::new(
     &[
         RUNNING_SERVERS,

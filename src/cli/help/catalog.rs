@@ -12,7 +12,7 @@ pub(super) const COMMAND_GROUPS: &[CommandGroup] = &[
     CommandGroup {
         heading: "Scripts",
         has_summaries: true,
-        commands: &["run", "eval", "test", "check", "fmt", "port", "doc", "init", "lsp"],
+        commands: &["run", "repl", "eval", "test", "check", "fmt", "port", "doc", "init"],
     },
     CommandGroup {
         heading: "Inspect",
@@ -49,7 +49,7 @@ pub(super) const COMMAND_GROUPS: &[CommandGroup] = &[
     CommandGroup {
         heading: "For shells and editors",
         has_summaries: false,
-        commands: &["completions", "man", "definitions"],
+        commands: &["completions", "man", "definitions", "lsp"],
     },
 ];
 

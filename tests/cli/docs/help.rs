@@ -47,7 +47,7 @@ fn the_overview_has_a_line_for_each_command_in_its_group() {
     assert_eq!(help(&["-h"]), overview);
     assert_eq!(help(&["help"]), overview);
     for (heading, commands) in [
-        ("Scripts", "run eval test check fmt port doc init lsp"),
+        ("Scripts", "run repl eval test check fmt port doc init"),
         (
             "Inspect",
             "status doctor servers shards jobs events size can-restart ui dump replay",

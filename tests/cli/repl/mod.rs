@@ -153,6 +153,13 @@ fn the_exit_status_is_that_of_the_last_command() {
 }
 
 #[test]
+fn the_command_repl_starts_it_with_the_options_on_either_side() {
+    let mut repl = Repl::start_with(&["--simulated=1", "repl", "--prompt=own> "]);
+    assert!(repl.run("cluster.backend").contains("simulated"));
+    repl.expect("own> ");
+}
+
+#[test]
 fn the_history_file_can_be_switched_off() {
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.args(["--endpoint", "none", "--console.history", "false"]);
