@@ -2,6 +2,9 @@
 //!
 //! `lost_change` reports the built-in changes of a copy in a variable, and `lost_in_module` the copies from modules.
 
+use agencysh_natives::test::TEST_HOOKS;
+use agencysh_syntax::test_file::TEST_PREFIX;
+
 use super::lost_change::{CELL_HINT, changes_copy, is_never_read};
 use super::temporary_copy::is_temporary;
 use crate::diagnostic::{Diagnostic, Hint};
@@ -149,9 +152,7 @@ fn is_unused(call: Node<'_>) -> bool {
 }
 
 fn is_called_by_runner(function: &str) -> bool {
-    ["test_", "set_up", "tear_down"]
-        .iter()
-        .any(|prefix| function.starts_with(prefix))
+    function.starts_with(TEST_PREFIX) || TEST_HOOKS.contains(&function)
 }
 
 /// The last statement of a function gives it a value even with a semicolon, but its author then hardly means that.
@@ -200,6 +201,7 @@ mod tests {
             "fn f(c) { c.modify(|| this.list.push(1)); c.modify(|| this = []); c.modify(|| this.set(`a`, 1)); }",
             "fn note() { this.push(1); } fn f(c) { c.modify(|| this.note()); c.modify(|| push(this, 1)); }",
             "fn f(c) { c.modify(|| assert::equal(this.len(), 1)); c.modify(|| for inner in this { inner.set(1); }); }",
+            "fn set_up_count(c) { c.modify(|| this.len()) }",
             "fn count(c) { c.modify(|| this.len()) }",
             "fn f(c) { let list = c.get(); list.push(1); c.set(list); }",
             "const c = cell::create(#{ log: () }); c.get().log.append(1); c.get().log.remove(`a`);",
