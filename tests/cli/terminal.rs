@@ -37,12 +37,15 @@ impl Terminal {
         command
             .stdin(pty.slave.try_clone().unwrap())
             .stdout(pty.slave.try_clone().unwrap())
-            .stderr(pty.slave);
+            .stderr(pty.slave.try_clone().unwrap());
+        let input = File::from(pty.master.try_clone().unwrap());
+        // Unlike their copies, the originals would be inherited by the programs that other tests start.
+        drop(pty);
+
         let child = Background(command.spawn().unwrap());
         // The command holds the slave side, which has to close for the output to end.
         drop(command);
 
-        let input = File::from(pty.master);
         let reader = input.try_clone().unwrap();
         let (sender, output) = channel();
         std::thread::spawn(move || forward_output(reader, &sender));
