@@ -1,7 +1,6 @@
 //! Connects the translator to a host.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use agencysh_natives::js::loader::lookup::Lookup;
 use agencysh_natives::js::loader::translation::{Form, TranslatedScript};
@@ -15,8 +14,6 @@ use super::{ErrorName, Host, HostError, ScriptError};
 /// The translation of an input of a session.
 pub(crate) struct TranslatedEntry {
     pub(crate) script: TranslatedScript,
-    /// The script as `port` would write it.
-    pub(crate) readable_text: String,
     /// The names that are not declared anywhere, not even in JavaScript.
     pub(crate) undeclared_names: Vec<String>,
 }
@@ -39,7 +36,7 @@ pub(super) fn translate(
 }
 
 impl Host {
-    /// Translates the next input of a session.
+    /// Translates the next input of a session as `port` would write it.
     ///
     /// # Errors
     /// It is not valid JavaScript.
@@ -74,12 +71,7 @@ impl Host {
         if !entry.script.findings.is_empty() {
             return None;
         }
-        Some(entry.readable_text)
-    }
-
-    /// Makes the errors of the input `name` show the JavaScript of `script`.
-    pub(crate) fn add_translation(&self, name: &str, script: TranslatedScript) {
-        self.interpreter.sources.add_translation(name, Arc::new(script));
+        Some(entry.script.text)
     }
 
     /// Where the translator finds the modules of this host's scripts.
@@ -125,7 +117,6 @@ fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Resul
     }
     Ok(TranslatedEntry {
         script,
-        readable_text: translation.readable_text.unwrap_or_default(),
         undeclared_names: translation.undeclared_names,
     })
 }

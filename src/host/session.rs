@@ -9,15 +9,14 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_lint::Linter;
+use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::js::loader::globals;
 use agencysh_natives::target::TargetSettings;
-use agencysh_natives::{NativeError, to_plain};
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
-use agencysh_runtime::printing::compact;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -92,20 +91,6 @@ struct ParsedInput {
 
 /// The linter is told that a variable has plain data only if that can be seen in so many values.
 const MAX_INSPECTED_VALUES: usize = 100_000;
-
-/// A variable with an array or a map, as it was before an entry in JavaScript.
-pub(crate) struct SavedVariable {
-    name: String,
-    is_constant: bool,
-    value: Dynamic,
-    /// The [`content_of`] the value after its conversion.
-    content: String,
-}
-
-/// A text that changes with the content of an object. The plain form lacks functions, and the printed one secrets.
-fn content_of(object: &Dynamic) -> String {
-    format!("{:?} {}", to_plain(object), compact(object))
-}
 
 /// A REPL session.
 pub(crate) struct ReplSession {
@@ -283,7 +268,7 @@ impl ReplSession {
 
     /// Reports the warnings about an input in Rhai, and about the files that it imports.
     fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
-        if self.uses_javascript || self.host.interpreter.sources.is_translated(name) {
+        if self.uses_javascript {
             return Ok(());
         }
         self.host.start_run(None, self.host.timeout);
@@ -323,43 +308,6 @@ impl ReplSession {
             code += &format!("let {word} = {similar}; ");
         }
         code
-    }
-
-    /// Saves the arrays and maps that an entry in JavaScript mentions, since it converts them to shared objects.
-    pub(crate) fn save_data(&mut self, text: &str) -> Vec<SavedVariable> {
-        let names = self.names();
-        let used: BTreeSet<&String> = names.rhai_data.iter().filter(|name| text.contains(*name)).collect();
-        let mut saved = Vec::new();
-        for name in used {
-            if let (Some(value), Ok(converted)) = (self.variable(name), self.eval_aside(&format!("js::value({name})")))
-            {
-                saved.push(SavedVariable {
-                    name: name.clone(),
-                    is_constant: names.constants.contains(name),
-                    value,
-                    content: content_of(&converted.value),
-                });
-            }
-        }
-        saved
-    }
-
-    /// Undoes the conversion of a variable that JavaScript has not changed. Returns the code that does so in a script.
-    pub(crate) fn restore_data(&self, saved: SavedVariable) -> Option<String> {
-        let SavedVariable { name, value, .. } = saved;
-        let now = self.variable(&name)?;
-        if !now.is_variant() || content_of(&now) != saved.content {
-            return None;
-        }
-
-        let mut scope = lock(&self.scope);
-        if saved.is_constant {
-            scope.push_constant_dynamic(&name, value);
-            return Some(format!("const {name} = js::plain({name});"));
-        }
-        // This also reaches the closures that have captured the variable.
-        *scope.get_mut(&name)?.write_lock::<Dynamic>()? = value;
-        Some(format!("{name} = js::plain({name});"))
     }
 
     /// Runs code on behalf of the shell. It does not count as an input, and `_` keeps its value.
@@ -481,9 +429,18 @@ impl ReplSession {
         if self.uses_javascript && name != LAST_VALUE_VARIABLE {
             return globals::assigned(&self.host.context).remove(name);
         }
+        self.rhai_variable(name)
+    }
 
+    /// Value of a variable at the Rhai prompt, whatever the language of the session is.
+    pub(crate) fn rhai_variable(&self, name: &str) -> Option<Dynamic> {
         let name = if name == "_" { LAST_VALUE_VARIABLE } else { name };
         lock(&self.scope).get(name).map(Dynamic::flatten_clone)
+    }
+
+    /// Returns whether a name is a constant at the Rhai prompt.
+    pub(crate) fn is_constant(&self, name: &str) -> bool {
+        lock(&self.scope).is_constant(name) == Some(true)
     }
 
     /// Functions defined in the session or in imported modules.
@@ -519,14 +476,10 @@ impl ReplSession {
             .map(|(alias, module)| (alias.as_str(), module.path.as_str()))
     }
 
-    /// The names that are visible to JavaScript that continues this session.
+    /// The names that the translation of an entry can use.
     pub(crate) fn names(&self) -> agencysh_port::SessionNames {
         let scope = lock(&self.scope);
-        let names_where = |test: fn(&Dynamic) -> bool| -> Vec<String> {
-            let names = scope.iter_raw().map(|(name, ..)| name.to_owned());
-            names.filter(|name| scope.get(name).is_some_and(test)).collect()
-        };
-        let mut variables = names_where(|_| true);
+        let mut variables: Vec<String> = scope.iter_raw().map(|(name, ..)| name.to_owned()).collect();
         variables.extend(Self::predefined_variables().map(|variable| variable.name.to_owned()));
 
         // A translation may import one of arangosh's modules again, under the same alias.
@@ -543,8 +496,6 @@ impl ReplSession {
         agencysh_port::SessionNames {
             variables,
             globals: globals::assigned(&self.host.context).into_keys().collect(),
-            constants: names_where(Dynamic::is_read_only),
-            rhai_data: names_where(|value| value.is_array() || value.is_map()),
             functions: self
                 .functions
                 .iter_functions()

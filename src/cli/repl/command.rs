@@ -36,7 +36,7 @@ impl ReplAction {
     fn of_name(name: &str) -> Option<Self> {
         match name {
             "clear" => Some(Self::Clear),
-            "exit" | "quit" => Some(Self::Exit),
+            "exit" | "quit" | "quit()" => Some(Self::Exit),
             "help" => Some(Self::Help),
             _ if name.starts_with(':') => Some(find_spec(name).map_or(Self::Other, |spec| spec.action)),
             _ => None,

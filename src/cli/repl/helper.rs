@@ -29,6 +29,11 @@ pub(super) struct LineHelper {
     indentation: Indentation,
     /// Set once the line has been entered, so that matching brackets are no longer highlighted.
     is_entered: Cell<bool>,
+    /// The input that is suggested while the line is empty.
+    ///
+    /// It is a hint, and not the initial text of the line, because lines that were typed ahead would be appended to
+    /// that text and submit it. The editor buffers such lines where they cannot be seen.
+    pub(super) suggestion: Option<String>,
 }
 
 impl LineHelper {
@@ -39,6 +44,7 @@ impl LineHelper {
             files: FilenameCompleter::new(),
             indentation,
             is_entered: Cell::new(false),
+            suggestion: None,
         }
     }
 
@@ -142,27 +148,49 @@ fn shell_word(name: &str) -> String {
     word
 }
 
-/// A hint that is only displayed and cannot be accepted as input.
-pub(super) struct SignatureHint(String);
+/// The text that is shown after the cursor.
+pub(super) struct LineHint {
+    text: String,
+    /// What the right arrow key inserts, if anything.
+    input: Option<String>,
+}
 
-impl Hint for SignatureHint {
+impl LineHint {
+    /// Shows only the first line of the input, since all of it may not fit on the screen.
+    fn suggesting(input: &str) -> Self {
+        let start = match input.split_once('\n') {
+            Some((first_line, _)) => format!("{first_line} …"),
+            None => input.to_owned(),
+        };
+        Self {
+            text: format!("{}   (press → to insert)", escape_control_characters(&start)),
+            input: Some(input.to_owned()),
+        }
+    }
+}
+
+impl Hint for LineHint {
     fn display(&self) -> &str {
-        &self.0
+        &self.text
     }
 
     fn completion(&self) -> Option<&str> {
-        None
+        self.input.as_deref()
     }
 }
 
 impl Hinter for LineHelper {
-    type Hint = SignatureHint;
+    type Hint = LineHint;
 
-    fn hint(&self, line: &str, position: usize, _: &Context<'_>) -> Option<SignatureHint> {
+    fn hint(&self, line: &str, position: usize, _: &Context<'_>) -> Option<LineHint> {
+        if line.is_empty() {
+            return self.suggestion.as_deref().map(LineHint::suggesting);
+        }
         if position < line.len() {
             return None;
         }
-        completion::signature_hint(line, &self.session.borrow()).map(SignatureHint)
+        let text = completion::signature_hint(line, &self.session.borrow())?;
+        Some(LineHint { text, input: None })
     }
 }
 

@@ -1,7 +1,6 @@
-//! Decides whether an entry is Rhai or JavaScript, and whether it is complete.
+//! Recognizes JavaScript at the Rhai prompt, and decides whether an entry is complete.
 //!
-//! A session has one language at a time. In a session in Rhai, `7 / 2` is 3, and an entry is JavaScript only if it
-//! cannot be meant as Rhai.
+//! An entry runs only in the language of the session. One that cannot be meant as Rhai is refused with advice.
 
 use rhai::ParseErrorType;
 
@@ -42,12 +41,8 @@ enum Objection {
     ObjectLiteral,
 }
 
-/// Returns the language in which an entry is meant.
+/// Returns the language in which an entry at the Rhai prompt seems to be written.
 pub(super) fn language_of(session: &ReplSession, text: &str) -> EntryLanguage {
-    if session.uses_javascript {
-        return EntryLanguage::JavaScript;
-    }
-
     let Some(objection) = objection(session, text) else {
         return EntryLanguage::Rhai;
     };
@@ -120,19 +115,12 @@ fn objection(session: &ReplSession, text: &str) -> Option<Objection> {
         }
         // Rhai looks up a function such as `require` only when the call runs.
         [(_, before), (TokenKind::Word, name), (_, "("), ..]
-            if ![".", "?.", "::"].contains(&before)
-                && !KEYWORDS.contains(&name)
-                && !is_rhai_function(session, name) =>
+            if ![".", "?.", "::"].contains(&before) && !KEYWORDS.contains(&name) && !session.has_function(name) =>
         {
             Some(Objection::UnknownName(name.to_owned()))
         }
         _ => None,
     })
-}
-
-/// A JavaScript function is a closure in a variable, and shadows a Rhai function of the same name, such as `max`.
-fn is_rhai_function(session: &ReplSession, name: &str) -> bool {
-    !session.variable(name).is_some_and(|value| value.is_fnptr()) && session.has_function(name)
 }
 
 #[cfg(test)]
@@ -143,7 +131,7 @@ mod tests {
     fn session() -> ReplSession {
         let mut session = ReplSession::new(Host::builder().build().unwrap());
         session
-            .eval("let count = 1; let max = |x| x * 2; fn half(x) { x / 2 }")
+            .eval("let count = 1; let max = |x| x * 2; let twice = max; fn half(x) { x / 2 }")
             .unwrap();
         session
     }
@@ -154,6 +142,7 @@ mod tests {
         for rhai in [
             "7 / 2",
             "half(count)",
+            "max(1, 2)",
             "db._databases()",
             "cuont += 1",
             "hlaf(1)",
@@ -167,7 +156,7 @@ mod tests {
             "var x = 1",
             "count++",
             "x = half(4)",
-            "max(2)",
+            "twice(2)",
             "JSON.stringify(count)",
             "require(\"no such module\")",
             "db.orders.insert({})",

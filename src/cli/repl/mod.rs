@@ -219,6 +219,9 @@ impl<'a> TerminalRepl<'a> {
             self.prompt.text(has_failed, self.runner.last_duration, uses_javascript)
         };
 
+        if let Some(helper) = self.editor.helper_mut() {
+            helper.suggestion = self.runner.suggestion.take();
+        }
         let entry = self.editor.readline(&prompt)?;
         Ok(pasted::without_prompts(&entry))
     }

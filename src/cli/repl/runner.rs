@@ -1,8 +1,8 @@
 //! Runs entries: code and REPL commands.
 //!
-//! All code ends up as Rhai. `run_code` detects the language and splits pasted text into entries, `run_javascript`
-//! wraps or translates JavaScript, `run_entry` evaluates the Rhai, and `finish` reports the result. They pass along a
-//! callback `show`, with which commands such as `:time` and `:type` choose what to print for the value.
+//! Code runs only in the language of the session. `run_code` splits pasted text into entries, `run_javascript` wraps
+//! JavaScript in a call, `run_entry` evaluates the Rhai, and `finish` reports the result. They pass along a callback
+//! `show`, with which commands such as `:time` and `:type` choose what to print for the value.
 
 use std::cell::RefCell;
 use std::ops::ControlFlow;
@@ -29,11 +29,11 @@ use crate::cli::operator::{command_context, script_commands};
 use crate::cli::output::{self, option_hints};
 use crate::cli::scripting::run;
 use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, interrupt};
-use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, stdlib};
+use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, TranslatedEntry, stdlib};
 
 const HELP: &str = "\
 Enter code; its value is printed and stored as `_last`, in Rhai also as `_`. Unfinished code continues on the next line.
-The prompt shows the language, and `:language` switches it. A session in Rhai also runs what can only be JavaScript.
+The prompt shows the language, and `:language` switches it. At the Rhai prompt, JavaScript is only translated.
   help NAME       reference of a function, namespace or arangosh name: help agency::cas, help fs, help SYS_DOWNLOAD
   help VALUE      the methods of a variable, or one of them: help leader, help leader.suspend
   help functions  all built-in functions
@@ -64,8 +64,8 @@ pub(super) struct EntryRunner<'o> {
     pub(super) target: TargetSummary,
     /// Set while pasted entries are waiting to run. A pager would block them.
     has_more_entries: bool,
-    /// Set once an entry in JavaScript has run in a session in Rhai.
-    has_noted_javascript: bool,
+    /// The Rhai for JavaScript that has just been refused, which the next prompt suggests.
+    pub(super) suggestion: Option<String>,
     transcript: Transcript,
     /// Set by `:continue`.
     pub(super) has_continued: bool,
@@ -89,7 +89,7 @@ impl<'o> EntryRunner<'o> {
             probe,
             target,
             has_more_entries: false,
-            has_noted_javascript: false,
+            suggestion: None,
             transcript: Transcript::default(),
             has_continued: false,
             code: ExitCode::OK,
@@ -103,13 +103,7 @@ impl<'o> EntryRunner<'o> {
             return ControlFlow::Continue(());
         };
 
-        let next = match self.javascript_in(file) {
-            Some(code) => self.run_javascript(&code, |_, _| {}),
-            None => {
-                let result = self.run_file(file);
-                self.finish(result, |_, _| {})
-            }
-        };
+        let next = self.run_file(file, |_, _| {});
         if next.is_continue() {
             self.code = ExitCode::OK;
         }
@@ -202,7 +196,7 @@ impl<'o> EntryRunner<'o> {
         ControlFlow::Continue(())
     }
 
-    /// Runs `:language`, and takes the variables along.
+    /// Runs `:language`. It takes the variables along, and names those that do not arrive as they were in Rhai.
     fn switch_language(&mut self, to_javascript: bool) {
         let mut session = self.session.borrow_mut();
         if session.uses_javascript == to_javascript {
@@ -210,18 +204,40 @@ impl<'o> EntryRunner<'o> {
         }
 
         let mut variables = session.variables();
-        variables.retain(|(name, _)| rhai::is_valid_identifier(name) && name != "_last");
+        variables.retain(|(name, _)| name != "_last");
         session.uses_javascript = to_javascript;
+
+        let mut converted = Vec::new();
+        let mut left_behind = Vec::new();
         for (name, _) in variables {
+            let in_rhai = session.rhai_variable(&name).unwrap_or_default();
             let code = if to_javascript {
                 format!("js::set_member(js::globals(), \"{name}\", {name});")
             } else {
-                format!("let {name} = js::property(js::globals(), \"{name}\");")
+                let keyword = if session.is_constant(&name) { "const" } else { "let" };
+                format!("{keyword} {name} = js::property(js::globals(), \"{name}\");")
             };
-            // This fails for a name such as `match`, which Rhai reserves.
-            if session.eval_aside(&code).is_ok() {
-                self.transcript.add_code(&code, true);
+            // The code fails for a name such as `match`, which Rhai reserves.
+            if !rhai::is_valid_identifier(&name) || session.eval_aside(&code).is_err() {
+                left_behind.push(natives::escape_control_characters(&name).to_string());
+                continue;
             }
+
+            self.transcript.add_code(&code, true);
+            let is_shared = session.variable(&name).is_some_and(|value| value.is_variant());
+            if is_shared && (in_rhai.is_array() || in_rhai.is_map()) {
+                converted.push(name);
+            }
+        }
+
+        if !converted.is_empty() {
+            let names = converted.join(", ");
+            output::note(&format!("note: converted to JavaScript's arrays and objects: {names}"));
+            output::note("an assignment shares them; in Rhai, `js::plain(value)` makes a copy");
+        }
+        if !left_behind.is_empty() {
+            let names = left_behind.join(", ");
+            output::note(&format!("note: not available in this language: {names}"));
         }
     }
 
@@ -309,44 +325,46 @@ impl<'o> EntryRunner<'o> {
         Ok(())
     }
 
-    fn run_file(&mut self, file: &Path) -> RunResult {
-        let mut session = self.session.borrow_mut();
-        let text = session.host().script_text(file)?;
-        let compiles = session.parse_error(&text).is_none() && session.missing_declarations(&text).is_empty();
+    /// Runs `:load`.
+    fn load(&mut self, file: &Path) -> ControlFlow<()> {
+        let path = self.session.borrow().permitted_path(file);
+        match path {
+            Ok(path) => self.run_file(&path, Self::show),
+            Err(error) => self.finish(Err(error), Self::show),
+        }
+    }
 
+    /// Runs a file in the language that its extension names. One such as `.arangosh.rc` has that of the session.
+    fn run_file(&mut self, file: &Path, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        let text = self.session.borrow().host().script_text(file);
+        let text = match text {
+            Ok(text) => text,
+            Err(error) => return self.finish(Err(error), show),
+        };
+
+        let names_language = is_javascript(file) || file.extension().is_some_and(|extension| extension == "rhai");
+        if !names_language {
+            if self.session.borrow().uses_javascript {
+                return self.run_javascript(&text, show);
+            }
+            if language::language_of(&self.session.borrow(), &text) == EntryLanguage::JavaScript {
+                let message = format!("'{}' is JavaScript, and the session is in Rhai", file.display());
+                self.fail(
+                    &message,
+                    Some("switch with `:language javascript`, and then `:load` it"),
+                );
+                return ControlFlow::Continue(());
+            }
+        }
+
+        let mut session = self.session.borrow_mut();
+        let compiles = session.parse_error(&text).is_none() && session.missing_declarations(&text).is_empty();
         let result = session.run_file(file, &text);
+        drop(session);
         if result.is_ok() || compiles {
             self.transcript.add_code(&text, result.is_ok());
         }
-        result
-    }
-
-    /// Runs `:load`. For a name such as `.arangosh.rc`, the language is detected from the contents.
-    fn load(&mut self, file: &Path) -> ControlFlow<()> {
-        let path = self.session.borrow().permitted_path(file);
-        if let Ok(path) = &path
-            && let Some(code) = self.javascript_in(path)
-        {
-            return self.run_javascript(&code, Self::show);
-        }
-
-        let result = path.and_then(|path| self.run_file(&path));
-        self.finish(result, Self::show)
-    }
-
-    /// Returns the text of a file without the extension of a script, if it is detected as JavaScript.
-    fn javascript_in(&self, file: &Path) -> Option<String> {
-        // A pipe can be read only once.
-        if !file.is_file() || is_javascript(file) || file.extension().is_some_and(|extension| extension == "rhai") {
-            return None;
-        }
-
-        let session = self.session.borrow();
-        let text = session.host().script_text(file).ok()?;
-        match language::language_of(&session, &text) {
-            EntryLanguage::JavaScript => Some(text),
-            EntryLanguage::Rhai | EntryLanguage::Mixed => None,
-        }
+        self.finish(result, show)
     }
 
     /// Runs an agencysh command, or reports that there is none with this name.
@@ -368,19 +386,16 @@ impl<'o> EntryRunner<'o> {
         self.code = ExitCode::FAILED;
     }
 
-    /// Runs code in either language, and passes its value to `show`.
+    /// Runs code in the language of the session, and passes its value to `show`.
     fn run_code(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
-        let language = language::language_of(&self.session.borrow(), code);
-        if language == EntryLanguage::Mixed {
-            let hint = "write `#{}` or `#{ name: name }` for a map";
-            self.fail("in Rhai, `{}` and `{name}` are blocks", Some(hint));
+        let is_rhai = !self.session.borrow().uses_javascript;
+        if is_rhai && !self.accepts_as_rhai(code) {
             return ControlFlow::Continue(());
         }
 
         // arangosh shows the value of each pasted line. In Rhai, the end of a line does not end a statement, and
         // a `return` must skip the remaining lines.
         let entries = agencysh_port::split_entries(code);
-        let is_rhai = language == EntryLanguage::Rhai;
         let is_independent = |entry: &&str| entry.ends_with(';') && !entry.contains("return");
         if is_rhai && !entries.iter().rev().skip(1).all(is_independent) {
             return self.run_rhai(code, &show);
@@ -405,50 +420,81 @@ impl<'o> EntryRunner<'o> {
         ControlFlow::Continue(())
     }
 
-    /// Runs JavaScript. A session in Rhai shows the translation first, and runs nothing if a part has none.
-    fn run_javascript(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
-        // The translation below reports a syntax error without the code that runs an entry.
-        if self.session.borrow().uses_javascript && agencysh_port::is_valid(code) {
-            let name = self.session.borrow().next_input_name().replace("input", "JavaScript");
-            return self.run_entry(&agencysh_port::global_entry(&name, code), Saved::JavaScript(code), show);
-        }
-
-        let translated = language::translate(&self.session.borrow(), code);
-        let translated = match translated {
-            Ok(translated) => translated,
-            Err(error) => return self.finish(Err(error), show),
-        };
-        if !translated.script.findings.is_empty() {
-            for finding in &translated.script.findings {
-                self.reporter.script_error(finding);
+    /// Returns whether code can be meant as Rhai, and reports an error if not.
+    fn accepts_as_rhai(&mut self, code: &str) -> bool {
+        let language = language::language_of(&self.session.borrow(), code);
+        match language {
+            EntryLanguage::Rhai => return true,
+            EntryLanguage::Mixed => {
+                let hint = "write `#{}` or `#{ name: name }` for a map";
+                self.fail("in Rhai, `{}` and `{name}` are blocks", Some(hint));
             }
-            self.code = ExitCode::FAILED;
-            return ControlFlow::Continue(());
+            EntryLanguage::JavaScript => self.refuse_javascript(code),
         }
-
-        let rhai = translated.readable_text.trim();
-        self.show_translation(rhai);
-
-        // The exact form runs, so that a later entry can still get the source of a function, for example.
-        let exact = translated.script.text.clone();
-        let name = self.session.borrow().next_input_name();
-        self.session.borrow().host().add_translation(&name, translated.script);
-        let saved = self.session.borrow_mut().save_data(&exact);
-        let flow = self.run_entry(&exact, Saved::Rhai(rhai), show);
-        for variable in saved {
-            if let Some(code) = self.session.borrow().restore_data(variable) {
-                self.transcript.add_code(&code, true);
-            }
-        }
-        flow
+        false
     }
 
-    /// Prints the Rhai for an entry in JavaScript to stderr. The first time, a note explains what it is.
-    fn show_translation(&mut self, rhai: &str) {
-        if !self.has_noted_javascript {
-            self.has_noted_javascript = true;
-            output::note("note: this is JavaScript, and runs as the Rhai below; `:language javascript` switches to it");
+    /// Reports JavaScript at the Rhai prompt, and suggests its translation, or says why there is none.
+    fn refuse_javascript(&mut self, code: &str) {
+        const MESSAGE: &str = "this is JavaScript, and the session is in Rhai, so nothing has run";
+        const SWITCH: &str = "switch with `:language javascript`";
+
+        let translated = language::translate(&self.session.borrow(), code);
+        match translated {
+            Ok(TranslatedEntry { script, .. }) if script.findings.is_empty() => {
+                self.fail(MESSAGE, Some(&format!("{SWITCH}, or enter this translation:")));
+                self.show_translation(&script.text);
+                self.note_copies(&script.text);
+                self.suggestion = Some(script.text.trim().to_owned());
+            }
+            Ok(TranslatedEntry { script, .. }) => {
+                self.fail(MESSAGE, Some(SWITCH));
+                for finding in &script.findings {
+                    self.reporter.script_error(finding);
+                }
+            }
+            Err(error) => {
+                self.fail(MESSAGE, Some(SWITCH));
+                self.reporter.host_error(&error);
+            }
         }
+    }
+
+    /// Warns that a translation may not change Rhai's arrays and maps as the JavaScript would change its own.
+    fn note_copies(&self, translation: &str) {
+        let tokens = tokens::tokenize(translation);
+        let mentions = |name: &str| tokens.iter().any(|token| token.text(translation) == name);
+
+        let mut names = Vec::new();
+        for (name, value) in self.session.borrow().variables() {
+            if (value.is_array() || value.is_map()) && mentions(&name) {
+                names.push(name);
+            }
+        }
+        if !names.is_empty() {
+            let names = names.join(", ");
+            output::note(&format!(
+                "note: unlike in JavaScript, a function or another variable gets only a copy of: {names}"
+            ));
+        }
+    }
+
+    /// Runs an entry of a session in JavaScript.
+    fn run_javascript(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        // The translator reports a syntax error without the Rhai that wraps the entry.
+        if !agencysh_port::is_valid(code) {
+            let translated = language::translate(&self.session.borrow(), code);
+            if let Err(error) = translated {
+                return self.finish(Err(error), show);
+            }
+        }
+
+        let name = self.session.borrow().next_input_name().replace("input", "JavaScript");
+        self.run_entry(&agencysh_port::global_entry(&name, code), Saved::JavaScript(code), show)
+    }
+
+    /// Prints the Rhai for an entry in JavaScript to stderr.
+    fn show_translation(&self, rhai: &str) {
         for line in rhai.lines().filter(|line| !line.is_empty()) {
             let line = format!("{TRANSLATION_PROMPT}{}", natives::escape_control_characters(line));
             if self.options.colors_stderr() {

@@ -13,69 +13,97 @@ pub(crate) fn check(repl: &mut Repl, lines: &[(&str, &str)]) {
     }
 }
 
+/// The right arrow key, which inserts the suggested translation.
+const ACCEPT: &str = "\u{1b}[C";
+
 #[test]
-fn javascript_is_translated_and_shares_its_variables_with_rhai() {
+fn javascript_at_the_rhai_prompt_runs_nothing() {
+    let folder = Folder::new();
+    let file = folder.path().join("notes.rc");
+    std::fs::write(&file, "plan.a = 'changed'").unwrap();
+
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.run("let plan = #{ a: 4001 };");
+    for entry in [
+        "plan.a = 'changed';",
+        ":time plan.a++",
+        "plan.a = 1; new Proxy({}, {})",
+        "\u{1b}[200~plan.a = 1;\nvar b = plan;\u{1b}[201~",
+        &format!(":load {}", file.display()),
+    ] {
+        check(&mut repl, &[(entry, "switch with `:language javascript`")]);
+        // An empty line, as in pasted text, must not run the suggestion.
+        check(&mut repl, &[("", ""), ("`${type_of(plan)} ${plan.a}`", "map 4001")]);
+    }
+}
+
+#[test]
+fn the_suggested_translation_uses_the_variables_of_the_session() {
     let folder = Folder::new();
     let saved = folder.path().join("saved.rhai");
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.run("let base = 1000; fn half(x) { x / 2 } let list = [3, 10, 5]; fn pair() { [7, 8] }");
+    for (entry, translation, output) in [
+        ("var point = {x: base + 7}; point.x", "let point = ", "1007\n"),
+        (
+            "function shifted(n) {\rreturn base + half(n)\r}",
+            "let shifted = |n| {\n",
+            "",
+        ),
+        ("var base = 2000", "base = 2000;\n", ""),
+        ("shifted(6)", "", "2003\n"),
+        ("function Point(x) { this.x = x }", "let Point = ", ""),
+        ("new Point(4004).x", "", "4004\n"),
+        ("list.filter(n => n % 2).join()", "", "\"3,5\"\n"),
+        ("pair().filter(n => n % 2).join()", "", "\"7\"\n"),
+        ("var stored = pair(); stored.filter(n => n % 2).join()", "", "\"7\"\n"),
+        ("pair().forEach(n => print(n * 1001))", "", "7007\n8008\n"),
+        ("require('fs').exists('/no/such/file') || 4006", "", "4006\n"),
+    ] {
+        check(&mut repl, &[(entry, &format!("rhai> {translation}")), (ACCEPT, output)]);
+    }
+
     check(
         &mut repl,
         &[
-            ("let base = 1000; fn half(x) { x / 2 }", ""),
-            (
-                "var point = {x: base + 7}",
-                "rhai> let point = js::object(#{ x: js::add(base, 7) });\n",
-            ),
-            ("point.x / 2", "503\n"),
-            (
-                "function shifted(n) {\rreturn base + half(n)\r}",
-                "rhai> let shifted = |n| {\n",
-            ),
-            ("var base = 2000", "rhai> base = 2000;\n"),
-            ("shifted(6)", "2003\n"),
-            ("function Point(x) { this.x = x }", ""),
-            ("new Point(4004).x", "4004\n"),
-            ("let list = [3, 10, 5]; const docs = [#{}]; fn pair() { [7, 8] }", ""),
-            ("list.filter(n => n % 2).join()", "\"3,5\"\n"),
-            ("pair().filter(n => n % 2).join()", "\"7\"\n"),
-            ("var stored = pair(); stored.filter(n => n % 2).join()", "\"7\"\n"),
-            (
-                "var again = pair(); again.forEach(n => print(n * 1001))",
-                "7007\n8008\n",
-            ),
-            ("docs.forEach(doc => { doc.n = 4005 })", ""),
-            ("docs[0].n", "4005\n"),
-            ("require('fs').exists('/no/such/file') || 4006", "4006\n"),
+            ("list[0] = 'ann'", "only a copy of: list\n"),
+            (ACCEPT, ""),
+            ("`${type_of(list)} ${list[0]}`", "\"array ann\"\n"),
             ("fs::SEPARATOR", "\"/\"\n"),
             (
-                "base++; new Proxy({}, {})",
+                "new Proxy({}, {})",
                 "help: it is built into JavaScript; rewrite the code without it",
             ),
-            ("base", "2000\n"),
             ("var _ = require('lodash')", "help: Rhai does not accept this name"),
             ("bsae", "unknown variable 'bsae'"),
             (&format!(":save {}", saved.display()), "saved"),
             ("base", "2000\n"),
-            ("_ === 2000 ? 4007 : 0", "4007\n"),
+            ("_ === 2000 ? 4007 : 0", "rhai> "),
+            (ACCEPT, "4007\n"),
         ],
     );
 
     let mut other = Repl::start_with(&["--endpoint", "none"]);
     check(
         &mut other,
-        &[(&format!(":load {}", saved.display()), ""), ("shifted(8)", "2004\n")],
+        &[
+            (&format!(":load {}", saved.display()), ""),
+            ("shifted.call(8)", "2004\n"),
+        ],
     );
 }
 
 #[test]
 fn pasted_lines_each_show_their_value_and_go_on_after_an_error() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.run(":language javascript");
     repl.enter("\u{1b}[200~arangosh> 7 / 2\narangosh> null.x;\narangosh> [1,\n........> 2].join('-')\u{1b}[201~");
 
     for output in ["3.5\r\n", "of null (reading 'x')", "\"1-2\"\r\n", READY] {
         repl.expect(output);
     }
 
+    repl.run(":language rhai");
     repl.enter("\u{1b}[200~4000 + 1;\n4000 + 2;\u{1b}[201~");
     repl.expect("4001\r\n4002\r\n");
 }
@@ -95,11 +123,11 @@ fn cursors_show_their_rows_without_moving() {
         &mut repl,
         &[
             (
-                "db._query('FOR n IN 1..2 RETURN {n}')",
+                "db._query(\"FOR n IN 1..2 RETURN {n}\")",
                 "{ \"n\" : 1 }\n{ \"n\" : 2 }\n(2 rows)\n",
             ),
             (
-                "db._query('FOR n IN 1..99 RETURN n')",
+                "db._query(\"FOR n IN 1..99 RETURN n\")",
                 "\n20\n(20 of 99 rows; `_.toArray()` returns all",
             ),
             ("_.toArray().length", "99\n"),
@@ -108,11 +136,11 @@ fn cursors_show_their_rows_without_moving() {
                 "(2 of more than 2 rows; `_.rest()`",
             ),
             (
-                "db._query('RETURN 1 / 0')",
+                "db._query(\"RETURN 1 / 0\")",
                 "null\nwarning: division by zero\n(1 row)\n",
             ),
-            ("db._explain('RETURN 1')", "use --processes=1,1,1 --arangod PROGRAM"),
-            ("db._create('orders').all()", "(0 rows)\n"),
+            ("db._explain(\"RETURN 1\")", "use --processes=1,1,1 --arangod PROGRAM"),
+            ("db._create(\"orders\").all()", "(0 rows)\n"),
             ("db.orders.document(\"x\")", "1 | db.orders.document(\"x\")"),
         ],
     );
@@ -128,7 +156,7 @@ fn handles_show_their_state_and_lists_of_them_are_tables() {
         &[
             ("import \"agency/jobs\" as jobs; import \"agency/logs\" as logs;", ""),
             (
-                "db._create('orders', {replicationFactor: 2})",
+                "db._create(\"orders\", #{ replicationFactor: 2 })",
                 "[collection orders] type: document, shards: 1, replicas: 2, documents: 0\n",
             ),
             (
@@ -152,17 +180,17 @@ fn handles_show_their_state_and_lists_of_them_are_tables() {
                 "] state: ToDo, type: resignLeadership, server: dbserver",
             ),
             (
-                "_.wait_until_finished(); db._createDatabase('ledger', {replicationVersion: '2'})",
+                "_.wait_until_finished(); db._createDatabase(\"ledger\", #{ replicationVersion: \"2\" })",
                 "true",
             ),
-            ("db._useDatabase('ledger')", "true"),
+            ("db._useDatabase(\"ledger\")", "true"),
             (
                 "logs::create(#{ replicationFactor: 2 })",
                 "] state: ready, term: 1, leader: dbserver",
             ),
             ("shard.leader().suspend(); [shard]", " is suspended  dbserver"),
             (
-                "db._useDatabase('_system'); db.orders",
+                "db._useDatabase(\"_system\"); db.orders",
                 "[collection orders] type: document, note: no response\n",
             ),
         ],
@@ -171,14 +199,18 @@ fn handles_show_their_state_and_lists_of_them_are_tables() {
 }
 
 #[test]
-fn javascript_that_only_reads_a_variable_leaves_it_as_it_is() {
+fn a_switch_of_the_language_names_the_variables_that_it_converts() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
-    repl.run("let plan = #{ a: 1.0 }; const fixed = [1]; let list = [1];");
-    repl.run("JSON.stringify([plan, fixed, list.push(2002)])");
-    repl.run("let backup = plan; plan.a = 2;");
-    assert!(
-        repl.run("`${backup.a} ${type_of(fixed)} ${list[1]}`")
-            .contains("1.0 array 2002")
+    repl.run("let plan = #{ a: 1 }; const LIMIT = 7; let list = [1]; fn limit() { global::LIMIT }");
+    check(
+        &mut repl,
+        &[
+            (":language javascript", "arrays and objects: list, plan\n"),
+            ("var match = list.push(2002)", ""),
+            (":language rhai", "not available in this language: match\n"),
+            ("list[1] + limit()", "2009\n"),
+            ("LIMIT = 8", "constant"),
+        ],
     );
 }
 

@@ -208,7 +208,7 @@ fn a_saved_script_prints_what_its_session_did() {
         ),
         (":load one.rhai\n:load two.rhai\nprint(n() + initial)", "9"),
         (
-            "function f() { return 1 }\nfunction f() { return 2 }\nx = f()\nprint(x)",
+            ":language javascript\nfunction f() { return 1 }\nfunction f() { return 2 }\nx = f()\nprint(x)",
             "2",
         ),
     ] {
@@ -283,6 +283,7 @@ fn entries_can_be_saved_and_loaded() {
     assert_contains(&other.run("assert::equal(map.a, 43)"), "42 is not the expected 43");
     assert!(other.run("twice(500) + map.a").contains("1042"));
     let javascript = folder.file(".arangosh.rc", "var triple = function (n) { return 3 * n; };");
+    other.run(":language javascript");
     other.run(&format!(":load {javascript}"));
     assert!(other.run("triple(1111)").contains("3333"));
 

@@ -47,19 +47,18 @@ pub(crate) fn renamed_variables(source: &JsSource, scopes: &Scopes<'_>) -> Vec<F
 /// Declares the variables that an entry shares with its session.
 pub(crate) fn in_session(source: &JsSource, session: &SessionNames) -> Result<JsSource, TranslateError> {
     let source = with_last_value(source)?;
-    let program = as_written(&source.text);
-    let mut edits = declarations(&program, session);
+    source.edited(declarations(&as_written(&source.text), session))
+}
 
-    // An assignment that has become a declaration keeps its value.
-    if let Some(last) = program.body.iter().rfind(|stmt| !stmt.is_empty())
-        && let Some(name) = assigned_name(last)
-        && edits
-            .iter()
-            .any(|(span, edit)| span.start == last.span.start && edit == "var ")
-    {
-        edits.push(insertion(last.span.end, format!("; {};", name.text)));
-    }
-    source.edited(edits)
+/// Returns whether the last statement is one that has a value in Rhai, too. An assignment or a loop has none there, and
+/// the code that would keep its value cannot change a map of Rhai.
+pub(crate) fn has_value_in_rhai(source: &JsSource) -> bool {
+    let program = as_written(&source.text);
+    let last = program.body.iter().rfind(|stmt| !stmt.is_empty());
+    let Some(StmtKind::Expr(expr)) = last.map(|stmt| &stmt.kind) else {
+        return false;
+    };
+    !matches!(expr.kind, ExprKind::Assign { .. } | ExprKind::Update { .. })
 }
 
 /// Lets a script return the value of its last statement, and declares the `outer` variables that it uses.

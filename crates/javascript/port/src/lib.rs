@@ -65,7 +65,8 @@ pub struct Text<'a> {
     pub source: &'a str,
     /// How it is run.
     pub form: &'a Form,
-    /// The session that the entry continues, if any. The entry's variables and functions then become session variables.
+    /// The session that the entry continues, if any. The entry's variables and functions then become session variables,
+    /// and the result is ordinary Rhai for the user to read, as in a ported file.
     pub session: Option<&'a SessionNames>,
 }
 
@@ -74,10 +75,6 @@ pub struct Text<'a> {
 pub struct SessionNames {
     /// Its variables.
     pub variables: Vec<String>,
-    /// The variables that are constants.
-    pub constants: Vec<String>,
-    /// The variables that hold a Rhai array or map.
-    pub rhai_data: Vec<String>,
     /// The members of the global object, such as the variables of a loaded file.
     pub globals: Vec<String>,
     /// Its functions.
@@ -113,8 +110,6 @@ pub struct TranslatedFile {
 pub struct Translation {
     /// The script.
     pub text: String,
-    /// For an entry of a session, the script as `port` would write it.
-    pub readable_text: Option<String>,
     /// The constructs that could not be translated, ordered by line.
     pub findings: Vec<Finding>,
     /// For each line of the script, the line of the JavaScript that it comes from.

@@ -357,15 +357,13 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
         ),
         ("var count = 1", "count = 1;"),
         ("const list = [1]", "let list = js::list([1]);"),
-        ("orders = 7", "let orders = 7;\norders"),
-        (
-            "var total = () => count",
-            "let total = js::function(|function__| count, #{ name: \"total\", source: \"() => count\" });",
-        ),
+        ("orders = 7", "let orders = 7;"),
+        ("parts.owner = 'ann'", "parts.owner = \"ann\";"),
+        ("var total = () => count", "let total = || count;"),
         ("var size = area(2, 3)", "let size = area(2, 3);"),
         (
             "var {a, b} = count",
-            "let parts2 = count;\nlet a = js::property(parts2, \"a\");\nlet b = js::property(parts2, \"b\");",
+            "let parts2 = count;\nlet a = parts2.a;\nlet b = parts2.b;",
         ),
         ("fs.exists('a')", "js::require(\"arangosh/fs\").exists(\"a\")"),
     ] {

@@ -32,10 +32,14 @@ const NAMES_OF_FILE: [&str; 5] = ["require", "module", "exports", "__dirname", "
 /// Translates a script for running. It finds modules, their members and global variables when it reaches them.
 pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
     let mut source = JsSource::parse(text.source)?;
+    let mut form = text.form.clone();
     if let Some(session) = text.session {
         source = entry::in_session(&source, session)?;
+        if !entry::has_value_in_rhai(&source) {
+            form = Form::Main;
+        }
     }
-    let unit = Unit::new(source, text.form.clone(), FilePath::new(text.name), Cycle::Unknown)?;
+    let unit = Unit::new(source, form, FilePath::new(text.name), Cycle::Unknown)?;
 
     let mut scopes = unit.scopes();
     if let Some(session) = text.session {
@@ -57,11 +61,11 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
     unit.complete(&mut scopes, lookup, &requests, ported_with);
 
     let findings = entry::renamed_variables(&unit.source, &scopes);
-    let mut translation = emit::script(&unit, &scopes, findings, Audience::Engine);
-    if text.session.is_some() {
-        translation.readable_text = Some(emit::script(&unit, &scopes, Vec::new(), Audience::Reader).text);
-    }
-    Ok(translation)
+    let audience = match text.session {
+        Some(_) => Audience::Reader,
+        None => Audience::Engine,
+    };
+    Ok(emit::script(&unit, &scopes, findings, audience))
 }
 
 /// The assignment targets of the files that are ported together.

@@ -515,7 +515,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn member_of_object(&self, object: rhai::Expr, key: rhai::Expr) -> rhai::Expr {
         match &key {
             // When a JavaScript file runs, each such name has a getter that accepts a receiver of any type.
-            rhai::Expr::Str(name) if is_member_name(name) && self.scopes.session.is_none() => object.index(key),
+            rhai::Expr::Str(name) if is_member_name(name) => object.index(key),
             _ => js("property", [object, key]).with_fact(Fact::ExpectsObject),
         }
     }

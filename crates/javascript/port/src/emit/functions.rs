@@ -97,12 +97,6 @@ impl<'a> Emitter<'a> {
         origin.ignores_this = function.is_some_and(|function| function.arrow && !self.scopes.info(function).uses_this);
 
         let needs = self.needs_of(origin, function);
-        // The entries of a session run as ordinary Rhai, which has no table of origins.
-        if self.scopes.session.is_some() {
-            let with_source = true;
-            return rhai::described(value, &needs.origin, with_source).with_fact(Fact::Function(needs));
-        }
-
         let index = self.out.functions.len();
         self.out.functions.push(Arc::clone(&needs.origin));
         if let rhai::Expr::Closure { params, .. } = &mut value {
@@ -111,17 +105,13 @@ impl<'a> Emitter<'a> {
         js("function", [value, rhai::Expr::position(index)]).with_fact(Fact::Function(needs))
     }
 
-    /// Gives the `pointer` of a `fn` its origin. Outside of a session, the table of origins has it under its name.
-    pub(super) fn with_declared_origin(&self, id: BindingId, mut pointer: rhai::Expr) -> rhai::Expr {
+    /// Gives the `pointer` of a `fn` its origin. The table of origins has it under its name.
+    pub(super) fn with_declared_origin(&self, id: BindingId, pointer: rhai::Expr) -> rhai::Expr {
         let function = self.scopes.function_of(id);
         let Some(origin) = function.and_then(|function| self.source.origins.get(function.span)) else {
             return pointer;
         };
 
-        if self.scopes.session.is_some() {
-            let with_source = true;
-            pointer = rhai::described(pointer, origin, with_source);
-        }
         let needs = self.needs_of(origin.clone(), function);
         pointer.with_fact(Fact::Pointer(self.plan.name(id).into(), needs))
     }
@@ -220,12 +210,10 @@ impl<'a> Emitter<'a> {
         self.out.declared.insert(id);
 
         let name = self.plan.name(id).to_owned();
-        if self.scopes.session.is_none() {
-            // A function that an edit has put around the file has no source, but its lines belong in a stack.
-            let mut origin = self.source.origins.get(function.span).cloned().unwrap_or_default();
-            origin.declaration = Some((name.clone(), params.len()));
-            self.out.functions.push(origin.into());
-        }
+        // A function that an edit has put around the file has no source, but its lines belong in a stack.
+        let mut origin = self.source.origins.get(function.span).cloned().unwrap_or_default();
+        origin.declaration = Some((name.clone(), params.len()));
+        self.out.functions.push(origin.into());
 
         let is_private = self.exports.is_module() && !self.scopes.is_exported(id);
         let title = self.suite.and_then(|suite| suite.functions.get(&name)?.clone());

@@ -7,7 +7,7 @@
 //! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`,
 //!   `stability`
 //! * `misuse`: uses of names that throw, or that would have no effect here
-//! * `rhai_data`: Rhai's arrays and maps in a session
+//! * `rhai_data`: Rhai's arrays in a session
 //! * `comments`: comments, blank lines and line breaks
 //!
 //! All of them are methods of one `Emitter`. A method for an expression returns its translation, and a method for a
@@ -98,7 +98,6 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
     findings.dedup();
     Translation {
         text,
-        readable_text: None,
         findings,
         source_lines,
         functions: emitter.out.functions,
@@ -200,7 +199,6 @@ impl Emitter<'_> {
         let mut script = self.block(|this| {
             this.heading();
             heading = this.out.block.len();
-            this.convert_session_variables();
             this.declare_inherited();
             if *this.form == Form::Module && scopes.binds_late {
                 // From here on, `require` returns `module.exports` and not the functions of the file.

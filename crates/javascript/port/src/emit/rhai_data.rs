@@ -1,7 +1,6 @@
-//! Converts Rhai's arrays and maps with `js::value` where they enter the JavaScript of a session.
+//! Calls JavaScript's methods on Rhai's arrays, in the translation of an entry of a session.
 //!
-//! Unconverted, they would be copied instead of shared, and `list.filter(n => n % 2)` would call Rhai's `filter`, which
-//! keeps an element only for `true`.
+//! Without `js::value`, `list.filter(n => n % 2)` would call Rhai's `filter`, which keeps an element only for `true`.
 
 use agencysh_js::builtin;
 
@@ -23,27 +22,6 @@ const ITERATIONS: [&str; 8] = [
 ];
 
 impl<'a> Emitter<'a> {
-    /// Converts the session variables that the entry uses. The REPL restores those that it does not change.
-    pub(super) fn convert_session_variables(&mut self) {
-        let scopes = self.scopes;
-        let Some(session) = scopes.session else { return };
-
-        for (id, binding) in scopes.bindings.iter().enumerate() {
-            let name = &binding.name;
-            if !scopes.is_top_level(id) || !session.rhai_data.contains(name) {
-                continue;
-            }
-
-            let converted = js("value", [rhai::Expr::name(name)]);
-            if session.constants.contains(name) {
-                self.push_let(name, converted);
-            } else {
-                // Unlike a new declaration, an assignment also reaches the closures that have captured the variable.
-                self.push_assign(rhai::Expr::name(name), converted);
-            }
-        }
-    }
-
     /// Translates the receiver of a method. In a session, a call such as `cluster.servers()` may return a Rhai array.
     pub(super) fn receiver(&mut self, object: &'a Expr, method: &str) -> rhai::Expr {
         // The conversion makes a copy, so a method that changes a stored array must get the original.

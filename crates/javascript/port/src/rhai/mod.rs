@@ -8,7 +8,7 @@ mod print;
 mod shorten;
 mod text;
 
-pub(crate) use origin::{FunctionNeeds, described};
+pub(crate) use origin::FunctionNeeds;
 pub(crate) use print::print;
 pub(crate) use shorten::shorten;
 pub(crate) use text::is_verbatim;
@@ -287,7 +287,7 @@ impl Expr {
 pub(crate) enum Fact {
     /// For `js::function` with a closure or a class.
     Function(FunctionNeeds),
-    /// For the pointer to the `fn` of this name, which in a session is inside of `js::function`.
+    /// For the pointer to the `fn` of this name.
     Pointer(Box<str>, FunctionNeeds),
     /// For `js::property`: nothing suggests a string or a number, and Rhai's own access would fail for one.
     ExpectsObject,

@@ -36,7 +36,7 @@ impl FunctionNeeds {
 }
 
 /// Returns `js::function(function, #{ … })`. Members with their default values are left out.
-pub(crate) fn described(mut function: Expr, origin: &FunctionOrigin, with_source: bool) -> Expr {
+pub(super) fn described(mut function: Expr, origin: &FunctionOrigin, with_source: bool) -> Expr {
     if let Expr::Closure { params, .. } = &mut function {
         params.insert(0, ORIGIN_PARAMETER.to_owned());
     }

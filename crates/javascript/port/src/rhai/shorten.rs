@@ -16,7 +16,8 @@
 //! rare case. `x.name` needs no rule, because it is exact in JavaScript that is run; in a ported file, it has the rare
 //! case of `x["a-b"]`. A ported file has no table of origins, so this pass also writes out those that are needed.
 
-use super::{Expr, Fact, FunctionNeeds, Item, Items, Link, Stmt, StmtKind, described, js};
+use super::origin::described;
+use super::{Expr, Fact, FunctionNeeds, Item, Items, Link, Stmt, StmtKind, js};
 
 pub(crate) fn shorten(block: &mut [Stmt]) {
     for stmt in block {
