@@ -361,6 +361,7 @@ impl Host {
             Callee::Closure(closure) => closure.fn_name().to_owned(),
         };
         self.start_run(None, timeout);
+        self.interpreter.resolver.drop_changed_modules();
         let Some(script) = self.script_with(&function, arguments.len())? else {
             let message = format!("no script has been run that could define '{function}'");
             return Err(HostError::new("host.nothing_to_call", message));
@@ -422,6 +423,7 @@ impl Host {
             self.interpreter.resolver.forget_instances();
         }
         self.start_run(file, script.timeout.or(self.timeout));
+        self.interpreter.resolver.drop_changed_modules();
 
         let text = &match script.text {
             Some(text) if kind == ScriptKind::JavaScript => {
@@ -647,6 +649,7 @@ pub fn eval_with(
     let _running = host.lock_run()?;
     let shortest_timeout = [time_until(host, deadline), host.timeout].into_iter().flatten().min();
     host.start_run(None, shortest_timeout);
+    host.interpreter.resolver.drop_changed_modules();
     let outcome = evaluate(host, "<call>", expression, variables).and_then(|result| host.to_outcome("<call>", result));
 
     // Handles share the control of the host, and may be passed to another host after the deadline.

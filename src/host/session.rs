@@ -89,6 +89,17 @@ struct ParsedInput {
     error: Option<ParseError>,
 }
 
+/// The result of [`ReplSession::reload_changed_modules`].
+#[derive(Default)]
+pub(crate) struct ReloadedModules {
+    /// The names of the modules that have run again.
+    pub(crate) loaded: Vec<String>,
+    /// The names of those that have only been dropped, because no alias needs them or because they failed.
+    pub(crate) dropped: Vec<String>,
+    /// The first failure.
+    pub(crate) error: Option<HostError>,
+}
+
 /// The linter is told that a variable has plain data only if that can be seen in so many values.
 const MAX_INSPECTED_VALUES: usize = 100_000;
 
@@ -254,6 +265,48 @@ impl ReplSession {
         })
     }
 
+    /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
+    ///
+    /// A module that fails is not tried again until a file changes, since its statements may have effects.
+    pub(crate) fn reload_changed_modules(&self) -> ReloadedModules {
+        let resolver = &self.host.interpreter.resolver;
+        resolver.drop_changed_modules();
+        let dropped = resolver.take_dropped_modules();
+        let mut result = ReloadedModules::default();
+        if dropped.is_empty() {
+            return result;
+        }
+
+        for module in self.modules.values() {
+            if let Err(error) = self.load_module(module.clone()) {
+                result.error.get_or_insert(error);
+            }
+        }
+        for module in dropped {
+            if resolver.is_loaded(&module) {
+                result.loaded.push(module.name);
+            } else {
+                result.dropped.push(module.name);
+            }
+        }
+        result
+    }
+
+    /// Loads the module of an alias unless it is loaded, and reports its new warnings.
+    fn load_module(&self, SessionImport { importer, path }: SessionImport) -> RunResult {
+        self.host.start_run(None, self.host.timeout);
+        self.report_imported_warnings(&importer, &format!("import {path:?} as reloaded;"))?;
+
+        let name = importer.clone();
+        let loaded = self
+            .host
+            .run_on_script_stack(move |Interpreter { engine, resolver, .. }| {
+                let exports = resolver.exports(engine, &importer, &path, rhai::Position::NONE);
+                exports.map(|_| Dynamic::UNIT)
+            })?;
+        self.host.to_outcome(&name, loaded)
+    }
+
     /// Runs an input and keeps its definitions. A value other than `()` is also available as `_last` or `_`.
     ///
     /// # Errors
@@ -272,9 +325,7 @@ impl ReplSession {
             return Ok(());
         }
         self.host.start_run(None, self.host.timeout);
-        for (name, text) in self.host.linter().imported_files(name, text) {
-            self.host.report_warnings(&name, &text)?;
-        }
+        self.report_imported_warnings(name, text)?;
 
         let declarations = self.declarations_for(text);
         let name = name.to_owned();
@@ -284,6 +335,13 @@ impl ReplSession {
             Linter::new(interpreter).entry_warnings(&name, &text, &lock(&scope), &declarations)
         })?;
         self.host.send_warnings(warnings);
+        Ok(())
+    }
+
+    fn report_imported_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
+        for (name, text) in self.host.linter().imported_files(name, text) {
+            self.host.report_warnings(&name, &text)?;
+        }
         Ok(())
     }
 

@@ -209,6 +209,40 @@ fn a_changed_module_file_is_reloaded() {
     assert_eq!(value(), 2);
 }
 
+#[test]
+fn the_importers_of_a_changed_module_are_reloaded_and_others_keep_their_state() {
+    let folder = tempfile::tempdir().unwrap();
+    let write = |name: &str, first_line: &str| {
+        let counter = "const CALLS = cell::create(0); fn count() { global::CALLS.modify(|| { this += 1; this }) }";
+        std::fs::write(
+            folder.path().join(format!("{name}.rhai")),
+            format!("{first_line}\n{counter}"),
+        )
+        .unwrap();
+    };
+    write("base", "");
+    write("edited", r#"import "base" as base;"#);
+    write("direct", r#"import "edited" as edited; js::require("./indirect");"#);
+    write("indirect", r#"js::require("./direct");"#);
+    write("data_user", r#"js::require("./data.json");"#);
+    std::fs::write(folder.path().join("data.json"), "1").unwrap();
+
+    let builder = Host::builder().permissions(agencysh::Permissions::all());
+    let host = builder.module_folder(folder.path()).build().unwrap();
+    let counts = || {
+        ["indirect", "direct", "edited", "base", "data_user"].map(|name| {
+            let outcome = host.eval(&format!("import {name:?} as it; it::count()"));
+            outcome.unwrap().value.as_int().unwrap()
+        })
+    };
+    assert_eq!(counts(), [1, 1, 1, 1, 1]);
+
+    write("edited", r#"import "base" as renamed;"#);
+    assert_eq!(counts(), [1, 1, 1, 2, 2]);
+    std::fs::write(folder.path().join("data.json"), "2").unwrap();
+    assert_eq!(counts(), [2, 2, 2, 3, 1]);
+}
+
 #[cfg(feature = "emulator")]
 #[test]
 fn the_embedded_agency_ends_with_its_host() {

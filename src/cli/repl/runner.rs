@@ -336,6 +336,10 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs a file in the language that its extension names. One such as `.arangosh.rc` has that of the session.
     fn run_file(&mut self, file: &Path, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        if !self.reload_changed_modules() {
+            return ControlFlow::Continue(());
+        }
+
         let text = self.session.borrow().host().script_text(file);
         let text = match text {
             Ok(text) => text,
@@ -513,6 +517,10 @@ impl<'o> EntryRunner<'o> {
     /// form in which `:save` writes the entry. Code that compiles is recorded even if it fails, since its functions
     /// remain.
     fn run_entry(&mut self, code: &str, saved: Saved<'_>, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        if !self.reload_changed_modules() {
+            return ControlFlow::Continue(());
+        }
+
         // Run the declarations as separate entries, so that `:save` includes them.
         let declarations = match saved {
             Saved::Rhai(_) => self.session.borrow().missing_declarations(code),
@@ -545,6 +553,31 @@ impl<'o> EntryRunner<'o> {
             suggest_missing_colon(error, code);
         }
         self.finish(result, show)
+    }
+
+    /// Reloads the modules that have been edited, and names them. Returns false if one has failed.
+    fn reload_changed_modules(&mut self) -> bool {
+        let reloaded = self.session.borrow().reload_changed_modules();
+        if !reloaded.loaded.is_empty() {
+            output::note(&format!("note: reloaded {}", reloaded.loaded.join(", ")));
+        }
+
+        let dropped = reloaded.dropped.join(", ");
+        if let Some(error) = reloaded.error {
+            self.reporter.host_error(&error);
+            let hint = "fix the file, and the next entry loads it; entries that do not use it work meanwhile";
+            self.fail(
+                &format!("cannot reload {dropped}, so the entry has not run"),
+                Some(hint),
+            );
+            return false;
+        }
+        if !dropped.is_empty() {
+            output::note(&format!(
+                "note: the next `require` or `import` reloads {dropped}; variables keep the old version"
+            ));
+        }
+        true
     }
 
     /// Stores the exit code, and shows the value or the error.

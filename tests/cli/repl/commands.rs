@@ -543,3 +543,29 @@ fn an_entry_that_is_valid_in_both_languages_has_that_of_the_session() {
     assert!(shown.contains("3503.5") && shown.contains("agencysh(js)"), "{shown}");
     repl.leave();
 }
+
+#[test]
+fn aliases_follow_an_edited_module_also_after_an_error_in_it() {
+    let folder = Folder::new();
+    let settings = |mode: &str| folder.file("settings.rhai", &format!("export const MODE = cell::create({mode});"));
+    settings("4001");
+    folder.file(
+        "work.rhai",
+        r#"import "./settings" as settings; fn mode() { settings::MODE.get() }"#,
+    );
+    let mut repl = Repl::at_home(Folder::new(), |command| {
+        command.current_dir(folder.path());
+    });
+    repl.run(r#"import "./settings" as settings; import "./work" as work; fn mode() { work::mode() }"#);
+
+    settings("4002");
+    assert_contains(&repl.run("mode()"), "reloaded settings.rhai, work.rhai\r\n4002");
+    assert_contains(&repl.run("settings::MODE.set(4000 + 3); mode()"), "4003");
+
+    settings("(");
+    assert_contains(&repl.run("mode()"), "the entry has not run");
+    assert_contains(&repl.run("4000 + 4"), "4004");
+    assert_contains(&repl.run("mode()"), "error");
+    settings("4005");
+    assert_contains(&repl.run("mode()"), "4005");
+}

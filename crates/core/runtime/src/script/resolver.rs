@@ -6,9 +6,9 @@
 
 mod instances;
 mod lazy;
+mod reloading;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::hash::{DefaultHasher, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
@@ -67,13 +67,6 @@ struct ImportKey {
     path: String,
 }
 
-struct LoadedModule {
-    module: Shared<Module>,
-    content_hash: Option<u64>,
-    /// The number of the last run that has used it.
-    last_run: u64,
-}
-
 /// Origin of the source text of a module.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModuleSource {
@@ -96,23 +89,11 @@ impl ModuleSource {
             path: PathBuf::new(),
         }
     }
-
-    /// `None` unless the module is a readable file.
-    #[expect(clippy::disallowed_methods, reason = "`permitted_source` has checked the file")]
-    fn content_hash(&self) -> Option<u64> {
-        if self.text.is_some() {
-            return None;
-        }
-
-        let mut hasher = DefaultHasher::new();
-        hasher.write(&script_text::read_bytes(&self.path).ok()?);
-        Some(hasher.finish())
-    }
 }
 
 /// The modules of a host, loaded on their first import.
 ///
-/// A run loads a module at most once. A later run reloads it if the content of its file has changed.
+/// A run loads a module at most once. Later runs share it, until [`Self::drop_changed_modules`] drops it.
 pub struct Resolver {
     /// Keeps the names of the script and of each module apart.
     pub linker: Arc<Linker>,
@@ -125,7 +106,8 @@ pub struct Resolver {
     /// The context of the host's runs.
     pub context: Arc<NativeContext>,
     /// The modules that have run to their end, by `ModuleSource::id`.
-    loaded: Mutex<HashMap<String, LoadedModule>>,
+    loaded: Mutex<HashMap<String, Shared<Module>>>,
+    used: Mutex<reloading::UsedModules>,
     /// Scripts being loaded, outermost first.
     loading: Mutex<Vec<ModuleSource>>,
     run: Mutex<RunCache>,
@@ -147,6 +129,7 @@ impl Resolver {
             search,
             context,
             loaded: Mutex::default(),
+            used: Mutex::default(),
             loading: Mutex::default(),
             run: Mutex::default(),
             instances: Mutex::default(),
@@ -251,7 +234,7 @@ impl Resolver {
         let module = self.instance_of(self.locate(importer, path).ok()?).ok()?;
         lock(&self.loaded)
             .get(&module.id)
-            .map(|loaded| self.linker.view(&loaded.module))
+            .map(|loaded| self.linker.view(loaded))
     }
 
     /// Returns the name and source text of the module that `importer` imports as `path`.
@@ -516,8 +499,17 @@ impl Resolver {
         exports
     }
 
-    /// Returns a module's exports. Loads the module first if it is new or has changed since an earlier run.
-    fn exports(&self, engine: &Engine, importer: &str, path: &str, position: Position) -> EngineResult<Shared<Module>> {
+    /// Returns the exports of the module that `importer` imports as `path`, which is loaded first if necessary.
+    ///
+    /// # Errors
+    /// The module is not found, cannot be read, is part of a cycle, or throws.
+    pub fn exports(
+        &self,
+        engine: &Engine,
+        importer: &str,
+        path: &str,
+        position: Position,
+    ) -> EngineResult<Shared<Module>> {
         let at_import = |error: NativeError| error.into_engine_error(position);
         let source = self.locate(importer, path).map_err(at_import)?;
         if let Some(module) = self.built_in_module(path) {
@@ -525,6 +517,7 @@ impl Resolver {
         }
 
         let source = self.instance_of(source).map_err(at_import)?;
+        self.record_use(importer, &source);
         self.check_not_loading(&source).map_err(at_import)?;
         Ok(self.linker.view(&self.load_once(engine, source, position)?))
     }
@@ -534,7 +527,7 @@ impl Resolver {
     ///
     /// # Errors
     /// The module cannot be read, or throws.
-    pub fn linked_file(&self, call: &Call, source: ModuleSource) -> EngineResult<Arc<File>> {
+    pub fn linked_file(&self, call: &Call, importer: &str, source: ModuleSource) -> EngineResult<Arc<File>> {
         // The script is never loaded as a module, not even when only its functions are called, as in tests.
         if let Some(script) = self.linker.script()
             && source.text.is_none()
@@ -546,6 +539,7 @@ impl Resolver {
         // JavaScript often has a `catch` around a `require`, for a module that may be missing.
         let source = self.instance_of(source);
         let source = source.map_err(|error| super::abort(call, error.kind(), error.message()))?;
+        self.record_use(importer, &source);
 
         // A file keeps the name under which it was first found.
         let loading = lock(&self.loading)
@@ -582,28 +576,16 @@ impl Resolver {
             .map_err(|error| EvalAltResult::ErrorInModule(name.to_owned(), error, call.call_position()).into())
     }
 
-    /// Returns the cached exports of a module if this run has used them or its file is unchanged, and loads it
-    /// otherwise. An embedded module has no hash, and so is never reloaded.
+    /// Returns the cached exports of a module, or loads it.
     fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
-        let run = self.run_number();
-        if let Some(loaded) = lock(&self.loaded).get_mut(&source.id)
-            && (loaded.last_run == run || loaded.content_hash == source.content_hash())
-        {
-            loaded.last_run = run;
-            return Ok(Arc::clone(&loaded.module));
+        if let Some(module) = lock(&self.loaded).get(&source.id) {
+            return Ok(Arc::clone(module));
         }
 
-        // The hash comes first, so that the next run notices a change made while the module is loading.
-        let content_hash = source.content_hash();
         let module = self
             .load(engine, &source)
             .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
-        let loaded = LoadedModule {
-            module: Arc::clone(&module),
-            content_hash,
-            last_run: run,
-        };
-        lock(&self.loaded).insert(source.id, loaded);
+        lock(&self.loaded).insert(source.id, Arc::clone(&module));
         Ok(module)
     }
 }

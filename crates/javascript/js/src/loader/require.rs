@@ -10,7 +10,7 @@ use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 use agencysh_runtime::source::stdlib;
 
 use super::lookup::{Inclusion, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice};
-use super::{FoundModules, caller_of, find, read_permitted, with_lookup};
+use super::{FoundModules, caller_of, find, read_permitted, with_lookup, without_eval_suffix};
 
 /// Precedes a name for [`require`] that means ArangoDB's file, although agencysh has a module of that name.
 pub const INSTALLED_PREFIX: &str = "installed:";
@@ -56,10 +56,12 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
         ));
     }
 
+    let importer = without_eval_suffix(caller.name());
     match location.map_err(at_call)? {
-        ModuleLocation::Source(source) => resolver.linked_file(call, source).map(RequiredModule::Module),
+        ModuleLocation::Source(source) => resolver.linked_file(call, importer, source).map(RequiredModule::Module),
         ModuleLocation::Builtin(name) => Ok(RequiredModule::Builtin(name)),
         ModuleLocation::Json(source) => {
+            resolver.record_use(importer, &source);
             let text = read_json(&resolver, &source).map_err(at_call)?;
             Ok(RequiredModule::Json { path: source.id, text })
         }
