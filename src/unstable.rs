@@ -31,7 +31,7 @@ pub use {
     crate::host::testing::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests},
     agencysh_testing::{
         FileResult, FileTags, FoundFiles, Glob, Observer, Selection, TestEvent, TestRun, TestSettings, TestShard,
-        validate_isolation_check,
+        check_found_file, validate_isolation_check,
     },
 };
 

@@ -133,6 +133,13 @@ pub(crate) fn find_tests(py: Python<'_>, folder: PathBuf) -> PyResult<(Vec<PathB
     Ok((found.files, found.notes))
 }
 
+/// Returns the report of the failure of a file that `find_tests` has found, unless it may be executed.
+#[pyfunction]
+pub(crate) fn refusal_of_found_file(path: PathBuf) -> Option<String> {
+    let refusal = agencysh::unstable::check_found_file(&path).err()?;
+    Some(refusal.report())
+}
+
 /// Returns a seed for a run that has none.
 #[pyfunction]
 pub(crate) fn random_seed() -> u64 {

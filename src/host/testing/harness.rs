@@ -359,6 +359,10 @@ impl HarnessReporter<'_> {
 impl Observer for HarnessReporter<'_> {
     fn on_event(&self, event: TestEvent<'_>) {
         let text = match event {
+            TestEvent::RunBegan {
+                has_uncounted_tests: true,
+                ..
+            } => "\nrunning tests\n".to_owned(),
             TestEvent::RunBegan { tests, .. } => format!("\nrunning {tests} tests\n"),
             TestEvent::TestEnded { file, result, .. } => self.format_test(file.as_ref(), &result.name, result),
             TestEvent::FileEnded { result } => self.format_file(result),

@@ -95,6 +95,8 @@ class ScriptFile(pytest.Module):
     #: the fixtures of the test that has started the run
     _fixtures: set[str]
     _collected: set[str]
+    #: the error for a file that must not be executed
+    _refusal: Optional[str]
     #: the result of the file in the run that has ended last
     _last_result: Optional[dict[str, Any]] = None
 
@@ -107,9 +109,12 @@ class ScriptFile(pytest.Module):
         self.obj.__file__ = str(self.path)
 
         from agencysh import AgencyshError
+        from agencysh._agencysh import refusal_of_found_file
 
+        # The runner gets each file by its name, and would execute it.
+        self._refusal = None if self._is_named() else refusal_of_found_file(self.path)
         try:
-            tests = self._listed_tests()
+            tests = [(_WHOLE_FILE, 1)] if self._refusal else self._listed_tests()
         except AgencyshError as error:
             raise self.CollectError(failures.rendered(vars(error))) from None
 
@@ -172,13 +177,18 @@ class ScriptFile(pytest.Module):
 
     def _is_selected(self) -> bool:
         """Returns whether the command line selects this file or its marker."""
+        return _NIGHTLY in str(self.config.getoption("markexpr", "")) or self._is_named()
+
+    def _is_named(self) -> bool:
+        """Returns whether the command line names this file."""
         named = (self.config.invocation_params.dir / argument.split("::")[0] for argument in self.config.args)
-        return _NIGHTLY in str(self.config.getoption("markexpr", "")) or any(
-            path.resolve() == self.path.resolve() for path in named
-        )
+        return any(path.resolve() == self.path.resolve() for path in named)
 
     def _run_test(self, item: pytest.Item, name: str, cluster: Optional[Cluster], settings: Mapping[str, Any]) -> None:
         """Runs one test, and gives pytest its outcome."""
+        if self._refusal:
+            pytest.fail(self._refusal, pytrace=False)
+
         with self._exclusive() as must_end:
             outside: list[dict[str, Any]] = []
             if self._run is not None and not (self._run.can_run(name) and self._fits(item)):

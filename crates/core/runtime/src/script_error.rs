@@ -31,6 +31,7 @@ const SOURCE_ERROR_KINDS: &[&str] = &[
     "script.unknown_variable",
     "script.unreadable",
     "test.no_tests",
+    "test.uncertain_file",
 ];
 
 /// A position in a script.

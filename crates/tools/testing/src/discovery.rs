@@ -1,15 +1,17 @@
 //! Finds test files.
 //!
-//! This is the only search for tests: the command line, pytest and `cargo test` all use it. A Rhai file is a test file
-//! if it has the name of one, or defines tests. *Ported suites* are ArangoDB's jsunity and mocha tests, in JavaScript
-//! or translated to Rhai. Contents are only inspected here, so that no other script is ever run.
+//! This is the only search for tests: the command line, pytest and `cargo test` all use it. It only reads files.
+//!
+//! A file is certainly a test if it has the name of one, or is a *ported suite*: one of ArangoDB's jsunity and mocha
+//! tests, in JavaScript or translated to Rhai. Another Rhai file that seems to define tests may be a maintenance script,
+//! which must not be executed, or a test that must not be overlooked. So it is found, and [`check_found_file`] fails it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use agencysh_natives::js::loader::PortHeader;
-use agencysh_runtime::script::read_script_bytes;
+use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::test_file::{TEST_PREFIX, has_test_name, may_define_tests};
 
@@ -122,7 +124,28 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
     })
 }
 
-fn canonical(path: &Path) -> PathBuf {
+/// Checks that a file which a search has found may be executed.
+///
+/// # Errors
+/// `test.uncertain_file`, unless it is certainly a test.
+pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
+    if has_test_name(path) || has_suite_as_source(path) || framework_user(path).is_some_and(|index| runs_suite(&index))
+    {
+        return Ok(());
+    }
+
+    let message = format!(
+        "'{}' seems to define tests, but does not have the name of a test file, so it was not executed",
+        path.display()
+    );
+    let hint = format!(
+        "rename it to {}_test.rhai if it is a test, or else add it to `exclude` in agencysh.toml",
+        path.file_stem().unwrap_or_default().display()
+    );
+    Err(ScriptError::new("test.uncertain_file", message).with_hint(hint).into())
+}
+
+pub(crate) fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
@@ -240,19 +263,30 @@ fn has_current_translation(source: &Path) -> bool {
 
 /// Returns whether a file is a jsunity or mocha suite, or a translation of one. The file name does not show that.
 pub fn is_ported_suite(path: &Path) -> bool {
-    let is_script = has_extension(path, "rhai");
-    if !is_script && !has_extension(path, "js") {
+    // A translation is judged by the JavaScript beside it first, and by its own text otherwise.
+    if has_suite_as_source(path) {
+        return true;
+    }
+    let Some(index) = framework_user(path) else {
+        return false;
+    };
+    let imports_framework = index.imports().any(|(path, _)| FRAMEWORK_MODULES.contains(&path));
+    let has_tests = index.functions().any(|function| function.name.starts_with(TEST_PREFIX));
+    runs_suite(&index) || (imports_framework && has_tests)
+}
+
+/// Returns whether a file is a suite in JavaScript, or a Rhai script beside one.
+fn has_suite_as_source(path: &Path) -> bool {
+    if !has_extension(path, "rhai") && !has_extension(path, "js") {
         return false;
     }
+    let Some(source) = text_of(&path.with_extension("js")) else {
+        return false;
+    };
 
+    // A test module is included so that it is visibly refused instead of being overlooked.
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    // A translation is judged by the JavaScript beside it first, and by its own text otherwise.
-    match text_of(&path.with_extension("js")) {
-        // The file is included so that it is visibly refused instead of being overlooked.
-        Some(_) if name.starts_with(TEST_MODULE_PREFIX) => true,
-        Some(source) if is_javascript_suite(&source) || is_mocha_spec(path, &source) => true,
-        _ => is_script && !is_loaded_part(path) && text_of(path).is_some_and(is_rhai_suite),
-    }
+    name.starts_with(TEST_MODULE_PREFIX) || is_javascript_suite(&source) || is_mocha_spec(path, &source)
 }
 
 fn has_extension(path: &Path, extension: &str) -> bool {
@@ -275,21 +309,75 @@ fn text_of(path: &Path) -> Option<String> {
 ///
 /// This looks at the text only, so that a suite with a syntax error is found and fails.
 fn is_javascript_suite(source: &str) -> bool {
-    // Ignore comment lines.
-    let code: Vec<&str> = source
-        .lines()
-        .map(str::trim_start)
-        .filter(|line| !line.starts_with(['/', '*']))
-        .collect();
-    let has = |text: &str| code.iter().any(|line| line.contains(text));
+    let code = code_lines(source);
+    let receivers = jsunity_receivers(&code);
+    let calls = |function: &str| {
+        let mut calls = receivers.iter().map(|receiver| format!("{receiver}.{function}("));
+        calls.any(|call| code.iter().any(|line| has_call(line, &call)))
+    };
 
-    let requires_jsunity = has("\"jsunity\"") || has("'jsunity'");
-    let has_exports = code
-        .iter()
-        .any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
-    let is_done_at_top_level = source.lines().any(|line| line.starts_with("return jsunity.done("));
-    let runs_suite = !has_exports && (has(".run(") || has("jsunity.done("));
-    requires_jsunity && (is_done_at_top_level || runs_suite)
+    let mut statements = code.iter().map(|line| line.trim_start());
+    if statements.any(|line| line.starts_with("exports.") || line.starts_with("module.exports")) {
+        return calls("done") && code.iter().any(|line| line.starts_with("return jsunity.done("));
+    }
+    calls("run") || calls("done")
+}
+
+/// Returns the lines of JavaScript, without the block comments that begin a line.
+fn code_lines(source: &str) -> Vec<&str> {
+    let mut lines = Vec::new();
+    let mut is_in_comment = false;
+    for line in source.lines() {
+        is_in_comment |= line.trim_start().starts_with("/*");
+        if !is_in_comment {
+            lines.push(line);
+        } else if let Some((_, rest)) = line.split_once("*/") {
+            is_in_comment = false;
+            lines.push(rest);
+        }
+    }
+    lines
+}
+
+/// Returns the expressions that stand for jsunity in a file that requires it: that call, its usual name, and `unit`
+/// after `unit = require("jsunity")`.
+fn jsunity_receivers<'a>(code: &[&'a str]) -> BTreeSet<&'a str> {
+    let mut receivers = BTreeSet::new();
+    for line in code {
+        let Some(name) = line.find("\"jsunity\"").or_else(|| line.find("'jsunity'")) else {
+            continue;
+        };
+        receivers.extend(["require(\"jsunity\")", "require('jsunity')", "jsunity"]);
+        if let Some((target, value)) = line[..name].rsplit_once('=')
+            && value.trim_start().starts_with("require")
+        {
+            receivers.extend(target.trim_end().rsplit(|letter| !is_in_name(letter)).next());
+        }
+    }
+    receivers.remove("");
+    receivers
+}
+
+/// Returns whether a line of JavaScript has `call` outside of its strings and comments.
+fn has_call(line: &str, call: &str) -> bool {
+    let mut rest = line;
+    while !rest.starts_with(call) {
+        let length = match rest.chars().next() {
+            None => return false,
+            Some('/') if rest.starts_with("//") => return false,
+            Some('/') if rest.starts_with("/*") => rest.find("*/").map_or(rest.len(), |end| end + 2),
+            // An unpaired quote may be part of a regular expression.
+            Some(quote @ ('"' | '\'' | '`')) => rest[1..].find(quote).map_or(1, |end| end + 2),
+            Some(letter) if is_in_name(letter) => rest.find(|next| !is_in_name(next)).unwrap_or(rest.len()),
+            Some(other) => other.len_utf8(),
+        };
+        rest = &rest[length..];
+    }
+    true
+}
+
+fn is_in_name(letter: char) -> bool {
+    letter.is_alphanumeric() || letter == '_' || letter == '$'
 }
 
 /// A spec has `-spec` in its name, and takes `describe` from its runner.
@@ -299,31 +387,33 @@ fn is_mocha_spec(path: &Path, source: &str) -> bool {
         && source.lines().any(|line| line.trim_start().starts_with("describe("))
 }
 
-/// A suite imports jsunity or mocha, and has tests or runs some while it is loaded.
-fn is_rhai_suite(text: String) -> bool {
-    // Most files need not be parsed.
-    if !FRAMEWORK_MODULES.iter().any(|path| text.contains(path)) {
-        return false;
+/// Indexes a Rhai script if it names the module of jsunity or mocha.
+fn framework_user(path: &Path) -> Option<ScriptIndex> {
+    if !has_extension(path, "rhai") || is_loaded_part(path) {
+        return None;
     }
+    // Most files need not be parsed.
+    let text = text_of(path).filter(|text| FRAMEWORK_MODULES.iter().any(|module| text.contains(module)))?;
+    Some(ScriptIndex::new(text))
+}
 
-    let index = ScriptIndex::new(text);
-    let imports_framework = index.imports().any(|(path, _)| FRAMEWORK_MODULES.contains(&path));
-    let has_tests = index.functions().any(|function| function.name.starts_with(TEST_PREFIX));
-    let runs_tests = framework_calls(&index, &["run", "run_tests", "done"]).any(|offset| runs_at_load(&index, offset));
-    imports_framework && (has_tests || runs_tests)
+/// Returns whether a script makes jsunity or mocha run tests while it is loaded.
+fn runs_suite(index: &ScriptIndex) -> bool {
+    framework_calls(index, &["run", "run_tests", "done"]).any(|offset| runs_at_load(index, offset))
 }
 
 /// The offsets of the calls of these functions of jsunity or mocha.
 pub(crate) fn framework_calls(index: &ScriptIndex, functions: &[&str]) -> impl Iterator<Item = usize> {
-    let is_framework = |alias| {
-        index
-            .import_path(alias)
-            .is_some_and(|path| FRAMEWORK_MODULES.contains(&path))
+    let is_module = |path: &str| FRAMEWORK_MODULES.contains(&path);
+    let is_framework = move |at: usize| match (index.token(at), index.token(at + 1)) {
+        (alias, "::") => index.import_path(alias).is_some_and(is_module),
+        // The end of `js::require("arangosh/jsunity")`, or the usual variable for its result.
+        (")", ".") => is_module(index.token(at.saturating_sub(1)).trim_matches('"')),
+        (variable, ".") => variable == "jsunity",
+        _ => false,
     };
     (0..index.code.len())
-        .filter(move |at| {
-            index.token(at + 1) == "::" && functions.contains(&index.token(at + 2)) && is_framework(index.token(*at))
-        })
+        .filter(move |at| functions.contains(&index.token(at + 2)) && is_framework(*at))
         .map(|at| index.token_range(at).start)
 }
 
@@ -388,6 +478,41 @@ mod tests {
             (missing.path, missing.source.kind()),
             (at("c"), io::ErrorKind::NotFound)
         );
+    }
+
+    #[test]
+    fn javascript_is_a_suite_only_if_it_calls_jsunity_itself() {
+        for (code, is_suite) in [
+            ("unit.run(suite);", true),
+            ("get('http://a'); /* b */ return unit.done();", true),
+            ("require('jsunity').run(suite", true),
+            ("task.run(); subunit.run();", false),
+            ("repair(); // unit.run(suite);", false),
+            ("/*\nunit.run(suite);\n*/", false),
+            ("print('call unit.run(suite)');", false),
+            ("exports.all = () => unit.run(suite);", false),
+        ] {
+            let source = format!("const unit = require(\"jsunity\");\n{code}");
+            assert_eq!(is_javascript_suite(&source), is_suite, "{code}");
+        }
+    }
+
+    #[test]
+    fn a_script_that_only_seems_to_have_tests_is_found_and_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("reset.rhai");
+        let import = r#"import "arangosh/jsunity" as jsunity;"#;
+        for (text, is_executed) in [
+            ("fn test_connection() {}".to_owned(), false),
+            ("test::add_suite(``, [], #{});".to_owned(), false),
+            (format!("{import} fn test_a() {{}} task.run();"), false),
+            (format!("{import} fn test_a() {{}} jsunity::done()"), true),
+            (r#"js::require("arangosh/jsunity").run(suite);"#.to_owned(), true),
+        ] {
+            std::fs::write(&file, &text).unwrap();
+            assert_eq!(find(&[folder.path().to_owned()]).unwrap().files.len(), 1, "{text}");
+            assert_eq!(check_found_file(&file).is_ok(), is_executed, "{text}");
+        }
     }
 
     #[test]

@@ -478,8 +478,10 @@ pub enum TestEvent<'a> {
     RunBegan {
         /// Number of files per seed.
         files: usize,
-        /// Number of tests per seed.
+        /// Number of test functions per seed.
         tests: usize,
+        /// True if a file has no test functions, so that its tests are known only once it runs.
+        has_uncounted_tests: bool,
     },
     /// A file starts.
     FileBegan {

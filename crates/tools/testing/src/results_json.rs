@@ -91,7 +91,7 @@ impl TestEvent<'_> {
     /// of the event. A result's members are merged into the same object; for a file, `tests` is the number of tests.
     pub fn to_json(&self) -> Value {
         let (mut event, result) = match self {
-            Self::RunBegan { files, tests } => {
+            Self::RunBegan { files, tests, .. } => {
                 return json!({"event": "run_began", "files": files, "tests": tests});
             }
             Self::FileBegan { file } => return json!({"event": "file_began", "file": file}),

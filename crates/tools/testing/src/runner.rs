@@ -22,7 +22,7 @@ use crate::script::TestScript;
 use crate::test_host::{TestHost, panic_error};
 use crate::{
     ClusterRequirements, Failure, FileResult, Observer, Selection, StopReason, TestEvent, TestRun, TestSettings,
-    file_tags,
+    check_found_file, file_tags,
 };
 
 /// A selected file, with the names of its selected test functions. One that does not compile is kept, so that it fails.
@@ -104,6 +104,10 @@ impl<'a> Runner<'a> {
         observer.on_event(TestEvent::RunBegan {
             files: files.len(),
             tests,
+            has_uncounted_tests: files
+                .iter()
+                .flat_map(|file| &file.script)
+                .any(|script| script.tests.is_empty()),
         });
 
         let planned: usize = files.iter().map(|file| self.seed_count(file)).sum();
@@ -328,7 +332,11 @@ impl<'a> Runner<'a> {
             return None;
         }
 
-        let script = TestScript::read(path, self.hosts, self.settings, seed);
+        // Even reading a script executes some of it.
+        let script = match check_found_file(path) {
+            Err(error) if !selection.is_named(path) => Err(error),
+            _ => TestScript::read(path, self.hosts, self.settings, seed),
+        };
         let mut tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
         tests.retain(|test| selection.selects(&name, test));
         if tests.is_empty() && script.as_ref().is_ok_and(|script| !script.adds_suites) {

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::TEST_PREFIX;
+use super::discovery::canonical;
 use super::file_tags::FileTags;
 
 /// A pattern for complete names: `*` matches any string, `?` one character.
@@ -180,7 +181,16 @@ impl Selection {
 
     /// Reason to skip a file because of its tags.
     pub(crate) fn skip_reason(&self, file: &Path) -> Option<String> {
-        self.file_tags.skip_reason(file, self.named.contains(file))
+        self.file_tags.skip_reason(file, self.is_named(file))
+    }
+
+    /// Returns whether a file was named explicitly. A search may also have found it, under another path.
+    pub(crate) fn is_named(&self, file: &Path) -> bool {
+        if self.named.contains(file) {
+            return true;
+        }
+        let file = canonical(file);
+        self.named.iter().any(|named| canonical(named) == file)
     }
 
     /// Returns whether a file may contain selected tests; others are not even read.

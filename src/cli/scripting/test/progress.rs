@@ -106,7 +106,14 @@ mod tests {
         let at = |seconds| begin + Duration::from_secs(seconds);
         let mut progress = TestProgress::default();
 
-        progress.record(TestEvent::RunBegan { files: 2, tests: 2 }, at(0));
+        progress.record(
+            TestEvent::RunBegan {
+                files: 2,
+                tests: 2,
+                has_uncounted_tests: false,
+            },
+            at(0),
+        );
         progress.record(TestEvent::FileBegan { file: "a" }, at(0));
         assert_eq!(progress.line(at(0)), None);
         assert_eq!(progress.line(at(1)).unwrap(), "[0 done] running for 1 s: a");

@@ -225,7 +225,14 @@ impl Observer for TextReport {
         lock(&self.progress).record(event, Instant::now());
 
         match event {
-            TestEvent::RunBegan { files, tests } => self.write(&format!(
+            TestEvent::RunBegan {
+                files,
+                has_uncounted_tests: true,
+                ..
+            } => {
+                self.write(&format!("running the tests in {}\n", words::count(files, "file")));
+            }
+            TestEvent::RunBegan { files, tests, .. } => self.write(&format!(
                 "running {} in {}\n",
                 words::count(tests, "test"),
                 words::count(files, "file")
