@@ -227,3 +227,35 @@ fn a_second_client_cannot_fail_unnoticed() {
     }
     assert!(!output.contains("left_behind"), "{output}");
 }
+
+#[test]
+fn a_listing_does_not_reach_running_servers() {
+    let owner = Host::builder()
+        .target(agencysh::LaunchOptions::embedded(1, 0, 0))
+        .build()
+        .unwrap();
+    let endpoint = owner.eval("agency::current().agents()[0].endpoint").unwrap().value;
+    let with_tests = |statement: &str| {
+        format!("{statement}; fn test_own() {{}} test::add_suite(`s`, [[`test_added`, || ()]], #{{}});")
+    };
+    let scripts = Scripts::new(&[
+        (
+            "a-noncluster_test.rhai",
+            &with_tests("agency::current().set(`Seen`, 1)"),
+        ),
+        (
+            "b_test.rhai",
+            &with_tests(&format!("agency::connect(`{endpoint}`).set(`Seen`, 1)")),
+        ),
+    ]);
+
+    let mut output = Vec::new();
+    let harness = Harness::new(scripts.0.path()).cluster(owner.cluster().unwrap());
+    assert_eq!(harness.run(["--list".to_owned()], &mut output), 0);
+
+    let output = String::from_utf8(output).unwrap();
+    let expected = "a-noncluster_test.rhai::test_own: test\na-noncluster_test.rhai::test_added: test\n\
+                    b_test.rhai::test_own: test\nb_test.rhai: test\nnote: only the test functions of ";
+    assert!(output.starts_with(expected), "{output}");
+    owner.eval("assert(!agency::current().exists(`Seen`))").unwrap();
+}

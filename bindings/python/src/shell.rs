@@ -382,6 +382,7 @@ impl Shell {
 
         let file = from_json(py, &listed.to_json())?;
         file.set_item("lines", listed.lines)?;
+        file.set_item("listing_note", listed.listing_note)?;
         file.set_item("allows_unsupported", listed.allows_unsupported)?;
         Ok(file)
     }

@@ -27,6 +27,17 @@ impl TestTarget {
         Self::Existing(target.clone())
     }
 
+    /// Each file gets a simulation, or no servers in a build without the emulator.
+    pub(super) fn simulated() -> Self {
+        #[cfg(feature = "emulator")]
+        return Self::Launched(LaunchOverrides {
+            backend: Some(agencysh_cluster::BackendKind::Simulated),
+            ..LaunchOverrides::default()
+        });
+        #[cfg(not(feature = "emulator"))]
+        Self::Existing(Target::None)
+    }
+
     /// Target for a file, or the reason why it cannot run.
     #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
     pub(super) fn target(&self, request: RequestedServers<'_>, run: &NativeContext) -> NativeResult<Target> {

@@ -189,12 +189,17 @@ impl Harness {
                 writeln!(output, "{}: test", self.name(&file.file, &test.name))?;
                 count += 1;
             }
-            if !file.failures.is_empty() || (file.tests.is_empty() && file.skip_reason.is_some()) {
+            // The name of the file selects all its tests, so that nextest also runs those that are not listed.
+            let is_incomplete = !file.failures.is_empty() || file.listing_note.is_some();
+            if is_incomplete || (file.tests.is_empty() && file.skip_reason.is_some()) {
                 writeln!(output, "{}: test", self.name(&file.file, ""))?;
                 count += 1;
             }
             if !is_terse {
                 write!(output, "{}", file.failures.iter().map(failure_text).collect::<String>())?;
+                if let Some(note) = &file.listing_note {
+                    writeln!(output, "{note}")?;
+                }
             }
         }
         if !is_terse {

@@ -12,7 +12,7 @@ use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::js::is_javascript;
 use agencysh_natives::test::{SKIPPED_KIND, TestRegistry};
-use agencysh_natives::{NativeContext, NativeError, cluster_error};
+use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
 use agencysh_testing::{
     ClusterRequirements, Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode,
@@ -34,10 +34,16 @@ impl HostFactory for TestRunner {
             Some(request) => self.target.target(request, &builder.restrictions()),
             None => Ok(Target::None),
         };
-        let builder = builder
+        let mut builder = builder
             .clone()
             .target(target.map_err(rejected_cluster)?)
             .cancel(&self.cancel);
+        // A file could also reach the running servers by their address, through a program, or through the harness.
+        if self.uses_stand_ins {
+            let permissions = builder.pinned_permissions();
+            builder.context.permissions = Some(permissions.deny(Permission::Network).deny(Permission::Processes));
+            builder.modules.clear();
+        }
 
         let origin = servers.map(|request| ClusterOrigin {
             target: self.target.clone(),
@@ -87,6 +93,10 @@ impl HostFactory for TestRunner {
 
     fn shares_servers(&self) -> bool {
         matches!(self.target, TestTarget::Existing(_))
+    }
+
+    fn uses_stand_ins(&self) -> bool {
+        self.uses_stand_ins
     }
 
     fn reuses_clusters(&self) -> bool {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 
 use agencysh_control::{WAIT_HOOK_INTERVAL, random_seed};
-use agencysh_testing::{Observer, Runner, Selection, TestRun, TestSettings};
+use agencysh_testing::{HostFactory, Observer, Runner, Selection, TestRun, TestSettings};
 use serde_json::{Map, Value};
 
 use super::TestRunCancelHandle;
@@ -15,6 +15,7 @@ use crate::host::project::{ProjectError, ProjectSettings};
 use crate::host::{HostBuilder, HostError};
 
 /// Runs test files.
+#[derive(Clone)]
 pub(crate) struct TestRunner {
     pub(super) builder: HostBuilder,
     /// The files that have settings of their own, spelled as in [`Self::run`].
@@ -24,6 +25,8 @@ pub(crate) struct TestRunner {
     /// True if the tests are listed for another host, which may have more modules.
     pub(super) accepts_any_namespace: bool,
     pub(super) target: TestTarget,
+    /// True if `target` replaces running servers in a listing.
+    pub(super) uses_stand_ins: bool,
     settings: TestSettings,
     /// The first seed.
     seed: u64,
@@ -31,6 +34,7 @@ pub(crate) struct TestRunner {
 }
 
 /// Settings of one test file.
+#[derive(Clone)]
 pub(super) struct FileSettings {
     /// Replaces the builder of the runner.
     pub(super) builder: HostBuilder,
@@ -51,6 +55,7 @@ impl TestRunner {
             cluster_size: Map::new(),
             accepts_any_namespace: false,
             target,
+            uses_stand_ins: false,
             settings,
             seed,
             cancel: TestRunCancelHandle::default(),
@@ -115,9 +120,21 @@ impl TestRunner {
     }
 
     /// The selected tests of these files, without running them: see [`Runner::list`].
+    ///
+    /// The statements of a file may change its servers, so running servers are replaced with simulations.
     pub(crate) fn list(&self, files: &[PathBuf], selection: &Selection) -> Vec<super::FileResult> {
         self.pin(files);
-        self.runner().list(files, selection)
+        if !self.shares_servers() {
+            return self.runner().list(files, selection);
+        }
+
+        let isolated = Self {
+            target: TestTarget::simulated(),
+            uses_stand_ins: true,
+            accepts_any_namespace: self.accepts_any_namespace || !self.builder.modules.is_empty(),
+            ..self.clone()
+        };
+        isolated.runner().list(files, selection)
     }
 
     /// Pins the paths of all files up front, so that no test can replace another file's paths with links.

@@ -30,7 +30,7 @@ _COMPILE_ERRORS = ("script.syntax", "test.bad_function")
 # The test files of each tested directory.
 _FOUND = pytest.StashKey["dict[Path, set[Path]]"]()
 
-# What the runner has to say about files that it leaves out.
+# What the runner has to say about files that it leaves out, or lists only in part.
 NOTES = pytest.StashKey["list[str]"]()
 
 # The file whose run has been started last.
@@ -150,7 +150,7 @@ class ScriptFile(pytest.Module):
     def _listed_tests(self) -> list[tuple[str, int]]:
         """Asks the runner for the names and lines of the tests. It loads a file that may create some by code.
 
-        No fixture exists yet. So for a harness, the emulator only suggests names, and its own servers decide later.
+        For running servers and those of a harness, the emulator only suggests names, and the run decides later.
         """
         from agencysh import Shell
 
@@ -159,13 +159,15 @@ class ScriptFile(pytest.Module):
         has_settings = harnesses.overrides(self, harnesses.SETTINGS)
         if has_settings and self.path.suffix == ".rhai":
             settings["permissions"] = "none"
-        with self._exclusive(), Shell(**self._shell_settings(None, settings)) as shell:
+        with Shell(**self._shell_settings(None, settings)) as shell:
             try:
                 file = shell._list_tests(self.path)
             except PermissionError:
                 # The harness may permit the directories that the project file names.
                 return [(_WHOLE_FILE, 1)]
 
+        if file["listing_note"]:
+            self.config.stash.setdefault(NOTES, []).append(file["listing_note"])
         self.stash[unsupported.IS_ALLOWED] = file["allows_unsupported"]
         tests = [(test["test"], file["lines"].get(test["test"], 1)) for test in file["tests"]]
         is_final = not has_settings and not harnesses.overrides(self, harnesses.FIXTURE)

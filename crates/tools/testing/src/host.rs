@@ -35,6 +35,10 @@ pub trait HostFactory: Sync {
     /// Returns whether all files use the same running servers.
     fn shares_servers(&self) -> bool;
 
+    /// Returns whether the servers only stand in for running ones, in a listing. What a file does on them then says
+    /// nothing final about a run.
+    fn uses_stand_ins(&self) -> bool;
+
     /// Returns whether [`ScriptHost::offer_cluster`] has an effect.
     fn reuses_clusters(&self) -> bool;
 

@@ -254,6 +254,8 @@ pub struct FileResult {
     pub allows_unsupported: bool,
     /// Reason if the whole file was skipped.
     pub skip_reason: Option<String>,
+    /// In a listing, a line that says why the tests that the file adds are missing.
+    pub listing_note: Option<String>,
     /// Output and log messages outside of tests.
     pub output: String,
     /// Additional information.

@@ -83,7 +83,7 @@ impl<'a> Runner<'a> {
 
     /// The selected tests of these files, all marked as skipped. A file that may add suites is loaded with its cluster,
     /// but no test or hook runs. A file that cannot be loaded gets a failure, and one that a run would skip gets the
-    /// reason for the skip.
+    /// reason for the skip. On [stand-ins](HostFactory::uses_stand_ins), both get a [`FileResult::listing_note`].
     pub fn list(self, files: &[PathBuf], selection: &Selection) -> Vec<FileResult> {
         let files = self.select(files, selection);
         files.iter().map(|file| self.list_file(file)).collect()
@@ -297,6 +297,10 @@ impl<'a> Runner<'a> {
 
     /// Reason if a tag in the name of a file asks for another deployment.
     fn unmet_tag(&self, path: &Path) -> Option<String> {
+        if self.hosts.uses_stand_ins() {
+            return None;
+        }
+
         let features = || *self.features.get_or_init(|| self.ask_for_features(path));
         let is_single = || {
             if self.hosts.shares_servers() {

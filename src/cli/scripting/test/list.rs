@@ -10,6 +10,9 @@ pub(super) fn print(options: &GlobalOptions, files: &[FileResult]) -> ExitCode {
         for failure in &file.failures {
             options.reporter().script_error(&failure.error);
         }
+        if let Some(note) = &file.listing_note {
+            output::note(note);
+        }
 
         if let Some(reason) = &file.skip_reason {
             output::note(&format!("note: {} is skipped: {reason}", file.name()));
@@ -24,7 +27,7 @@ pub(super) fn print(options: &GlobalOptions, files: &[FileResult]) -> ExitCode {
     if files.iter().any(|file| !file.failures.is_empty()) {
         return ExitCode::FAILED;
     }
-    if count == 0 {
+    if count == 0 && files.iter().all(|file| file.listing_note.is_none()) {
         return options.fail("no tests found", ExitCode::NO_TESTS);
     }
     ExitCode::OK

@@ -93,7 +93,10 @@ impl TestPaths {
             let result = results.iter().find(|result| result.file == *file);
             // The tests of a file that could not be loaded are not known.
             if result.is_some_and(|result| {
-                !result.failures.is_empty() || !result.unsupported_phases.is_empty() || result.skip_reason.is_some()
+                !result.failures.is_empty()
+                    || !result.unsupported_phases.is_empty()
+                    || result.skip_reason.is_some()
+                    || result.listing_note.is_some()
             }) {
                 continue;
             }

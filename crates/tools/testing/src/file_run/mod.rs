@@ -144,6 +144,13 @@ impl<'a> FileRun<'a> {
             Ok(script) if !script.adds_suites => {}
             Ok(script) => match self.list_added_tests(script) {
                 Ok(added) => tests.extend(added),
+                Err(failure) if self.runner.hosts.uses_stand_ins() => {
+                    self.result.listing_note = Some(format!(
+                        "note: only the test functions of {} are listed; a listing does not reach the given servers, \
+                         and loading the file on a simulation has ended with: {}",
+                        self.name, failure.error.message
+                    ));
+                }
                 Err(failure) => match skip_reason(&failure) {
                     Some(reason) => self.result.skip_reason = Some(reason),
                     None => self.result.failures.push(*failure),
@@ -162,6 +169,10 @@ impl<'a> FileRun<'a> {
         let loaded = host.load(|_| Some(SuiteCounts::default()));
         kill_children(host.context());
         loaded?;
+
+        if self.runner.hosts.uses_stand_ins() && script.tests.is_empty() && host.added_names.is_empty() {
+            return Err(no_tests().into());
+        }
         self.report_if_empty(&host);
         Ok(self.added_tests(script, &host.suites))
     }
