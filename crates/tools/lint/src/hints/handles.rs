@@ -87,6 +87,9 @@ mod tests {
             "c.get(`a`)",
             "1 in c",
             "c[0]",
+            "c += 1",
+            "if c { 1 }",
+            "c.get().count = 1",
             "c[`a`] = 1",
         ] {
             assert_hints(&[(format!("let c = cell::create([]); {mistake}").as_str(), "modify(||")]);

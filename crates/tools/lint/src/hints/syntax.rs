@@ -100,6 +100,10 @@ fn hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> 
         ParseErrorType::ExprExpected(expected) if expected.contains("literal") => {
             "cases are literals and ranges; for others write if x == LIMIT { … } else if x > 5 { … }"
         }
+        ParseErrorType::AssignmentToInvalidLHS(_) => {
+            "only a variable or a part of it can be assigned, not the result of a call; for a cell, write \
+             modify(|| this.count = 1)"
+        }
         ParseErrorType::WrongFnDefinition => "define it outside, or as a closure: let name = |x| { … }; name.call(1);",
         ParseErrorType::FnDuplicatedDefinition(..) => "functions of the same name need different numbers of parameters",
         ParseErrorType::WrongDocComment => "comments with /// belong to functions; begin others with //",

@@ -93,6 +93,12 @@ fn ends_operand(token: &str) -> bool {
 /// Returns the hint for an error that has no kind of its own.
 pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>) -> Option<Hint> {
     Some(Hint::new(match error {
+        EvalAltResult::ErrorMismatchDataType(_, actual, _)
+            if let Some(handle) = handle::type_named(names.linter.interpreter.engine.map_type_name(actual))
+                && let Some(usage) = handle.usage =>
+        {
+            usage
+        }
         EvalAltResult::ErrorMismatchDataType(expected, actual, _) => match (expected.as_str(), actual.as_str()) {
             ("bool", _) => CONDITION,
             (_, "()") => UNIT,
@@ -185,6 +191,7 @@ pub(super) fn operand_hint(operator: &str, types: &[&str]) -> Option<Hint> {
     let has = |name: &str| types.contains(&name);
 
     Some(Hint::new(match operator {
+        _ if let Some(usage) = types.iter().find_map(|name| handle::type_named(name)?.usage) => usage,
         "!" => CONDITION,
         _ if has("()") => UNIT,
         "&" | "|" | "^" if has("bool") => "comparisons are evaluated before bitwise operations: write (x & 1) != 0",
