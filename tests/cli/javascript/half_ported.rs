@@ -144,8 +144,13 @@ fn a_change_of_what_a_module_has_read_from_its_cell_is_reported() {
         "problems.rhai",
         "const list = cell::create([]); fn all() { global::list.get() }",
     );
-    for (method, is_lost) in [("push(1)", true), ("len()", false)] {
-        let code = format!(r#"import "./problems" as problems; problems::all().{method};"#);
+    for (statements, is_lost) in [
+        ("problems::all().push(1);", true),
+        ("problems::all().len();", false),
+        ("let all = problems::all(); all.push(1);", true),
+        ("let all = problems::all(); all.sort(); all", false),
+    ] {
+        let code = format!(r#"import "./problems" as problems; {statements}"#);
         let result = agencysh_in(&folder, &["eval", &code]);
         assert_eq!(result.stderr.contains("warning.lost_change"), is_lost, "{result:?}");
     }

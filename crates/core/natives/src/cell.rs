@@ -148,7 +148,9 @@ pub(crate) mod natives {
     /// `cell.get() -> any`
     ///
     /// Changing the copy does not change the cell. The warning `lost_change` reports that, unless the script goes on to
-    /// read the copy. To read a part of a large value without a copy, use `modify`, as in `modify(|| this.len())`.
+    /// read the copy. Handles also have `remove`, `append`, `insert` and `set`, so these are reported only if the file
+    /// stores a literal array or map in that place.
+    /// To read a part of a large value without a copy, use `modify`, as in `modify(|| this.len())`.
     /// Errors: `cell.in_use` inside the cell's own `modify`.
     ///
     /// ```rhai

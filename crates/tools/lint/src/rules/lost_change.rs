@@ -22,11 +22,7 @@ pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
     let is_repetition = variable
         .changes()
         .any(|earlier| change.node.is_after(earlier.node) && is_lost(variable, earlier));
-    // An importer may read the variable.
-    let index = &usage.script.source.index;
-    let is_exported = index.exported_variables().any(|name| name == variable.name());
-    let outlives_entry = usage.script.is_entry && variable.is_top_level();
-    if is_repetition || is_exported || outlives_entry {
+    if is_repetition {
         return None;
     }
 
@@ -134,6 +130,17 @@ fn is_lost(variable: Variable<'_>, change: Mutation<'_>) -> bool {
 
 /// Returns whether nothing can read a variable after a change.
 pub(super) fn is_never_read(variable: Variable<'_>, change: Mutation<'_>) -> bool {
+    let script = change.node.script;
+    let is_exported = script
+        .source
+        .index
+        .exported_variables()
+        .any(|name| name == variable.name());
+    // An importer, or a later entry of the REPL, may read it.
+    if variable.is_top_level() && (is_exported || script.is_entry) {
+        return false;
+    }
+
     let declaration = variable.declaration();
     // These are the nodes around the change that the variable outlives.
     let enclosing_nodes = || change.node.ancestors().take_while(|node| !node.contains(declaration));

@@ -49,11 +49,7 @@ pub(super) fn changed_copy(call: Node<'_>) -> Option<Diagnostic> {
     } else {
         let variable = receiver.root().variable()?;
         let is_known_to_lost_change = receiver.root().change().is_some();
-        let outlives_entry = call.script.is_entry && variable.is_top_level();
-        variable.initial_value()?.comes_from_cell()
-            && !is_known_to_lost_change
-            && !outlives_entry
-            && is_never_read(variable, change)
+        variable.initial_value()?.comes_from_cell() && !is_known_to_lost_change && is_never_read(variable, change)
     };
     if !is_lost || !is_changing_call(call, MAX_CALLS) || !changes_copy(receiver, change) {
         return None;
@@ -82,8 +78,15 @@ pub(super) fn idle_modify(call: Node<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("warning.lost_change", message).with_hint(hint))
 }
 
-/// Returns the change that a method makes to the result of a call, as in `problems::all().push(x)`.
+/// Returns a change of the result of a call that nothing reads: `problems::all().push(x)`, or the same in a variable.
 pub(super) fn change_of_result(call: Node<'_>) -> Option<Mutation<'_>> {
+    if let Some(declaration) = user_of(call).filter(|user| *user.kind() == NodeKind::Let) {
+        let variable = declaration.declared().next()?;
+        return variable
+            .changes()
+            .find(|change| change.depth > 0 && is_never_read(variable, *change));
+    }
+
     let node = user_of(call).filter(|user| is_changing_call(*user, MAX_CALLS))?;
     let members = call.ancestors().take_while(|step| *step != node).count();
     Some(Mutation {
@@ -176,6 +179,7 @@ mod tests {
                 "const c = cell::create([]); fn get() { global::c.get().pop() }",
                 "const c = cell::create(#{ open: #{} }); c.get().open.remove(`a`);",
                 "const c = cell::create(#{}); c.get().set(`a`, 1);",
+                "const c = cell::create(()); c.set(#{ open: #{} }); c.get().open.remove(`a`);",
                 "fn f(c) { c.get().list[0].push(1); }",
                 "fn add(x) { this.push(x); } fn note() { this.all.add(1); } fn f(c) { c.get().note(); }",
                 "fn f(c) { c.get().for_each(|| this += 1); }",

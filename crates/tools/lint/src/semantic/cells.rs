@@ -80,31 +80,35 @@ impl Node<'_> {
             return false;
         }
         let may_be_own = self.callee().is_some() || self.script.may_have_key(method);
-        !may_be_own || self.child(0).created_with().is_some()
+        !may_be_own || self.child(0).cell_creation().is_some()
     }
 
-    /// Returns whether this reads a part of a cell that was a literal array or map when the cell was created.
-    pub(super) fn begins_as_container(self) -> bool {
-        let first = self.first_value_in_cell().map(Node::kind);
-        matches!(first, Some(NodeKind::Array | NodeKind::Map(_)))
+    /// Returns whether this reads a part of a cell in which the script stores a literal array or map.
+    pub(super) fn is_container_in_cell(self) -> bool {
+        let mut values = self.values_in_cell().into_iter();
+        values.any(|value| matches!(value.kind(), NodeKind::Array | NodeKind::Map(_)))
     }
 
-    /// For `state.get().list`, returns the `[]` in `cell::create(#{ list: [] })`.
-    fn first_value_in_cell(self) -> Option<Self> {
-        if let Some(cell) = self.cell_of_value() {
-            return cell.created_with();
+    /// For `state.get().list`, returns the `[]` in `cell::create(#{ list: [] })` and in `state.set(#{ list: [] })`.
+    fn values_in_cell(self) -> Vec<Self> {
+        if let Some(creation) = self.cell_of_value().and_then(Node::cell_creation) {
+            let is_store = |call: &Self| call.calls_cell("set", 1) && call.child(0).cell_creation() == Some(creation);
+            let stores = self.script.nodes().filter(is_store).chain([creation]);
+            return stores.flat_map(Node::arguments).collect();
         }
 
         let NodeKind::Member(key) = self.kind() else {
-            return None;
+            return Vec::new();
         };
-        let map = self.child(0).first_value_in_cell()?;
-        let NodeKind::Map(keys) = map.kind() else { return None };
-        Some(map.child(keys.iter().position(|(known, _)| known == key)?))
+        let member = |map: Self| {
+            let NodeKind::Map(keys) = map.kind() else { return None };
+            Some(map.child(keys.iter().position(|(known, _)| known == key)?))
+        };
+        self.child(0).values_in_cell().into_iter().filter_map(member).collect()
     }
 
-    /// If this names a variable or `global::` constant that is declared as a cell, returns its first value.
-    fn created_with(self) -> Option<Self> {
+    /// If this names a variable or `global::` constant that is declared as a cell, returns its `cell::create`.
+    fn cell_creation(self) -> Option<Self> {
         let variable = match self.kind() {
             NodeKind::ModuleVariable { module, name } if module == "global" => {
                 let mut variables = self.script.nodes().flat_map(Node::declared);
@@ -112,10 +116,6 @@ impl Node<'_> {
             }
             _ => self.variable(),
         };
-        let value = variable?.initial_value()?;
-        if !value.is_cell_creation() {
-            return None;
-        }
-        value.arguments().next()
+        variable?.initial_value().filter(|value| value.is_cell_creation())
     }
 }

@@ -81,7 +81,7 @@ impl OriginSearch {
         match value.kind() {
             // `depth` is at least 1 here: at depth 0, the type of the literal has decided above.
             NodeKind::Array | NodeKind::Map(_) => value.children().all(|part| self.is_plain(part, depth - 1)),
-            _ if depth == 0 && value.begins_as_container() => true,
+            _ if depth == 0 && value.is_container_in_cell() => true,
             // Any file may have stored the value. It may well be a handle, but an object of `js` needs no cell.
             _ if value.is_cell_value() => self.allows_handles && !value.may_have_js_in_cells(),
             NodeKind::Member(_) | NodeKind::Index => self.is_plain(value.child(0), depth + 1),
