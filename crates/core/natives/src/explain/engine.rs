@@ -54,6 +54,11 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
             "'this' has no value here",
             "call the function as a method: value.function(); a closure does not get the `this` around it",
         ),
+        // In conditions, the engine names the type as Rust does.
+        EvalAltResult::ErrorMismatchDataType(_, actual, _) => {
+            let name = interpreter.engine.map_type_name(actual);
+            ScriptError::new("script.failed", message_of(error).replace(actual, name))
+        }
         _ => ScriptError::new("script.failed", message_of(error)),
     }
 }
