@@ -26,7 +26,9 @@ pub(crate) fn for_kind(kind: &str) -> Option<&'static str> {
         "limit.size" => "--max-string, --max-array and --max-map set these limits",
 
         "agency.no_target" | "arango.no_connection" => "start the run with --endpoint or --embedded",
-        "arango.no_coordinator" => "--endpoint also takes a coordinator, and --embedded=3,3,1 starts one",
+        "arango.no_coordinator" => {
+            "--endpoint also takes a coordinator, and --embedded=3,3,1 starts one, as does `fn cluster()` in a test"
+        }
         "agency.unreachable" => "--embedded starts an agency of its own",
         "agency.redirect_unknown" => "add that agent with --endpoint, or remove --no-discovery",
         "agency.unauthorized" => "--jwt-secret-file names the file with the secret",
