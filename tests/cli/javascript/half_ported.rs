@@ -142,11 +142,15 @@ fn a_change_of_what_a_module_has_read_from_its_cell_is_reported() {
     let folder = Folder::new();
     folder.file(
         "problems.rhai",
-        "const list = cell::create([]); fn all() { global::list.get() }",
+        "const list = cell::create([]); fn all() { global::list.get() }
+         fn prune() { global::list.modify(|| this.filter(|x| x.open)) }",
     );
     for (statements, is_lost) in [
         ("problems::all().push(1);", true),
         ("problems::all().len();", false),
+        ("for one in problems::all() { one.open = false; }", true),
+        ("problems::prune(); 1", true),
+        ("print(problems::prune());", false),
         ("let all = problems::all(); all.push(1);", true),
         ("let all = problems::all(); all.sort(); all", false),
     ] {

@@ -8,7 +8,7 @@ use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
 
 pub(super) const CELL_HINT: &str =
-    "change the value in place, as in modify(|| this.push(x)), or store the copy with set";
+    "change `this` itself, as in modify(|| this.push(x)) or modify(|| this[i].n = 1), or store the copy with set";
 
 pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
     let variable = usage.variable()?;
@@ -164,7 +164,18 @@ pub(super) fn is_never_read(variable: Variable<'_>, change: Mutation<'_>) -> boo
         .uses()
         .filter(|usage| !change.node.contains(*usage) && usage.change().is_none_or(is_read));
 
-    !reads.any(may_follow)
+    // `state.count` does not read a change of `state.keys`.
+    let changed_key = first_key(change.node.child(0).root());
+    let overlaps = |usage: Node<'_>| changed_key.zip(first_key(usage)).is_none_or(|(a, b)| a == b);
+    !reads.any(|usage| may_follow(usage) && overlaps(usage))
+}
+
+/// Returns the `key` of `variable.key`.
+fn first_key(usage: Node<'_>) -> Option<&str> {
+    match usage.parent()?.kind() {
+        NodeKind::Member(key) => Some(key.as_str()),
+        _ => None,
+    }
 }
 
 /// Returns whether a change of a variable that holds `value` certainly reaches nothing that is shared.
@@ -204,6 +215,7 @@ mod tests {
                 "let servers = [#{ n: 1 }]; for server in servers { if server.n > 0 { server.n = 0; } }",
                 r#"for server in agency::current().get("x").values() { server.remove("a"); }"#,
                 "for x in [1, 2] { x *= 2; }",
+                "fn f(c) { let state = c.get(); state.keys.push(1); print(state.count); }",
                 "const s = cell::create(#{ a: [#{}] }); fn f() { for x in global::s.get().a { x.n = 1; } }",
                 "let all = []; let one = #{}; all.push(one); one.n = 1; print(all);",
                 "let one = []; let all = #{ a: one }; one.push(1); print(all);",

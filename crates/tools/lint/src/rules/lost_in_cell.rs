@@ -11,6 +11,9 @@ use crate::diagnostic::{Diagnostic, Hint};
 use crate::in_place::changes_receiver;
 use crate::semantic::{Mutation, Node, NodeKind};
 
+pub(super) const CELL_RESULT_HINT: &str =
+    "change `this`, as in modify(|| this += 1) or modify(|| this = this.filter(…))";
+
 /// Maximum number of the script's own methods through which a change is traced. The limit also stops recursion.
 const MAX_CALLS: usize = 3;
 
@@ -64,23 +67,28 @@ pub(super) fn changed_copy(call: Node<'_>) -> Option<Diagnostic> {
 
 /// Reports a `modify` whose function only computes a new value, which nobody uses.
 pub(super) fn idle_modify(call: Node<'_>) -> Option<Diagnostic> {
-    if !call.calls_cell("modify", 1) || !is_unused(call) {
-        return None;
-    }
-    let function = call.arguments().next()?.closure()?;
-    // A function with a parameter is an error when it runs.
-    if function.declared().len() > 0 || function.descendants().any(may_have_effect) {
+    if !is_reading_modify(call) || !is_unused(call) {
         return None;
     }
 
     let message = "this does not change the cell, since modify does not store the result of its function";
-    let hint = Hint::new("change `this`, as in modify(|| this += 1) or modify(|| this = this.filter(…))");
+    let hint = Hint::new(CELL_RESULT_HINT);
     Some(call.diagnostic("warning.lost_change", message).with_hint(hint))
+}
+
+/// Returns whether a node is a `modify` whose function only computes a value.
+pub(super) fn is_reading_modify(call: Node<'_>) -> bool {
+    if !call.calls_cell("modify", 1) {
+        return false;
+    }
+    // A function with a parameter is an error when it runs.
+    let function = call.arguments().next().and_then(Node::closure);
+    function.is_some_and(|function| function.declared().len() == 0 && !function.descendants().any(may_have_effect))
 }
 
 /// Returns a change of the result of a call that nothing reads: `problems::all().push(x)`, or the same in a variable.
 pub(super) fn change_of_result(call: Node<'_>) -> Option<Mutation<'_>> {
-    if let Some(declaration) = user_of(call).filter(|user| *user.kind() == NodeKind::Let) {
+    if let Some(declaration) = user_of(call).filter(|user| matches!(user.kind(), NodeKind::Let | NodeKind::For)) {
         let variable = declaration.declared().next()?;
         return variable
             .changes()
@@ -130,7 +138,7 @@ fn is_changing_call(call: Node<'_>, calls_left: usize) -> bool {
 }
 
 /// Returns false only if a node does nothing but compute a value. A script may also use `modify` to look at one.
-fn may_have_effect(node: Node<'_>) -> bool {
+pub(super) fn may_have_effect(node: Node<'_>) -> bool {
     match node.kind() {
         NodeKind::Assignment { .. } | NodeKind::Throw => true,
         NodeKind::Call { .. } | NodeKind::Method(_) => {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::lost_change::{changes_copy, is_never_read};
-use super::lost_in_cell::change_of_result;
+use super::lost_in_cell::{CELL_RESULT_HINT, change_of_result, is_reading_modify, may_have_effect};
 use crate::Linter;
 use crate::diagnostic::{Diagnostic, Hint, IndexedSource};
 use crate::semantic::{AnalyzedScript, Node, NodeKind};
@@ -18,7 +18,6 @@ pub(super) fn check(script: &AnalyzedScript<'_>, linter: &Linter<'_>) -> Vec<Dia
             module: Some(alias),
             name,
         } = call.kind()
-            && (call.arguments().any(|argument| argument.holder().is_some()) || change_of_result(call).is_some())
             && let Some(path) = script.source.index.import_path(alias)
         {
             calls.entry(path).or_default().push((name, call));
@@ -58,6 +57,15 @@ fn check_call(name: &str, call: Node<'_>, module: &AnalyzedScript<'_>) -> Option
         let message = format!("'{name}' returns a copy of the value in a cell, so this change is lost");
         let hint = Hint::new("give the module a function that changes its cell with modify");
         return Some(change.node.diagnostic("warning.lost_change", message).with_hint(hint));
+    }
+
+    let effects: Vec<_> = function.descendants().filter(|node| may_have_effect(*node)).collect();
+    if call.is_dropped() && matches!(effects[..], [only] if is_reading_modify(only)) {
+        let message = format!("'{name}' does not change its cell, and its result is not used");
+        return Some(
+            call.diagnostic("warning.lost_change", message)
+                .with_hint(Hint::new(CELL_RESULT_HINT)),
+        );
     }
 
     for (parameter, argument) in function.declared().zip(call.arguments()) {
