@@ -150,7 +150,7 @@ pub(super) fn runner_of(host: &Host, files: &[PathBuf], settings: TestSettings) 
     Ok(runner)
 }
 
-/// Marks the files among `paths` as named, so that they run even with the tag `nightly`.
+/// Marks the files among `paths` as named, so that they run whatever their names and tags are.
 pub(super) fn with_named_files(selection: &Selection, paths: &[PathBuf]) -> Selection {
     let mut selection = selection.clone();
     selection

@@ -3,14 +3,17 @@
 //! This is the only search for tests: the command line, pytest and `cargo test` all use it. It only reads files.
 //!
 //! A file is certainly a test if it has the name of one, or is a *ported suite*: one of ArangoDB's jsunity and mocha
-//! tests, in JavaScript or translated to Rhai. Another Rhai file that seems to define tests may be a maintenance script,
-//! which must not be executed, or a test that must not be overlooked. So it is found, and [`check_found_file`] fails it.
+//! tests, in JavaScript or translated to Rhai. Another Rhai file that seems to define tests may be a maintenance
+//! script, which must not be executed, or a test, which must not be overlooked. So it is found, and then fails in
+//! [`check_found_file`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use agencysh_natives::js::loader::PortHeader;
+#[cfg(feature = "javascript")]
+use agencysh_port::tokens as javascript_tokens;
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::test_file::{TEST_PREFIX, has_test_name, may_define_tests};
@@ -25,6 +28,8 @@ const JSUNITY_MODULE: &str = "arangosh/jsunity";
 const MOCHA_MODULE: &str = "arangosh/mocha";
 
 const FRAMEWORK_MODULES: [&str; 2] = [JSUNITY_MODULE, MOCHA_MODULE];
+
+const QUOTES: [char; 3] = ['"', '\'', '`'];
 
 /// Directories of built and installed files.
 const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
@@ -151,16 +156,24 @@ pub(crate) fn canonical(path: &Path) -> PathBuf {
 
 /// Returns those of the `files` that are only modules of the others, each with a file that imports it.
 fn modules_among(files: &[PathBuf], settings_of: SettingsOf<'_>) -> BTreeMap<PathBuf, PathBuf> {
-    let scripts = || files.iter().filter(|file| has_extension(file, "rhai"));
-    let unnamed = scripts().filter(|file| !has_test_name(file));
+    let unnamed = files
+        .iter()
+        .filter(|file| has_extension(file, "rhai") && !has_test_name(file));
     let candidates: BTreeMap<PathBuf, &PathBuf> = unnamed.map(|file| (canonical(file), file)).collect();
 
     let mut modules = BTreeMap::new();
     if candidates.is_empty() {
         return modules;
     }
-    for importer in scripts() {
-        for imported in imported_files(importer, settings_of) {
+    let mut visited = BTreeSet::from_iter(files.iter().map(|file| canonical(file)));
+    for importer in files {
+        let mut pending = imported_files(importer, settings_of);
+        while let Some(imported) = pending.pop() {
+            // A helper that has no tests itself may import a file that has.
+            if visited.insert(imported.clone()) {
+                pending.extend(imported_files(&imported, settings_of));
+            }
+
             let Some(&module) = candidates.get(&imported) else {
                 continue;
             };
@@ -181,9 +194,24 @@ fn imported_files(script: &Path, settings_of: SettingsOf<'_>) -> Vec<PathBuf> {
     let mut folders = settings_of(&own_folder).module_path;
     folders.insert(0, own_folder);
 
-    let index = ScriptIndex::new(text_of(script).unwrap_or_default());
+    let text = text_of(script).unwrap_or_default();
+    let names: Vec<String> = if has_extension(script, "js") {
+        javascript_tokens(&text)
+            .windows(4)
+            .filter_map(required_name)
+            .map(str::to_owned)
+            .collect()
+    } else {
+        let index = ScriptIndex::new(text);
+        index
+            .imports()
+            .chain(index.requires())
+            .map(|(name, _)| name.to_owned())
+            .collect()
+    };
+
     let mut files = Vec::new();
-    for (name, _) in index.imports().chain(index.requires()) {
+    for name in names {
         let name = format!("{}.rhai", name.trim_end_matches(".rhai").trim_end_matches(".js"));
         files.extend(folders.iter().find_map(|folder| folder.join(&name).canonicalize().ok()));
     }
@@ -303,81 +331,71 @@ fn text_of(path: &Path) -> Option<String> {
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-/// Returns whether JavaScript code runs a jsunity suite.
+/// A build without the translator runs no JavaScript, and so need not understand it.
+#[cfg(not(feature = "javascript"))]
+fn javascript_tokens(_source: &str) -> Vec<&str> {
+    Vec::new()
+}
+
+/// Returns the module that the tokens `require ( "NAME" )` name.
+fn required_name<'a>(tokens: &[&'a str]) -> Option<&'a str> {
+    match tokens {
+        ["require", "(", name, ")", ..] => name.strip_prefix(QUOTES)?.strip_suffix(QUOTES),
+        _ => None,
+    }
+}
+
+/// Returns whether JavaScript code calls jsunity's `run` or `done`. The functions of a module that has exports may do
+/// so for others, and do not count.
 ///
-/// Helper modules also require jsunity, for its assertions or to run other suites, but unlike suites they have exports.
-///
-/// This looks at the text only, so that a suite with a syntax error is found and fails.
+/// This looks at the tokens only, so that a suite with a syntax error is found and fails.
 fn is_javascript_suite(source: &str) -> bool {
-    let code = code_lines(source);
-    let receivers = jsunity_receivers(&code);
-    let calls = |function: &str| {
-        let mut calls = receivers.iter().map(|receiver| format!("{receiver}.{function}("));
-        calls.any(|call| code.iter().any(|line| has_call(line, &call)))
-    };
-
-    let mut statements = code.iter().map(|line| line.trim_start());
-    if statements.any(|line| line.starts_with("exports.") || line.starts_with("module.exports")) {
-        return calls("done") && code.iter().any(|line| line.starts_with("return jsunity.done("));
+    // Most files need not be parsed.
+    if !source.contains("jsunity") {
+        return false;
     }
-    calls("run") || calls("done")
-}
 
-/// Returns the lines of JavaScript, without the block comments that begin a line.
-fn code_lines(source: &str) -> Vec<&str> {
-    let mut lines = Vec::new();
-    let mut is_in_comment = false;
-    for line in source.lines() {
-        is_in_comment |= line.trim_start().starts_with("/*");
-        if !is_in_comment {
-            lines.push(line);
-        } else if let Some((_, rest)) = line.split_once("*/") {
-            is_in_comment = false;
-            lines.push(rest);
+    let tokens = javascript_tokens(source);
+    let names = names_from_jsunity(&tokens);
+    let has_exports = source
+        .lines()
+        .map(str::trim_start)
+        .any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
+
+    let mut depth = 0;
+    for at in 0..tokens.len() {
+        let previous = tokens[..at].last().copied();
+        let is_ours = names.contains(tokens[at]) && previous != Some(".");
+        let is_call = match tokens[at..] {
+            [_, ".", "run" | "done", "(", ..] | ["run" | "done", "(", ..] => is_ours,
+            [_, _, _, _, ".", "run" | "done", "(", ..] => required_name(&tokens[at..]) == Some("jsunity"),
+            _ => false,
+        };
+        let is_at_top_level = depth == 0 && previous != Some("=>");
+        if is_call && (is_at_top_level || !has_exports) {
+            return true;
+        }
+
+        match tokens[at] {
+            "{" => depth += 1,
+            "}" => depth -= 1,
+            _ => {}
         }
     }
-    lines
+    false
 }
 
-/// Returns the expressions that stand for jsunity in a file that requires it: that call, its usual name, and `unit`
-/// after `unit = require("jsunity")`.
-fn jsunity_receivers<'a>(code: &[&'a str]) -> BTreeSet<&'a str> {
-    let mut receivers = BTreeSet::new();
-    for line in code {
-        let Some(name) = line.find("\"jsunity\"").or_else(|| line.find("'jsunity'")) else {
-            continue;
-        };
-        receivers.extend(["require(\"jsunity\")", "require('jsunity')", "jsunity"]);
-        if let Some((target, value)) = line[..name].rsplit_once('=')
-            && value.trim_start().starts_with("require")
-        {
-            receivers.extend(target.trim_end().rsplit(|letter| !is_in_name(letter)).next());
+/// Returns the variables that get jsunity or its members: `unit = require("jsunity")` or `{ run } = …`.
+fn names_from_jsunity<'a>(tokens: &[&'a str]) -> BTreeSet<&'a str> {
+    let mut names = BTreeSet::new();
+    for at in (0..tokens.len()).filter(|at| required_name(&tokens[*at..]) == Some("jsunity")) {
+        match &tokens[..at] {
+            [members @ .., "}", "="] => names.extend(members.iter().rev().take_while(|token| **token != "{")),
+            [.., variable, "="] => names.extend([variable]),
+            _ => {}
         }
     }
-    receivers.remove("");
-    receivers
-}
-
-/// Returns whether a line of JavaScript has `call` outside of its strings and comments.
-fn has_call(line: &str, call: &str) -> bool {
-    let mut rest = line;
-    while !rest.starts_with(call) {
-        let length = match rest.chars().next() {
-            None => return false,
-            Some('/') if rest.starts_with("//") => return false,
-            Some('/') if rest.starts_with("/*") => rest.find("*/").map_or(rest.len(), |end| end + 2),
-            // An unpaired quote may be part of a regular expression.
-            Some(quote @ ('"' | '\'' | '`')) => rest[1..].find(quote).map_or(1, |end| end + 2),
-            Some(letter) if is_in_name(letter) => rest.find(|next| !is_in_name(next)).unwrap_or(rest.len()),
-            Some(other) => other.len_utf8(),
-        };
-        rest = &rest[length..];
-    }
-    true
-}
-
-fn is_in_name(letter: char) -> bool {
-    letter.is_alphanumeric() || letter == '_' || letter == '$'
+    names
 }
 
 /// A spec has `-spec` in its name, and takes `describe` from its runner.
@@ -405,11 +423,15 @@ fn runs_suite(index: &ScriptIndex) -> bool {
 /// The offsets of the calls of these functions of jsunity or mocha.
 pub(crate) fn framework_calls(index: &ScriptIndex, functions: &[&str]) -> impl Iterator<Item = usize> {
     let is_module = |path: &str| FRAMEWORK_MODULES.contains(&path);
+    let is_required_as = move |variable: &str| {
+        let mut requires = index.requires().filter(|(path, _)| is_module(path));
+        requires.any(|(path, _)| index.has_tokens(&[variable, "=", "js", "::", "require", "(", &format!("{path:?}")]))
+    };
     let is_framework = move |at: usize| match (index.token(at), index.token(at + 1)) {
         (alias, "::") => index.import_path(alias).is_some_and(is_module),
-        // The end of `js::require("arangosh/jsunity")`, or the usual variable for its result.
+        // The end of `js::require("arangosh/jsunity")`.
         (")", ".") => is_module(index.token(at.saturating_sub(1)).trim_matches('"')),
-        (variable, ".") => variable == "jsunity",
+        (variable, ".") => is_required_as(variable),
         _ => false,
     };
     (0..index.code.len())
@@ -453,6 +475,23 @@ mod tests {
         assert!(find(&[folder.path().to_owned(), at("b")]).unwrap().notes.is_empty());
     }
 
+    #[cfg(feature = "javascript")]
+    #[test]
+    fn an_indirect_module_of_a_suite_is_left_out() {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, text) in [
+            ("suite.js", "require('./helper'); require('jsunity').done();"),
+            ("helper.rhai", r#"import "./data" as data;"#),
+            ("data.rhai", "fn test_data() {}"),
+        ] {
+            std::fs::write(folder.path().join(name), text).unwrap();
+        }
+        assert_eq!(
+            find(&[folder.path().to_owned()]).unwrap().files,
+            [folder.path().join("suite.js")]
+        );
+    }
+
     #[test]
     fn files_below_a_folder_are_sorted_and_given_files_are_used_once() {
         let folder = tempfile::tempdir().unwrap();
@@ -480,12 +519,16 @@ mod tests {
         );
     }
 
+    #[cfg(feature = "javascript")]
     #[test]
     fn javascript_is_a_suite_only_if_it_calls_jsunity_itself() {
         for (code, is_suite) in [
             ("unit.run(suite);", true),
             ("get('http://a'); /* b */ return unit.done();", true),
             ("require('jsunity').run(suite", true),
+            ("unit\n  .run (suite); exports.x = 1;", true),
+            ("const { run } =\n require('jsunity'); run(suite);", true),
+            ("help = `\nunit.run(suite)`; /* formerly\n unit.run(suite) */", false),
             ("task.run(); subunit.run();", false),
             ("repair(); // unit.run(suite);", false),
             ("/*\nunit.run(suite);\n*/", false),
