@@ -267,7 +267,7 @@ impl ReplSession {
 
     /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
     ///
-    /// A module that fails is not tried again until a file changes, since its statements may have effects.
+    /// If one fails, later inputs do not try it again until it changes, since its statements may have effects.
     pub(crate) fn reload_changed_modules(&self) -> ReloadedModules {
         let resolver = &self.host.interpreter.resolver;
         resolver.drop_changed_modules();
@@ -278,7 +278,11 @@ impl ReplSession {
         }
 
         for module in self.modules.values() {
-            if let Err(error) = self.load_module(module.clone()) {
+            let source = resolver
+                .locate(&module.importer, &module.path)
+                .and_then(|source| resolver.instance_of(source));
+            let is_dropped = source.is_ok_and(|source| dropped.iter().any(|other| other.id == source.id));
+            if is_dropped && let Err(error) = self.load_module(module.clone()) {
                 result.error.get_or_insert(error);
             }
         }

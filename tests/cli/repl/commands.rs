@@ -547,7 +547,7 @@ fn an_entry_that_is_valid_in_both_languages_has_that_of_the_session() {
 #[test]
 fn aliases_follow_an_edited_module_also_after_an_error_in_it() {
     let folder = Folder::new();
-    let settings = |mode: &str| folder.file("settings.rhai", &format!("export const MODE = cell::create({mode});"));
+    let settings = |mode: &str| folder.file("settings.rhai", format!("export const MODE = cell::create({mode});"));
     settings("4001");
     folder.file(
         "work.rhai",

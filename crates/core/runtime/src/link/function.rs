@@ -31,7 +31,7 @@ impl<'a> LinkedFunction<'a> {
         let files = lock(&linker.files);
         let caller = files.get(caller);
 
-        // The closures of a module that has been reloaded have the same names in both versions.
+        // Most closures are called by the file that has created them.
         let name = pointer.fn_name();
         let of_caller = caller.and_then(|caller| Some((caller, &caller.overloads.get(name)?[..])));
         let (file, overloads) = of_caller.or_else(|| files.owner(name))?;

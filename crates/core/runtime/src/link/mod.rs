@@ -267,9 +267,10 @@ impl Linker {
         }
         tree.rewrite(self.text_kind(name, role));
 
-        // Evaluated strings may share a name, and the closures of earlier ones can still be called. The number keeps
-        // the names of their closures distinct.
-        let number = if is_text { self.next_number() } else { 0 };
+        // Evaluated strings may share a name, as do the versions of a reloaded module, and the closures of earlier ones
+        // can still be called. The number keeps the names of their closures distinct.
+        let has_number = is_text || matches!(role, SourceRole::Module);
+        let number = if has_number { self.next_number() } else { 0 };
         pointers::apply(&mut tree, (name, number));
 
         // The inputs of a session share their functions, so each of them has to be ordinary Rhai.

@@ -36,7 +36,7 @@ impl Resolver {
     ///
     /// # Errors
     /// The other version is in use, and the two may differ.
-    pub(super) fn instance_of(&self, wanted: ModuleSource) -> Result<ModuleSource, NativeError> {
+    pub fn instance_of(&self, wanted: ModuleSource) -> Result<ModuleSource, NativeError> {
         if wanted.text.is_some() {
             return Ok(wanted);
         }
