@@ -210,12 +210,17 @@ impl<'o> EntryRunner<'o> {
         let mut converted = Vec::new();
         let mut left_behind = Vec::new();
         for (name, _) in variables {
-            let in_rhai = session.rhai_variable(&name).unwrap_or_default();
+            let in_rhai = session.rhai_variable(&name);
+            let assignment = format!("{name} = js::property(js::globals(), \"{name}\");");
             let code = if to_javascript {
                 format!("js::set_member(js::globals(), \"{name}\", {name});")
+            } else if session.is_constant(&name) {
+                format!("const {assignment}")
+            } else if in_rhai.is_none() {
+                format!("let {assignment}")
             } else {
-                let keyword = if session.is_constant(&name) { "const" } else { "let" };
-                format!("{keyword} {name} = js::property(js::globals(), \"{name}\");")
+                // Unlike a declaration, this also reaches the closures that have captured the variable.
+                assignment
             };
             // The code fails for a name such as `match`, which Rhai reserves.
             if !rhai::is_valid_identifier(&name) || session.eval_aside(&code).is_err() {
@@ -224,16 +229,16 @@ impl<'o> EntryRunner<'o> {
             }
 
             self.transcript.add_code(&code, true);
-            let is_shared = session.variable(&name).is_some_and(|value| value.is_variant());
-            if is_shared && (in_rhai.is_array() || in_rhai.is_map()) {
-                converted.push(name);
+            if let Some((before, after)) = in_rhai.zip(session.variable(&name))
+                && before.type_name() != after.type_name()
+            {
+                let [before, after] = [&before, &after].map(|value| session.type_name(value));
+                converted.push(format!("{name} from {before} to {after}"));
             }
         }
 
         if !converted.is_empty() {
-            let names = converted.join(", ");
-            output::note(&format!("note: converted to JavaScript's arrays and objects: {names}"));
-            output::note("an assignment shares them; in Rhai, `js::plain(value)` makes a copy");
+            output::note(&format!("note: converted {}", converted.join(", ")));
         }
         if !left_behind.is_empty() {
             let names = left_behind.join(", ");
@@ -565,11 +570,8 @@ impl<'o> EntryRunner<'o> {
         let dropped = reloaded.dropped.join(", ");
         if let Some(error) = reloaded.error {
             self.reporter.host_error(&error);
-            let hint = "fix the file, and the next entry loads it; entries that do not use it work meanwhile";
-            self.fail(
-                &format!("cannot reload {dropped}, so the entry has not run"),
-                Some(hint),
-            );
+            let hint = "further entries run, but its alias is unknown until you have fixed the file";
+            self.fail("a module cannot be reloaded, so the entry has not run", Some(hint));
             return false;
         }
         if !dropped.is_empty() {

@@ -201,14 +201,19 @@ fn handles_show_their_state_and_lists_of_them_are_tables() {
 #[test]
 fn a_switch_of_the_language_names_the_variables_that_it_converts() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
-    repl.run("let plan = #{ a: 1 }; const LIMIT = 7; let list = [1]; fn limit() { global::LIMIT }");
+    repl.run("let half = 2.0; const LIMIT = 7; let list = [1]; fn limit() { global::LIMIT }");
+    repl.run("let count = 4000; let raise = || count += 1;");
     check(
         &mut repl,
         &[
-            (":language javascript", "arrays and objects: list, plan\n"),
+            (
+                ":language javascript",
+                "converted half from f64 to i64, list from array to Object\n",
+            ),
             ("var match = list.push(2002)", ""),
             (":language rhai", "not available in this language: match\n"),
             ("list[1] + limit()", "2009\n"),
+            ("raise.call(); count", "4001\n"),
             ("LIMIT = 8", "constant"),
         ],
     );
