@@ -9,7 +9,7 @@ use ureq::http;
 
 use crate::AsyncTransport;
 use crate::client::BoxFuture;
-use crate::http::HttpError;
+use crate::http::{HttpError, HttpPhase};
 
 /// Creates the task of a client, given the clock and network of its simulation.
 pub type SimulatedClient = Box<dyn FnOnce(Arc<dyn AsyncTransport>) -> BoxFuture<'static, ()>>;
@@ -34,6 +34,15 @@ pub trait SimulatedNetwork: Simulation {
     fn spawn_client(&self, _client: SimulatedClient) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
+}
+
+/// Lets the client whose request is being [sent](SimulatedNetwork::send) on this thread look for a better server, as it
+/// does while it waits at a socket. Returns the time after which to call this again, if at all.
+///
+/// # Errors
+/// The client has abandoned the request.
+pub fn check_silence() -> Result<Option<Duration>, HttpError> {
+    crate::http::check_silence(HttpPhase::Read)
 }
 
 /// Returns the environment in which runs use the clock and the network of a simulation.

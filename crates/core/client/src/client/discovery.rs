@@ -15,13 +15,14 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::retry::{ApiCall, Attempt, RetryBudget};
+use super::silence::OnSilence;
 use super::status::HEALTH_TIMEOUT;
 use super::{AgencyClient, ClientError, Discovery, Result};
 use crate::agent_config::{CONFIG_PATH, has_complete_pool, own_id, parse_agents};
 use crate::http::{Endpoint, Identity, Recipient, Response};
 use crate::log;
 
-const AGENCY_API: &str = "/_api/agency/";
+pub(super) const AGENCY_API: &str = "/_api/agency/";
 
 /// The least time that an address in the pool gets to respond.
 const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(100);
@@ -144,6 +145,7 @@ impl AgencyClient {
         // The check of identity takes the pool from the response.
         let config_call = ApiCall {
             attempt_timeout: Some(self.attempt_timeout(call).max(HEALTH_TIMEOUT)),
+            on_silence: OnSilence::AskOthers,
             ..ApiCall::get(CONFIG_PATH)
         };
         match self.attempt(&config_call, endpoint, budget).await? {

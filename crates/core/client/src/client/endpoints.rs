@@ -1,6 +1,6 @@
 //! Endpoints of the agents, the likely leader first, and what earlier operations have found there.
 //!
-//! The order of the list is all that a client remembers about the leader: `promote` moves an endpoint to the front, and
+//! The order of the list says where a client looks for the leader: `promote` moves an endpoint to the front, and
 //! `rotate` moves one that has failed to the back. Failures are also collected across operations. Once every endpoint
 //! has failed, a *round* is over, and discovery tries the other members of the agency (the *pool*).
 
@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use agencysh_os::lock;
 
+use super::silence::Leadership;
 use crate::http::Endpoint;
 
 /// Maximum number of endpoints that were not configured.
@@ -28,6 +29,8 @@ pub(super) struct Endpoints {
     failed: Mutex<HashMap<Endpoint, Duration>>,
     /// The coordinator through which the tree was last read.
     coordinator: Mutex<Option<Endpoint>>,
+    /// The leader with the highest term that has sent its configuration.
+    leadership: Mutex<Option<Leadership>>,
     /// When the pool was last read. Unlike the other fields, this is shared with forks.
     pool_read_at: Arc<Mutex<Option<Instant>>>,
 }
@@ -41,6 +44,7 @@ impl Endpoints {
             configured,
             failed: Mutex::default(),
             coordinator: Mutex::default(),
+            leadership: Mutex::default(),
             pool_read_at: Arc::default(),
         }
     }
@@ -52,8 +56,20 @@ impl Endpoints {
             configured: self.configured.clone(),
             failed: Mutex::new(lock(&self.failed).clone()),
             coordinator: Mutex::new(lock(&self.coordinator).clone()),
+            leadership: Mutex::new(self.latest_leadership()),
             pool_read_at: Arc::clone(&self.pool_read_at),
         }
+    }
+
+    pub(super) fn record_leadership(&self, claim: Leadership) {
+        let mut latest = lock(&self.leadership);
+        if latest.as_ref().is_none_or(|latest| latest.term < claim.term) {
+            *latest = Some(claim);
+        }
+    }
+
+    pub(super) fn latest_leadership(&self) -> Option<Leadership> {
+        lock(&self.leadership).clone()
     }
 
     pub(super) fn record_success(&self, endpoint: &Endpoint) {

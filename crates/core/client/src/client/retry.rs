@@ -15,8 +15,10 @@ use agencysh_os::lock;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::discovery::AGENCY_API;
 use super::error::{bad_argument, unknown_outcome};
 use super::selection::{Choice, EndpointSelector};
+use super::silence::{Leadership, OnSilence};
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::{AgencyClient, ClientError, Discovery, Result, Runtime, classify, velocypack};
 use crate::agent_config::CONFIG_PATH;
@@ -107,6 +109,7 @@ pub(super) struct ApiCall<'a> {
     pub(super) recipient: Identity,
     /// Limits one attempt. By default, an attempt ends if the agent is silent for a third of the operation's timeout.
     pub(super) attempt_timeout: Option<Duration>,
+    pub(super) on_silence: OnSilence,
     /// End of a long poll; sent to the agent as the remaining `timeout`.
     pub(super) poll_until: Option<Instant>,
     /// Returns whether a response with this status is final, in addition to the usual ones.
@@ -124,6 +127,7 @@ impl<'a> ApiCall<'a> {
             is_batch: false,
             recipient: Identity::AnyAgent,
             attempt_timeout: None,
+            on_silence: OnSilence::TimeOut,
             poll_until: None,
             accepts_status: |_| false,
         }
@@ -265,6 +269,18 @@ impl AgencyClient {
         budget: &RetryBudget<'_>,
     ) -> Result<NextStep> {
         let mut choice = selector.choose();
+        let on_silence = if !call.is_idempotent || !call.target.starts_with(AGENCY_API) {
+            call.on_silence
+        } else if selector.was_silent(&choice.endpoint) && call.poll_until.is_none() {
+            OnSilence::StayOpen
+        } else {
+            OnSilence::AskOthers
+        };
+        let call = &ApiCall {
+            on_silence,
+            ..call.clone()
+        };
+
         let is_cut_short = budget.remaining() < self.attempt_timeout(call);
         let attempt = self.attempt_with_discovery(call, &mut choice.endpoint, budget).await?;
         let endpoint = choice.endpoint.clone();
@@ -418,6 +434,13 @@ impl AgencyClient {
         if self.uses_velocypack {
             result = result.and_then(velocypack::decode_response);
         }
+
+        if call.target == CONFIG_PATH
+            && let Ok(response) = &result
+            && let Some(claim) = Leadership::claimed_in(&response.json().unwrap_or_default(), endpoint)
+        {
+            self.inner.endpoints.record_leadership(claim);
+        }
         self.classify_result(call, endpoint, result)
     }
 
@@ -440,13 +463,14 @@ impl AgencyClient {
             .timeout(timeout.min(remaining))
             .connect_timeout(self.inner.options.connect_timeout.min(MAX_CONNECT_TIMEOUT));
         request.recipient = self.recipient_of(call, endpoint);
+        request.silence_check = self.silence_check(call, endpoint, remaining);
 
         // A large tree may take long to arrive, and would take as long again from another agent. So only silence ends
         // an attempt early. An asynchronous transport does not report its progress.
         let may_be_large = call.attempt_timeout.is_none() || call.poll_until.is_some();
         if may_be_large && self.transport.is_none() {
-            request.idle_timeout = Some(timeout);
             request.timeout = Some(remaining);
+            request.idle_timeout = Some(timeout).filter(|_| call.on_silence != OnSilence::StayOpen);
         }
 
         if self.uses_velocypack {

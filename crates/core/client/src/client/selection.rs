@@ -174,6 +174,11 @@ impl<'a> EndpointSelector<'a> {
         is_first
     }
 
+    /// Returns whether the latest attempt at an endpoint got no response.
+    pub(super) fn was_silent(&self, endpoint: &Endpoint) -> bool {
+        self.silent.contains(endpoint)
+    }
+
     fn has_rejected(&self, endpoint: &Endpoint) -> bool {
         self.rejections.iter().any(|(rejecting, _)| rejecting == endpoint)
     }

@@ -279,6 +279,7 @@ impl HttpClient {
         let mut id_request = Request::new("GET", recipient.identity_url());
         id_request.connect_timeout = request.connect_timeout;
         id_request.idle_timeout = request.idle_timeout;
+        id_request.silence_check.clone_from(&request.silence_check);
         let target_auth = self.options.known.credentials(&recipient.endpoint, &self.options.tls);
 
         if request.auth.is_some() || request.has_header("authorization") {
@@ -372,6 +373,7 @@ impl HttpClient {
         let response = if let Some(simulation) = crate::simulation::network(control) {
             let timeout = current_request::remaining(HttpPhase::Read)?;
             let response = simulation.send(head.map(|()| request.body.clone()), timeout, control)?;
+            current_request::record_progress(response.body().first().copied());
             response.map(|body| ureq::Body::builder().data(body))
         } else {
             match connection.send(&self.dialer, head, &request.body) {
@@ -416,6 +418,8 @@ impl RequestDeadline<'_> {
             end,
             connect_end: end.min(start + connect_timeout),
             idle_timeout: request.idle_timeout,
+            silence_check: request.silence_check.clone(),
+            last_check: start,
             last_progress: start,
             first_byte: None,
         }

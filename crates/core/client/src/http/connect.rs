@@ -250,6 +250,8 @@ mod tests {
             connect_end: start + timeout,
             idle_timeout: None,
             last_progress: start,
+            last_check: start,
+            silence_check: None,
             first_byte: None,
         })
     }

@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use super::{Endpoint, HttpError, HttpPhase, Result, tls};
+use super::{Endpoint, HttpError, HttpPhase, Result, SilenceCheck, SilenceVerdict, tls};
 use agencysh_control::{RunControl, Stop};
 
 thread_local! {
@@ -26,6 +26,9 @@ pub(super) struct CurrentRequest {
     pub(super) connect_end: Instant,
     /// How long the request may go without progress.
     pub(super) idle_timeout: Option<Duration>,
+    pub(super) silence_check: Option<SilenceCheck>,
+    /// When the last such check has ended.
+    pub(super) last_check: Instant,
     /// When bytes were last sent or received.
     pub(super) last_progress: Instant,
     /// First byte of the response.
@@ -96,11 +99,53 @@ pub(super) fn endpoint_name() -> String {
     current(|request| request.endpoint.to_string()).unwrap_or_default()
 }
 
+/// Makes the request's [`SilenceCheck`] if it is due. Returns the time until the next one, if the request has any.
+///
+/// # Errors
+/// [`HttpError::Timeout`] if the check has ended the request.
+pub(crate) fn check_silence(phase: HttpPhase) -> Result<Option<Duration>> {
+    // The values are copied, because the check sends requests on this thread.
+    let state = current(|request| {
+        let check = request.silence_check.clone()?;
+        let now = request.control.environment().now();
+        let due = request.last_progress.max(request.last_check) + check.interval;
+        Some((check, now, due, request.time_window(phase)))
+    });
+    let Some((check, now, due, window)) = state.flatten() else {
+        return Ok(None);
+    };
+    if now < due {
+        return Ok(Some(due - now));
+    }
+
+    // A response may arrive during the check, so time has to remain for reading it.
+    let verdict = (check.ask)(window.end.saturating_duration_since(now) / 2);
+    if let SilenceVerdict::GiveUp = verdict {
+        return Err(HttpError::Timeout {
+            endpoint: endpoint_name(),
+            after: now.saturating_duration_since(window.start),
+            phase,
+        });
+    }
+
+    CURRENT.with_borrow_mut(|request| {
+        if let Some(request) = request {
+            request.last_check = request.control.environment().now();
+            if let SilenceVerdict::WaitUpTo(limit) = verdict {
+                request.idle_timeout = request.idle_timeout.map(|former| former.max(limit));
+            }
+        }
+    });
+    Ok(Some(check.interval))
+}
+
 /// Time left for this phase of the request.
 ///
 /// # Errors
 /// [`HttpError::Timeout`] if no time is left, and [`HttpError::Stopped`] if the run was stopped.
 pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
+    check_silence(phase)?;
+
     // The values are cloned, because the wait hook of the `RunControl` may send a request on this thread.
     let request = current(|request| (request.control.clone(), request.time_window(phase)));
     let Some((control, Range { start, end })) = request else {

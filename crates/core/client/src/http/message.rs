@@ -58,6 +58,24 @@ pub struct Redirect {
 
 type RedirectPolicy = Arc<dyn Fn(&str) -> Result<Redirect> + Send + Sync>;
 
+/// A question that a request asks at intervals for as long as no byte is sent or received.
+#[derive(derive_more::Debug, Clone)]
+pub struct SilenceCheck {
+    pub(crate) interval: Duration,
+    /// Its argument is the time that it may take.
+    #[debug(skip)]
+    pub(crate) ask: Arc<dyn Fn(Duration) -> SilenceVerdict + Send + Sync>,
+}
+
+/// The answer of a [`SilenceCheck`].
+pub(crate) enum SilenceVerdict {
+    /// The request ends as if it had timed out.
+    GiveUp,
+    /// The request goes on with this idle timeout, if it has one.
+    WaitUpTo(Duration),
+    Unknown,
+}
+
 /// An HTTP request.
 #[derive(derive_more::Debug, Clone)]
 pub struct Request {
@@ -78,6 +96,8 @@ pub struct Request {
     pub recipient: Option<Recipient>,
     /// Limits the time in which no byte is sent or received.
     pub idle_timeout: Option<Duration>,
+    /// May end the request before its timeouts do.
+    pub silence_check: Option<SilenceCheck>,
     /// Timeout of the whole request; default: the client's.
     pub timeout: Option<Duration>,
     /// Connect timeout; defaults to the timeout of the whole request.
@@ -100,6 +120,7 @@ impl Request {
             on_redirect: None,
             recipient: None,
             idle_timeout: None,
+            silence_check: None,
             timeout: None,
             connect_timeout: None,
             max_redirects: 0,

@@ -30,11 +30,13 @@ use pem::PemError;
 use transport::{PollingTransport, to_ureq_error};
 
 pub use client::HttpClient;
+pub(crate) use current_request::check_silence;
 pub use endpoint::{Endpoint, EndpointError, HttpVersion};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use identity::{Identity, KnownServers, Recipient};
-pub use message::{Auth, MAX_BODY_BYTES, Redirect, Request, Response};
+pub(crate) use message::SilenceVerdict;
+pub use message::{Auth, MAX_BODY_BYTES, Redirect, Request, Response, SilenceCheck};
 pub use options::HttpOptions;
 pub use proxy::{Proxy, ProxyUrlError};
 pub use record::{LostResponse, RecordedBodies, RequestOutcome, RequestRecord, recorded_path, set_request_listener};

@@ -6,6 +6,7 @@ mod hostile;
 mod http;
 mod networks;
 mod retries;
+mod silence;
 mod writes;
 
 use agencysh_test_support::{agents, mocks, server, tls, wait};

@@ -323,12 +323,18 @@ impl SimulatedNetwork for Simulation {
         let (sender, result) = mpsc::channel();
         // The request runs as a task of the simulation, which is driven until that task ends. The response comes back
         // through the channel, unless this caller has been stopped by then.
-        let exchange = ServerNode::outside(self.environment()).spawn(async move {
+        let (running, has_ended) = tokio::sync::watch::channel(());
+        ServerNode::outside(self.environment()).spawn(async move {
+            let _running = running;
             let response = tokio::time::timeout(timeout, Ports::request(request.map(Into::into)));
             drop(sender.send(response.await));
         });
-        self.drive(async { drop(exchange.await) }, control)
-            .map_err(HttpError::Stopped)?;
+        while has_ended.has_changed().is_ok() {
+            let next_check = agencysh_client::simulation::check_silence()?.unwrap_or(Duration::MAX);
+            let mut has_ended = has_ended.clone();
+            let turn = async move { drop(tokio::time::timeout(next_check, has_ended.changed()).await) };
+            self.drive(turn, control).map_err(HttpError::Stopped)?;
+        }
 
         match receive(&result, control).map_err(HttpError::Stopped)? {
             Ok(Ok(response)) => Ok(response.map(Into::into)),

@@ -1,0 +1,138 @@
+//! The rule for an agent that does not respond to a read.
+//!
+//! Silence alone says little: a leader may need many seconds for a large tree, and would need them again for a second
+//! request. So the read stays open, while the other agents are asked who leads. It is abandoned for a leader of a
+//! later term. Bytes that arrive postpone the question.
+//!
+//! The request itself may also have been lost, so it is sent once more before its operation ends. That happens after a
+//! third of the timeout if nobody confirms that the agent leads, and otherwise only when nearly all of it has passed.
+//! Writes are never abandoned in this way; see `once`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::retry::ApiCall;
+use super::{AgencyClient, Discovery, finish};
+use crate::agent_config::{has_complete_pool, leader_id, own_id, parse_agents};
+use crate::http::{Endpoint, SilenceCheck, SilenceVerdict};
+
+/// The silence after which the other agents are asked, and the time that they have to respond.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// The same silence for a long poll, in which it is normal.
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
+
+/// The share of the remaining time for which a read stays open at a confirmed leader.
+const PATIENCE: f64 = 0.9;
+
+/// What a silent agent means for an attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum OnSilence {
+    /// The attempt ends by its timeout.
+    TimeOut,
+    /// It also ends when another agent leads.
+    AskOthers,
+    /// It ends only then, or with its operation.
+    StayOpen,
+}
+
+/// An agent that has said that it leads.
+#[derive(Clone, Debug)]
+pub(super) struct Leadership {
+    pub(super) endpoint: Endpoint,
+    pub(super) term: u64,
+}
+
+impl Leadership {
+    /// Reads the configuration that the agent at `endpoint` has sent.
+    pub(super) fn claimed_in(config: &Value, endpoint: &Endpoint) -> Option<Self> {
+        if own_id(config)? != leader_id(config)? || !has_complete_pool(config) {
+            return None;
+        }
+        Some(Self {
+            endpoint: endpoint.clone(),
+            term: config["term"].as_u64()?,
+        })
+    }
+}
+
+impl AgencyClient {
+    /// Returns the check for an attempt at `endpoint`, unless the call has to stay with that agent.
+    pub(super) fn silence_check(
+        &self,
+        call: &ApiCall<'_>,
+        endpoint: &Endpoint,
+        remaining: Duration,
+    ) -> Option<SilenceCheck> {
+        if call.on_silence == OnSilence::TimeOut {
+            return None;
+        }
+
+        let client = self.clone();
+        let silent = endpoint.clone();
+        // A leader ends a long poll on time, however busy it is.
+        let (interval, patience) = match call.poll_until {
+            Some(_) => (POLL_INTERVAL, Duration::ZERO),
+            None => (INTERVAL, remaining.mul_f64(PATIENCE)),
+        };
+        let ask = Arc::new(move |timeout: Duration| client.ask_who_leads(&silent, timeout.min(INTERVAL), patience));
+        Some(SilenceCheck { interval, ask })
+    }
+
+    /// Asks the other agents who leads. If one of them does, it becomes the current endpoint.
+    fn ask_who_leads(&self, silent: &Endpoint, timeout: Duration, patience: Duration) -> SilenceVerdict {
+        // A former leader may not know yet that it has been replaced, and an agent may have two addresses.
+        let known = self.inner.endpoints.latest_leadership();
+        let own_term = known
+            .as_ref()
+            .filter(|known| known.endpoint == *silent)
+            .map(|known| known.term);
+        let mut min_term = match own_term {
+            Some(term) => term.saturating_add(1),
+            None => known.map_or(0, |known| known.term),
+        };
+
+        let environment = self.control().environment();
+        let answers = environment.map_concurrently(self.agents_other_than(silent), |endpoint| {
+            let config = finish(self.fetch_config(&endpoint, timeout)).ok()?;
+            Some((config, endpoint))
+        });
+
+        let mut claims = Vec::new();
+        let mut is_confirmed = false;
+        for (config, endpoint) in answers.iter().flatten() {
+            // An agent that is cut off raises its term without finding a leader.
+            let Some(leader) = parse_agents(config).into_iter().find(|agent| agent.is_leader) else {
+                continue;
+            };
+            let term = config["term"].as_u64().unwrap_or(0);
+            min_term = min_term.max(term);
+            is_confirmed |= own_term == Some(term) || self.pool_endpoint(&leader).is_ok_and(|at| at == *silent);
+            claims.extend(Leadership::claimed_in(config, endpoint));
+        }
+
+        match claims.into_iter().find(|claim| claim.term >= min_term) {
+            Some(successor) => {
+                self.adopt(successor.endpoint);
+                SilenceVerdict::GiveUp
+            }
+            None if is_confirmed => SilenceVerdict::WaitUpTo(patience),
+            None => SilenceVerdict::Unknown,
+        }
+    }
+
+    /// The endpoints of this client, and the addresses in the pool that it may use.
+    fn agents_other_than(&self, silent: &Endpoint) -> Vec<Endpoint> {
+        let endpoints = &self.inner.endpoints;
+        let mut others = endpoints.all();
+        if self.inner.options.discovery == Discovery::Full {
+            let pool = self.known_servers().pool();
+            let addresses = pool.iter().flat_map(|agent| self.pool_endpoint(agent));
+            others.extend(addresses.filter(|address| endpoints.find(address).is_none() && !self.is_downgrade(address)));
+        }
+        others.retain(|other| other != silent);
+        others
+    }
+}
