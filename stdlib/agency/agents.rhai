@@ -6,11 +6,8 @@
 //! A single agent is a `Server`, from `cluster.leader()` or `cluster.servers("agent")`. To hand the agents over to
 //! another process, pass `cluster.snapshot()` to `cluster::adopt`.
 
+import "<stdlib>/agency/support/election" as election;
 import "<stdlib>/agency/support/operation" as operation;
-import "<stdlib>/agency/support/requests" as requests;
-
-// A suspended agent never responds, and must not hold up a wait for long.
-const PROBE_TIMEOUT_SECONDS = 2;
 
 const WAIT_OPTIONS = #{
     timeout: #{ type: "seconds", "default": 120 },
@@ -21,8 +18,7 @@ const WAIT_OPTIONS = #{
 ///
 /// `agents::wait_until_ready(options?: map) -> Server`
 ///
-/// An agent that is cut off notices that only after its election timeout. So with several agents, the wait takes at
-/// least that long: 5 s by default in ArangoDB.
+/// Each must be healthy as for `server.wait_until_healthy`, which says when that takes a write.
 /// Option `timeout: seconds = 120`.
 /// Option `cluster: Cluster`: the current one by default.
 /// Errors: those of `wait::poll`; `agency.agent_died`, with `exit_status`, as soon as an agent has stopped or crashed.
@@ -36,18 +32,19 @@ fn wait_until_ready() { wait_until_ready(#{}) }
 fn wait_until_ready(options) {
     let options = errors::check_options(options, global::WAIT_OPTIONS);
 
-    // With a single attempt, this only puts the steps under one timeout.
-    wait::retry(|| {
-        let cluster = wait::retry(|| operation::cluster_in(options));
-        if !reaches_agents(cluster) {
-            // A wait for an agent then uses the coordinator's report.
-            cluster.leader().wait_until_healthy(#{ timeout: options.timeout });
-            wait::poll(|| cluster.agency().health().healthy, #{ label: "all agents", timeout: options.timeout });
+    operation::read("the agents to agree on a leader", options, || {
+        let cluster = operation::cluster_in(options);
+        let all_agents = #{ servers: cluster.servers("agent"), timeout: options.timeout };
+        if !election::reaches_agents(cluster) {
+            cluster.wait_until_healthy(all_agents);
             return cluster.leader();
         }
-        wait_for_common_leader(options, ()).wait_until_healthy(#{ timeout: options.timeout });
-        wait_for_common_leader(options, ())
-    }, #{ label: "the agents to agree on a leader", attempts: 1, timeout: options.timeout })
+
+        // The first wait throws as soon as an agent has died. There may be an election during the second.
+        election::wait_for_common_leader(options, ());
+        cluster.wait_until_healthy(all_agents);
+        election::wait_for_common_leader(options, ())
+    })
 }
 
 /// Forces an election, and returns the new leader once all agents follow it.
@@ -72,13 +69,13 @@ fn elect_new_leader(options) {
         if operation::controlled_cluster_in(options, ["suspend", "resume"]).servers("agent").len() < 3 {
             throw errors::of_kind("cluster.not_enough_servers", "an election needs at least three agents");
         }
-        wait_for_common_leader(options, ())
+        election::wait_for_common_leader(options, ())
     };
 
     operation::run_steps("the election", options, find_leader, |leader| loop {
         suspend_until_replaced(leader, options);
         // Only agents that are in touch can have learnt of this leader, so their agreement is enough.
-        let successor = wait_for_common_leader(options, ());
+        let successor = election::wait_for_common_leader(options, ());
         if successor != leader {
             return successor;
         }
@@ -117,69 +114,13 @@ private fn suspend_until_replaced(leader, options) {
     let replace = || {
         let others = operation::cluster_in(options).servers("agent").filter(|agent| agent.name != leader.name);
         leader.suspend();
-        operation::work_until(options.meanwhile, || others.some(|agent| wait::retry(|| fetch_view(agent)).is_leading));
-        wait_for_common_leader(options, leader);
+        let is_leading = |agent| wait::retry(|| election::fetch_view(agent)).is_leading;
+        operation::work_until(options.meanwhile, || others.some(is_leading));
+        election::wait_for_common_leader(options, leader);
     };
     errors::finally(replace, || if leader.state() in ["suspended", "unreachable"] { leader.resume() }, #{
         left_behind: `${leader} may still be suspended; servers::revive_all() resumes it`,
     });
-}
-
-/// Waits until exactly one of the agents other than `absent` leads and all of them agree on that, and returns it.
-private fn wait_for_common_leader(options, absent) {
-    let leader = ();
-
-    wait::poll(|| {
-        let agents = operation::cluster_in(options).servers("agent").filter(|agent| agent.name != absent?.name);
-        for agent in agents {
-            expect_alive(agent);
-        }
-
-        let views = agents.map(|agent| fetch_view(agent));
-        let leading = views.filter(|view| view.is_leading);
-        if leading.len() != 1 || views.some(|view| view.leader_id != leading[0].id) {
-            return views.map(|view| describe(view)).join(", ");
-        }
-
-        leader = leading[0].agent;
-        true
-    }, #{ label: "the agents to agree on a leader", timeout: options.timeout });
-
-    leader
-}
-
-/// Returns false if the agency is read through a coordinator, as it is with only a password.
-private fn reaches_agents(cluster) {
-    try {
-        cluster.agency().config(#{ timeout: global::PROBE_TIMEOUT_SECONDS });
-    } catch (error) {
-        return errors::normalize(error).kind != "agency.not_an_agent";
-    }
-    true
-}
-
-private fn expect_alive(agent) {
-    if agent.state() in ["stopped", "crashed"] {
-        let context = #{ agent: agent.name, exit_status: agent.status().exit_status, log_file: agent.log_file };
-        throw errors::of_kind("agency.agent_died", `${agent.name} has ${agent.state()}; restart it first`, context);
-    }
-}
-
-/// Asks an agent what it knows about the election.
-private fn fetch_view(agent) {
-    let config = requests::to_server(agent, "GET", "/_api/agency/config", #{ timeout: global::PROBE_TIMEOUT_SECONDS });
-    #{
-        agent: agent,
-        id: config.configuration.id,
-        leader_id: if config.leaderId == "" { () } else { config.leaderId },
-        // Only a leader reports the acknowledgements of its followers.
-        is_leading: "lastAcked" in config,
-    }
-}
-
-private fn describe(view) {
-    let name = view.agent.name;
-    if view.is_leading { `${name} leads` } else { `${name} follows ${view.leader_id ?? "nobody"}` }
 }
 
 /// The last value of an option that is written as `--name value` or `--name=value`; `()` if there is none.

@@ -127,21 +127,20 @@ fn revive_all(options) {
         operation::controlled_cluster_in(options, actions)
     };
 
-    // Role by role, because no agent is healthy without a quorum, and no other server starts without the agency.
+    // No other server starts without the agency.
     operation::run_steps("the revival", options, check, |cluster| {
-        (global::ROLES_IN_START_ORDER + ["single"]).map(|role| revive(cluster.servers(role), options.timeout)).flat()
+        let agents = revive(cluster, ["agent"], options.timeout);
+        agents + revive(cluster, ["dbserver", "coordinator", "single"], options.timeout)
     })
 }
 
-/// Brings back the servers that are down, and returns them. All start before the first wait, as agents need a quorum.
-private fn revive(servers, timeout) {
-    let down = servers.filter(|server| server.state() != "running");
+/// Brings back the servers with these roles that are down, waits once for all of them, and returns them.
+private fn revive(cluster, roles, timeout) {
+    let down = roles.map(|role| cluster.servers(role)).flat().filter(|server| server.state() != "running");
     for server in down {
         operation::bring_back(server, server.state());
     }
-    for server in down {
-        server.wait_until_healthy(#{ timeout: timeout });
-    }
+    cluster.wait_until_healthy(#{ servers: down, timeout: timeout });
     down
 }
 

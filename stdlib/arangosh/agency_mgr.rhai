@@ -11,6 +11,7 @@
 //! assert::equal(agencyMgr::getAt("Test/counter"), 2);
 //! ```
 
+import "<stdlib>/agency/support/election" as election;
 import "<stdlib>/agency/support/specs" as specs;
 import "<stdlib>/agency/support/store" as store;
 import "<stdlib>/arangosh/support/logs" as logs;
@@ -79,12 +80,13 @@ fn moreIsAlreadyRunning() { count_running(servers::with_role()) > get_agencySize
 ///
 /// `agency_mgr::detectAgencyAlive(auth?: Object) -> ()`
 ///
+/// One agent has to lead, and all have to name it. Nothing is written to the agency.
 /// As in arangosh, `auth` is ignored, and the log topic `agency` is set back to the level info.
 /// Errors: those of `agents::wait_until_ready`.
 fn detectAgencyAlive() { detectAgencyAlive(()) }
 fn detectAgencyAlive(auth) {
     if shouldBeCompleted() && !moreIsAlreadyRunning() {
-        agents::wait_until_ready(#{ cluster: cluster::current() });
+        election::wait_for_common_leader(#{ cluster: cluster::current(), timeout: () }, ());
         warn_on_error("cannot reset the log level", || cluster::current().set_log_level("agent", "agency", "info"));
     }
 }

@@ -96,8 +96,9 @@ impl Gate {
         let path = request.uri().path().to_owned();
         let body = String::from_utf8_lossy(request.body()).into_owned();
         let is_transient_read = path.ends_with("/transient") && !body.contains('{');
+        let changes_nothing = is_transient_read || body.contains(agencysh_model::paths::SIGN_OF_LIFE);
         let listed = ListedRequest {
-            is_write: !is_read_only_request(request.method().as_str(), &path) && !is_transient_read,
+            is_write: !is_read_only_request(request.method().as_str(), &path) && !changes_nothing,
             follows_write: call.requests.iter().any(|earlier| earlier.is_write),
             port: request.uri().port_u16(),
             path,

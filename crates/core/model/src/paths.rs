@@ -71,6 +71,8 @@ constants! {
     SYSTEM_COLLECTIONS_CREATED = "/arango/SystemCollectionsCreated";
     UPGRADE_VERSION = "/arango/ClusterUpgradeVersion";
     READ_ONLY = "/arango/Readonly";
+    /// It never exists. Its deletion is a log entry that changes nothing, with which agents show that they are alive.
+    SIGN_OF_LIFE = "/agencysh-sign-of-life";
 
     TARGET_COLLECTIONS = "/arango/Target/Collections";
     TARGET_NAMES = "/arango/Target/CollectionNames";

@@ -19,7 +19,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::agency::{current_client, strings, within_timeout};
-use crate::cluster::wait::{liveness_of, observe_until};
+use crate::cluster::wait::{heartbeat_wait, liveness_of, observe_until};
 use crate::dump::{open_dump, read_part};
 use crate::wait::{Wait, WaitAttempt, condition};
 use crate::{cluster_error, source_error};
@@ -383,7 +383,7 @@ pub mod natives {
             .ok_or_else(|| NativeError::wrong_type("expected a Cluster"))?;
         let wanted = with_servers(&strings(&paths, "a path")?);
 
-        let wait = Wait::new(run, &options.string("label")?.unwrap_or_default(), &options)?;
+        let wait = heartbeat_wait(run, &options.string("label")?.unwrap_or_default(), &options)?;
         observe_until(run, &cluster, wait, wanted.clone(), |seen| {
             let tree = seen.tree_with_liveness();
             // After a miss, this result is dropped, and the script must not see the tree.

@@ -239,7 +239,7 @@ fn poll_now(client: &AgencyClient, index: u64, budget: &RetryBudget<'_>) -> Resu
 }
 
 /// Turns a refusal into `None`. A coordinator has no log, and a proxy or a token may allow nothing but reads.
-fn if_offered<T>(result: Result<T>) -> Result<Option<T>> {
+pub(super) fn if_offered<T>(result: Result<T>) -> Result<Option<T>> {
     match result {
         Err(error) if error.is_temporary() || matches!(error, ClientError::Stopped(_)) => Err(error),
         result => Ok(result.ok()),

@@ -5,11 +5,14 @@
 
 use std::time::Duration;
 
+use agencysh_model::paths;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::retry::{ApiCall, AttemptError};
+use super::error::bad_argument;
+use super::retry::{ApiCall, AttemptError, to_json};
 use super::route::{Contact, GivenAgents};
+use super::write::WRITE_PATH;
 use super::{AgencyClient, ClientError, Result, finish};
 use crate::agent_config::{Agent, CONFIG_PATH, MAX_AGENTS, leader_id, own_id, parse_agents};
 use crate::http::{Endpoint, HttpError, Identity, Response};
@@ -19,9 +22,6 @@ pub(super) const LEADER_STATE_PATH: &str = "/_api/agency/state?redirectToLeader=
 
 /// Timeout of a health check of one agent.
 pub(super) const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// ArangoDB's default for the longest election timeout.
-const DEFAULT_MAX_PING_SECONDS: f64 = 5.0;
 
 /// Health of one agent.
 #[derive(Debug, Clone, Serialize)]
@@ -42,15 +42,6 @@ pub struct AgentHealth {
     /// Its response to `GET /_api/agency/config`.
     #[serde(skip)]
     pub(super) config: Value,
-}
-
-impl AgentHealth {
-    /// For how long the agent may name a leader, which may be itself, after it has lost touch with the others.
-    pub fn election_timeout(&self) -> Duration {
-        let setting = |name: &str| self.config["configuration"][name].as_f64();
-        let seconds = setting("max ping").unwrap_or(DEFAULT_MAX_PING_SECONDS) * setting("timeoutMult").unwrap_or(1.0);
-        Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
-    }
 }
 
 /// Health of the agency.
@@ -224,10 +215,48 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`] if no agent returns the members.
     pub fn health(&self) -> Result<Health> {
-        match self.first_contact() {
-            Ok(first) => self.health_of(self.agents_in(&first.config)?, &self.given_agents(&first)?),
-            Err(error) => self.health_at_coordinator(error),
+        self.health_where(|_| true)
+    }
+
+    /// As [`Self::health`], but asks only the agents whose ids are wanted, so that no other one can delay it. A
+    /// coordinator reports on all of them.
+    ///
+    /// # Errors
+    /// As for [`Self::health`].
+    pub fn health_where(&self, is_wanted: impl Fn(&str) -> bool) -> Result<Health> {
+        let first = match self.first_contact() {
+            Ok(first) => first,
+            Err(error) => return self.health_at_coordinator(error),
+        };
+        let mut members = self.agents_in(&first.config)?;
+        members.retain(|member| is_wanted(&member.id));
+        self.health_of(members, &self.given_agents(&first)?)
+    }
+
+    /// Commits a log entry that changes nothing, and returns its index. An agent that reaches this index has been in
+    /// touch with the leader since. Returns `None` if this client may not write.
+    ///
+    /// The entry does no harm if it is applied twice, so it is sent like a read.
+    ///
+    /// # Errors
+    /// The agency does not commit it in time, its key exists, or the run was stopped.
+    pub fn commit_empty_entry(&self) -> Result<Option<u64>> {
+        if self.read_only {
+            return Ok(None);
         }
+
+        let key = paths::SIGN_OF_LIFE;
+        let body = to_json(&json!([[{ key: { "op": "delete" } }, { key: { "oldEmpty": true } }]]))?;
+        let call = ApiCall::post(WRITE_PATH, &body);
+        let Some(response) = super::mirror::if_offered(finish(self.request(&call, &self.budget())))? else {
+            return Ok(None);
+        };
+        if response.status == 412 {
+            return Err(bad_argument(format!(
+                "a wait for agents deletes the key {key}, which exists; remove it"
+            )));
+        }
+        Ok(response.json()?["results"][0].as_u64().filter(|index| *index > 0))
     }
 
     /// Returns a coordinator's report on the agents, if `error` says that the endpoint is not an agent itself.
@@ -317,6 +346,13 @@ impl AgencyClient {
             return Err(invalid("a Unix socket that is not among the configured endpoints"));
         }
         Ok(endpoint)
+    }
+}
+
+impl AgentHealth {
+    /// Returns whether the agent has responded itself, as one of several members.
+    pub fn has_peers(&self) -> bool {
+        parse_agents(&self.config).len() > 1
     }
 }
 

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_logging::LogLevel;
 use agencysh_logging::queue::LogTopic;
+use agencysh_model::paths::SIGN_OF_LIFE;
 use agencysh_store::vpack;
 use serde::Serialize;
 use serde_json::Value;
@@ -212,6 +213,12 @@ fn is_read(request: &Request, path: &str) -> bool {
         return body
             .as_array()
             .is_some_and(|items| items.iter().all(|item| !item[0].is_object()));
+    }
+
+    // The entry with which a wait checks the agents.
+    if path == "/_api/agency/write" && request.body.len() <= MAX_RECORDED_BODY_BYTES {
+        let body = decode(&request.body).unwrap_or_default();
+        return body[1].is_null() && body[0][0] == serde_json::json!({ SIGN_OF_LIFE: { "op": "delete" } });
     }
 
     let is_shard_lookup = path.contains("/_api/collection/") && path.ends_with("/responsibleShard");

@@ -455,6 +455,7 @@ pub mod natives {
     ///
     /// All agents, and the DB-servers and coordinators in the Plan, must be healthy as for `server.wait_until_healthy`,
     /// so restart or resume them first. Logs without a Target are left out, as the supervision does not recover them.
+    /// Option `servers: array`: waits only for the health of these servers, and for nothing else.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`.
     ///
@@ -464,6 +465,19 @@ pub mod natives {
     /// cluster.wait_until_healthy();
     /// ```
     fn wait_until_healthy(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<()> {
+        if let Some(servers) = options.value("servers")? {
+            let servers = servers
+                .clone()
+                .into_array()
+                .map_err(|_| wrong_type("option 'servers'", "an array", servers))?;
+            return options.within_timeout(&run.control, || {
+                let servers = servers
+                    .iter()
+                    .map(|server| ServerHandle::find(cluster, &identifier(server)?));
+                crate::cluster::server::wait_for_health(run, &servers.collect::<Result<Vec<_>>>()?, &options)
+            });
+        }
+
         wait_for(run, cluster, "the cluster to be healthy", &options, |seen| {
             seen.check_cluster()
         })

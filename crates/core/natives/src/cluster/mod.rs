@@ -8,6 +8,7 @@
 //! * `tools`: ArangoDB's client tools
 
 pub mod activity;
+mod agent_signs;
 mod handles;
 pub mod methods;
 mod properties;

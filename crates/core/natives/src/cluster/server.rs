@@ -10,7 +10,7 @@ use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
-use super::wait::{CheckResult, Observation, wait_for, wait_from};
+use super::wait::{CheckResult, Observation, wait_from};
 use super::{Action, Role, ServerHandle, status_json};
 use crate::agency::within_timeout;
 use crate::http::{new_request, set_body};
@@ -46,29 +46,62 @@ fn supervised_id(server: &ServerHandle) -> Result<String> {
     Err(NativeError::arango("usage.role", ErrorCode::BadParameter, message))
 }
 
-/// Waits until `check` accepts the id of a DB-server or coordinator. The wait ends if the server is removed.
-fn wait_for_member(
+/// Waits until `check` accepts the ids of these DB-servers and coordinators. The wait ends if one is removed.
+fn wait_for_members(
     run: &Run,
-    server: &ServerHandle,
-    goal: &str,
-    options: &CallOptions,
+    servers: &[ServerHandle],
+    wait: Wait,
     check: impl Fn(&Observation<'_>, &str) -> CheckResult,
 ) -> Result<()> {
-    let id = supervised_id(server)?;
-    let own_entries = Scope::of([paths::health(&id), paths::removed_server(&id), paths::short_id(&id)]);
-    wait_from(run, server.cluster(), goal, options, own_entries, |seen| {
-        // An `Err` here would mean "not yet". To end the wait with an error, that error is made the wait's result.
-        let known = seen.tree.server(&id);
-        if known.entry(paths::REMOVED_SERVERS).exists() && known.reboot_id().is_none() {
-            let message = format!("{} has been removed from the cluster", server.name());
-            return Ok(Err(NativeError::arango(
-                "cluster.unknown_server",
-                ErrorCode::BadParameter,
-                message,
-            )));
+    let Some(first) = servers.first() else { return Ok(()) };
+    let ids = servers.iter().map(supervised_id).collect::<Result<Vec<_>>>()?;
+    let entries = |id: &String| [paths::health(id), paths::removed_server(id), paths::short_id(id)];
+
+    wait_from(
+        run,
+        first.cluster(),
+        wait,
+        Scope::of(ids.iter().flat_map(entries)),
+        |seen| {
+            for (server, id) in servers.iter().zip(&ids) {
+                // An `Err` here would mean "not yet". So the error is made the result of the wait.
+                let known = seen.tree.server(id);
+                if known.entry(paths::REMOVED_SERVERS).exists() && known.reboot_id().is_none() {
+                    let message = format!("{} has been removed from the cluster", server.name());
+                    return Ok(Err(NativeError::arango(
+                        "cluster.unknown_server",
+                        ErrorCode::BadParameter,
+                        message,
+                    )));
+                }
+                check(seen, id)?;
+            }
+            Ok(Ok(()))
+        },
+    )?
+}
+
+/// Waits until servers of one cluster are healthy, once for each kind of evidence.
+pub(super) fn wait_for_health(run: &Run, servers: &[ServerHandle], options: &CallOptions) -> Result<()> {
+    let names: Vec<&str> = servers.iter().map(ServerHandle::name).collect();
+    let new_wait = || Wait::new(run, &format!("{} to be healthy", names.join(", ")), options);
+
+    let mut agents = Vec::new();
+    let mut members = Vec::new();
+    for server in servers {
+        let status = server.status()?;
+        match status.role {
+            Role::Agent => agents.push(status),
+            Role::Single => new_wait()?.until(run, || probe_single(server))?,
+            Role::DbServer | Role::Coordinator => members.push(server.clone()),
         }
-        check(seen, &id).map(Ok)
-    })?
+    }
+
+    if !agents.is_empty() {
+        let check = |seen: &Observation<'_>| seen.check_agents(Some(&agents));
+        wait_from(run, servers[0].cluster(), new_wait()?, Scope::servers(), check)?;
+    }
+    wait_for_members(run, &members, new_wait()?, |seen, id| seen.check_server(id))
 }
 
 /// Asks a single server for its database. One that is still starting may already tell its version.
@@ -264,7 +297,8 @@ pub mod natives {
     /// ```
     fn wait_until_failed(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
         let goal = format!("{} to be FAILED", server.name());
-        wait_for_member(run, server, &goal, &options, |seen, id| {
+        let wait = Wait::new(run, &goal, &options)?;
+        wait_for_members(run, std::slice::from_ref(server), wait, |seen, id| {
             if seen.tree.server(id).is_failed() {
                 Ok(())
             } else {
@@ -278,8 +312,10 @@ pub mod natives {
     /// `server.wait_until_healthy(options?: map) -> ()`
     ///
     /// A server stays GOOD for some seconds after a fault. So only a heartbeat that it sends during the wait counts,
-    /// and the wait takes about a second at least. An agent is healthy if it still knows the leader after its
-    /// election timeout, which is 5 s by default in ArangoDB. A single server only has to serve a request.
+    /// and the wait takes about a second at least. A single server only has to serve a request.
+    /// One of several agents has to commit a log entry that the wait sends, and that changes nothing. If the run may
+    /// not write to the agency, or reaches only a coordinator, it only has to agree with the majority on the leader,
+    /// which an agent that has just been cut off still does.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`; `cluster.unknown_server` once it is removed.
     /// arangosh equivalent: `agencyMgr.serverHealthy`.
@@ -290,17 +326,7 @@ pub mod natives {
     /// dbserver.wait_until_healthy();
     /// ```
     fn wait_until_healthy(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
-        let goal = format!("{} to be healthy", server.name());
-        let status = server.status()?;
-        match status.role {
-            Role::Agent => wait_for(run, server.cluster(), &goal, &options, |seen| {
-                seen.check_agents(Some(&status))
-            }),
-            Role::Single => Wait::new(run, &goal, &options)?.until(run, || probe_single(server)),
-            Role::DbServer | Role::Coordinator => {
-                wait_for_member(run, server, &goal, &options, |seen, id| seen.check_server(id))
-            }
-        }
+        wait_for_health(run, std::slice::from_ref(server), &options)
     }
 
     /// Returns the state of a server's process, such as "running", "suspended", "stopped" or "crashed".

@@ -2,7 +2,7 @@
 //!
 //! For several seconds after a fault, the agency still describes the cluster as it was before. So a server counts as
 //! healthy only once it has sent a heartbeat *during* the wait. Only agents have the heartbeats; without one, a
-//! server's answer to the coordinator takes their place.
+//! server's answer to the coordinator takes their place. The agents' own signs of life are in `agent_signs`.
 //!
 //! Each poll builds an `Observation` and passes it to a check. An `Err` from that check is not a failure: it says what
 //! is still missing, and is shown if the wait times out. The observation has the parts of the tree that the check looks
@@ -12,21 +12,19 @@ use std::cell::OnceCell;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use agencysh_client::http::HttpError;
 use agencysh_client::{AgencyClient, ClientError, Mirror};
+use agencysh_control::Stop;
 use agencysh_model::{Job, LivenessReport, Role as MemberRole, Scope, Shard, Tree, paths};
 use agencysh_runtime::prelude::*;
 use serde_json::json;
 
+use super::agent_signs::AgentSigns;
 use super::{Cluster, Role, Server, State};
 use crate::cluster_error;
-use crate::wait::{Wait, WaitAttempt};
+use crate::wait::{Wait, WaitAttempt, is_over};
 
-/// The timeout of a read. It is short, so that the client soon turns away from a leader that hangs.
-const READ_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Agents check their election timeout only now and then.
-const ELECTION_MARGIN: Duration = Duration::from_millis(300);
+/// The first pause of a wait for heartbeats. They come once a second, so earlier polls would mostly be wasted.
+const HEARTBEAT_PAUSE: Duration = Duration::from_millis(500);
 
 /// The result of a wait, or what is still missing.
 pub(super) type CheckResult<T = ()> = Result<T, String>;
@@ -38,6 +36,7 @@ struct SignsOfLife {
     first_heartbeats: HashMap<String, String>,
     /// The ids of the servers that have given a sign of life during the wait.
     alive: HashSet<String>,
+    agents: AgentSigns,
 }
 
 impl SignsOfLife {
@@ -82,11 +81,9 @@ pub(crate) struct Observation<'a> {
     pub(super) tree: Tree,
     servers: &'a [Server],
     signs: &'a SignsOfLife,
-    /// The time since the wait began.
-    elapsed: Duration,
     agency: &'a AgencyClient,
-    /// Set by a check that the permissions of the run do not allow. It ends the wait.
-    denial: &'a OnceCell<ClientError>,
+    /// Set by a check whose own request has failed. This error then is the result of the attempt.
+    failure: &'a OnceCell<NativeError>,
 }
 
 impl Observation<'_> {
@@ -150,40 +147,30 @@ impl Observation<'_> {
         Ok(())
     }
 
-    /// Checks that all agents (or just `only`) are running, respond, and agree with the majority on the leader.
-    ///
-    /// Idle agents do not report when they have last heard from each other, and a wait must not write. But one that is
-    /// cut off forgets its leader after its election timeout, so their agreement counts once the wait is that old.
-    pub(super) fn check_agents(&self, only: Option<&Server>) -> CheckResult {
+    /// Checks that these agents, or all, are running, follow the leader, and have committed an entry during this wait.
+    pub(super) fn check_agents(&self, only: Option<&[Server]>) -> CheckResult {
         let agents = self.servers.iter().filter(|server| server.role == Role::Agent);
-        let mut agents = agents.filter(|agent| only.is_none_or(|only| only.name == agent.name));
+        let mut agents = agents.filter(|agent| only.is_none_or(|only| only.iter().any(|one| one.name == agent.name)));
         if let Some(agent) = agents.find(|agent| agent.state.is_down()) {
             return Err(format!("{} is {}", agent.name, agent.state));
         }
 
-        // If the id of the agent is unknown, check all agents instead.
-        let only_id = only.and_then(|only| only.id.as_ref());
-        let health = self.agency.health().map_err(|error| {
-            let problem = with_causes(&error);
-            if matches!(error, ClientError::Http(HttpError::HostNotAllowed { .. })) {
-                self.denial.get_or_init(|| error);
+        // If the id of an agent is unknown, check all agents instead.
+        let ids: Option<Vec<&str>> = only.and_then(|only| only.iter().map(|agent| agent.id.as_deref()).collect());
+        let failure = match self.signs.agents.problem(self.agency, ids.as_deref()) {
+            Ok(None) => return Ok(()),
+            Ok(Some(problem)) => {
+                let missing = format!("{}: {}", self.name(&problem.id), problem.reason);
+                if !is_over(self.agency.control()) {
+                    return Err(missing);
+                }
+                // The end of the wait may be the cause. As an error, this yields to what an earlier attempt has seen.
+                let stop = self.agency.control().check().err().unwrap_or(Stop::Timeout);
+                NativeError::from(stop).with_message(missing)
             }
-            problem
-        })?;
-        for member in &health.agents {
-            let follows = member.leader_id.is_some() && member.leader_id == health.leader_id;
-            if !follows && only_id.is_none_or(|id| *id == member.agent.id) {
-                let problem = member.error.as_deref().unwrap_or("it does not know the leader");
-                return Err(format!("{}: {problem}", self.name(&member.agent.id)));
-            }
-        }
-
-        let age = self.elapsed.saturating_sub(ELECTION_MARGIN);
-        let mut responding = health.agents.iter().filter(|member| member.reachable);
-        if health.agents.len() > 1 && responding.any(|member| age < member.election_timeout()) {
-            return Err("the agents agree on a leader, but one that is cut off would not have noticed yet".to_owned());
-        }
-        Ok(())
+            Err(error) => error.into(),
+        };
+        Err(self.failure.get_or_init(|| failure).message().to_owned())
     }
 
     /// Checks that the planned leader of a shard is healthy, has taken over and can commit, and returns its id.
@@ -216,6 +203,8 @@ impl Observation<'_> {
 
     /// Checks that all servers are healthy, all shards are in sync, all logs are ready, and no job is open.
     pub(super) fn check_cluster(&self) -> CheckResult {
+        // The agents come first, so that they commit their entry while the heartbeats are awaited.
+        self.check_agents(None)?;
         for role in MemberRole::IN_CLUSTER {
             for server in self.tree.planned_servers(role) {
                 self.check_server(server.id)?;
@@ -244,7 +233,7 @@ impl Observation<'_> {
 
         match Job::all_open(&self.tree).next() {
             Some(job) => Err(format!("a job of the type {} is open", job.type_name())),
-            None => self.check_agents(None),
+            None => Ok(()),
         }
     }
 }
@@ -270,28 +259,34 @@ pub(super) fn wait_for<T>(
     options: &CallOptions,
     check: impl Fn(&Observation<'_>) -> CheckResult<T>,
 ) -> Result<T> {
-    wait_from(run, cluster, goal, options, Scope::servers(), check)
+    wait_from(
+        run,
+        cluster,
+        heartbeat_wait(run, goal, options)?,
+        Scope::servers(),
+        check,
+    )
+}
+
+/// Creates a wait that cannot end before servers have sent a heartbeat.
+pub(crate) fn heartbeat_wait(run: &Run, goal: &str, options: &CallOptions) -> Result<Wait> {
+    let mut wait = Wait::new(run, goal, options)?;
+    wait.backoff.initial = HEARTBEAT_PAUSE.min(wait.backoff.max).max(wait.backoff.initial);
+    Ok(wait)
 }
 
 /// As [`wait_for`], but begins with `scope` instead of the state of all servers.
 pub(super) fn wait_from<T>(
     run: &Run,
     cluster: &Cluster,
-    goal: &str,
-    options: &CallOptions,
+    wait: Wait,
     scope: Scope,
     check: impl Fn(&Observation<'_>) -> CheckResult<T>,
 ) -> Result<T> {
-    observe_until(
-        run,
-        cluster,
-        Wait::new(run, goal, options)?,
-        scope,
-        |seen| match check(seen) {
-            Ok(result) => Ok(WaitAttempt::Done(result)),
-            Err(missing) => Ok(WaitAttempt::NotYet(missing.into())),
-        },
-    )
+    observe_until(run, cluster, wait, scope, |seen| match check(seen) {
+        Ok(result) => Ok(WaitAttempt::Done(result)),
+        Err(missing) => Ok(WaitAttempt::NotYet(missing.into())),
+    })
 }
 
 /// Makes each attempt of a wait with a new observation, which includes at least `scope`.
@@ -302,9 +297,12 @@ pub(crate) fn observe_until<T>(
     mut scope: Scope,
     attempt: impl Fn(&Observation<'_>) -> Result<WaitAttempt<T>>,
 ) -> Result<T> {
-    let agency = cluster.agency().map_err(cluster_error)?.with_timeout(READ_TIMEOUT);
-    let clock = run.control.environment();
-    let start = clock.now();
+    let mut agency = cluster.agency().map_err(cluster_error)?;
+    if run.require(agencysh_runtime::Permission::AgencyWrites).is_err() {
+        agency = agency.read_only();
+    }
+    // A large tree may take most of the wait to arrive.
+    let patient = agency.clone().with_timeout(wait.timeout);
     let mut signs = SignsOfLife::default();
     let mut mirror = Mirror::default();
     let mut latest = Tree::default();
@@ -314,18 +312,17 @@ pub(crate) fn observe_until<T>(
         signs.update(&agency, &latest)?;
         // Attached servers are not asked. Their heartbeats say more, and a suspended one would delay each poll.
         let servers = cluster.servers().map_err(cluster_error)?;
-        let denial = OnceCell::new();
-        let outcome = mirror.evaluate(&agency, &mut scope, |tree| {
+        let failure = OnceCell::new();
+        let outcome = mirror.evaluate(&patient, &mut scope, |tree| {
             latest = tree.clone();
             attempt(&Observation {
                 tree: tree.clone(),
                 servers: &servers,
                 signs: &signs,
-                elapsed: clock.since(start),
                 agency: &agency,
-                denial: &denial,
+                failure: &failure,
             })
         })?;
-        denial.into_inner().map_or(outcome, |denial| Err(denial.into()))
+        failure.into_inner().map_or(outcome, Err)
     })
 }

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use agencysh_client::{ChangeSubscription, is_temporary};
-use agencysh_control::{Backoff, Stop};
+use agencysh_control::{Backoff, RunControl, Stop};
 use agencysh_logging::secrets::MASK;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
@@ -102,11 +102,11 @@ impl WaitObstacle {
 pub(crate) struct Wait {
     /// Completes "waiting for …".
     pub(super) label: String,
-    pub(super) timeout: Duration,
+    pub(crate) timeout: Duration,
     pub(super) max_attempts: u32,
     /// The number of attempts so far.
     attempts: u32,
-    pub(super) backoff: Backoff,
+    pub(crate) backoff: Backoff,
     /// Further kinds of errors that count as temporary.
     pub(super) kinds: Vec<String>,
     /// A change that this subscription reports ends a pause early.
@@ -173,7 +173,7 @@ impl Wait {
                 Err(error) => WaitObstacle::Error(self.tolerate(run, error)?),
             };
 
-            let is_last = is_over(run) || number == self.max_attempts;
+            let is_last = is_over(&run.control) || number == self.max_attempts;
             if is_last
                 && let Some(previous) = obstacle.as_ref()
                 && previous.explains_more_than(&latest, clock.since(start))
@@ -207,10 +207,10 @@ impl Wait {
             run.extension::<Failures>().withdraw(error.id());
         }
 
-        let is_tolerated = if is_over(run) {
+        let is_tolerated = if is_over(&run.control) {
             // The error of an inner wait describes more precisely what was missing.
             let is_explained = error.context("label").is_some() || may_have_changed;
-            !is_explained && (is_expected || run.control.check().is_err_and(|stop| stop.kind() == kind))
+            !is_explained && (is_expected || kind == run.control.check().err().unwrap_or(Stop::Timeout).kind())
         } else {
             is_expected
         };
@@ -272,6 +272,6 @@ impl Wait {
 }
 
 /// Returns whether a timeout or a deadline has passed.
-fn is_over(run: &Run) -> bool {
-    run.control.operation_remaining() == Some(Duration::ZERO) || run.control.check().is_err()
+pub(crate) fn is_over(control: &RunControl) -> bool {
+    control.operation_remaining() == Some(Duration::ZERO) || control.check().is_err()
 }
