@@ -49,11 +49,28 @@ fn create(config, options) {
     let options = errors::check_options(options, global::CREATE_OPTIONS, "other keys belong in the config");
     let config = complete_config(config, options);
 
-    operation::write_once("the creation of a log", options, || write_log(config, options), |log| {
-        if options.wait {
-            log.wait_until_ready(#{ timeout: options.timeout });
-        }
-        log
+    let database = database_in(options);
+    let log = ();
+    operation::change("the creation of a log", options, #{
+        reads: [`Plan/Databases/${database}`],
+        decide: |model| {
+            let cluster = operation::cluster_in(options);
+            check_database(database, store::planned_database(model, database));
+            let leader = if options.leader != () { store::dbserver_id(cluster, options.leader) };
+            let servers = choose_servers(cluster, model, config.replicationFactor, options.servers, leader);
+            for id in servers {
+                store::check_planned(model, id);
+            }
+
+            log = log ?? store::log_handle(cluster, database, store::new_id(cluster));
+            creation(log, config, servers, leader, options)
+        },
+        confirm: || {
+            if options.wait {
+                log.wait_until_ready(#{ timeout: options.timeout });
+            }
+            log
+        },
     })
 }
 
@@ -132,33 +149,16 @@ private fn require_database(cluster, database) {
 
 private fn database_in(options) { options.database ?? arango::database() }
 
-/// Chooses the participants and the id of a new log, writes its Target or Plan, and returns its handle.
-///
-/// This is repeated after temporary errors, so the write of the log has to be the last step.
-private fn write_log(config, options) {
-    let cluster = operation::cluster_in(options);
-    let database = database_in(options);
+/// Returns the transaction that writes the Target of a new log, or with `options.plan_only` its Plan.
+private fn creation(log, config, servers, leader, options) {
+    if options.plan_only {
+        let planned = #{ effectiveWriteConcern: config.writeConcern, waitForSync: config.waitForSync };
+        let plan = specs::plan(log, planned, servers, leader ?? servers[0], options.state_type);
+        return operation::log_transaction(log, "Plan", plan);
+    }
 
-    store::decide(cluster, [`Plan/Databases/${database}`], options, |model, preconditions| {
-        check_database(database, store::planned_database(model, database));
-        let leader = if options.leader != () { store::dbserver_id(cluster, options.leader) };
-        let servers = choose_servers(cluster, model, config.replicationFactor, options.servers, leader);
-        for id in servers {
-            store::check_planned(model, id);
-        }
-
-        let log = store::log_handle(cluster, database, store::new_id(cluster));
-        if options.plan_only {
-            let planned = #{ effectiveWriteConcern: config.writeConcern, waitForSync: config.waitForSync };
-            let plan = specs::plan(log, planned, servers, leader ?? servers[0], options.state_type);
-            store::set_part(log, "Plan", plan, preconditions);
-        } else {
-            let requested = config.filter(|name, value| name != "replicationFactor");
-            let target = specs::target(log, requested, servers, leader, options.state_type);
-            store::set_part(log, "Target", target, preconditions);
-        }
-        log
-    })
+    let requested = config.filter(|name, value| name != "replicationFactor");
+    operation::log_transaction(log, "Target", specs::target(log, requested, servers, leader, options.state_type))
 }
 
 /// Throws unless a database, whose entry in the Plan is `planned`, exists and has replication version 2.
@@ -206,7 +206,11 @@ private fn complete_config(given, options) {
 /// Returns the ids of `count` participants, with the leader among them: the given servers, or else random ones.
 private fn choose_servers(cluster, model, count, given, leader) {
     if given.is_empty() {
-        let ids = store::random_servers(store::eligible_in(model), count);
+        // The list of servers comes from a model of its own, so that the write depends only on those that are chosen.
+        let ids = store::random_servers(store::eligible_servers(cluster), count);
+        for id in ids {
+            require_eligible(model, id);
+        }
         if leader != () && leader !in ids {
             ids[0] = leader;
         }
@@ -222,4 +226,13 @@ private fn choose_servers(cluster, model, count, given, leader) {
         throw errors::of_kind("argument.invalid", `the leader must be one of the servers: ${given.join(", ")}`);
     }
     ids
+}
+
+/// Makes the state of a chosen server a precondition. If the model is older than that state, the choice is made again.
+private fn require_eligible(model, id) {
+    store::check_not_cleaned(model, id, id);
+    let health = `Supervision/Health/${id}/Status`;
+    if model.get(health) != "GOOD" || model.get(`Current/MaintenanceDBServers/${id}`) != () {
+        throw errors::of_kind(operation::CONFLICT, `the state of ${id} has just changed`);
+    }
 }

@@ -151,7 +151,7 @@ fn run(steps, work, options) {
         inject_all.call();
     } else {
         // With a single attempt, this only applies the timeout.
-        wait::retry(inject_all, limit + #{ label: "the schedule of faults", attempts: 1 });
+        operation::with_timeout("the schedule of faults", limit.timeout, inject_all);
     }
     ()
 }
@@ -414,7 +414,7 @@ private fn move_shard(cluster, step, work, limit) {
     let job = jobs::move_shard(cluster.shard(planned.name), limit + #{ from: from, to: to });
     if step?.overlap != true {
         let has_ended = || wait::retry(|| job.read(), limit).state in ["Finished", "Failed"];
-        wait::retry(|| operation::work_until(work, has_ended), limit + #{ label: `${job} to finish`, attempts: 1 });
+        operation::with_timeout(`${job} to finish`, limit.timeout, || operation::work_until(work, has_ended));
         job.wait_until_finished(limit);
     }
 }

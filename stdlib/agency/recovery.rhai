@@ -64,9 +64,10 @@ fn recover(collection, options) {
 
     let find_logs = || {
         let found = logs_of(collection, #{ cluster: options.cluster, database: options.database });
-        if options.wait {
+        if options.wait && !found.is_empty() {
+            let model = model::read(found[0].cluster, status_paths(found));
             for log in found {
-                store::check_election(log, store::status_of(log));
+                operation::refuse_if(log, model.election_problem(log.database, log.id));
             }
         }
         found
@@ -76,10 +77,22 @@ fn recover(collection, options) {
         for log in logs {
             log.bump_term(#{ wait: false, timeout: options.timeout });
         }
-        if options.wait {
-            for log in logs {
-                log.wait_until_ready(#{ timeout: options.timeout });
-            }
+        if options.wait && !logs.is_empty() {
+            wait_until_ready(logs, #{ label: `the logs of ${collection} to be ready`, timeout: options.timeout });
         }
     })
+}
+
+private fn status_paths(logs) { logs.map(|log| store::status_paths(log)).flat() }
+
+/// Waits once for all logs of a collection, since each wait needs new heartbeats.
+private fn wait_until_ready(logs, options) {
+    model::wait_for(logs[0].cluster, status_paths(logs), |model| {
+        let planned = model.logs();
+        if planned.len() < logs.len() {
+            throw errors::of_kind("log.not_found", "a log has been dropped during its recovery");
+        }
+        let late = planned.find(|status| status.problem != ());
+        if late == () { true } else { `log ${late.database}/${late.id}: ${late.problem}` }
+    }, options);
 }

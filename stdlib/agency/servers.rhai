@@ -8,7 +8,8 @@ import "<stdlib>/agency/support/store" as store;
 const ROLES_IN_START_ORDER = ["agent", "dbserver", "coordinator"];
 const MAINTENANCE = "Supervision/Maintenance";
 const MAINTENANCE_SECONDS = 3600;
-// A restart recognizes its maintenance by the end. This odd duration makes that differ from the end of any usual one.
+// The agency records only when a maintenance ends, and not who has started it. So a restart ends the mode only if that
+// time is still the one that it has written. The duration is odd, so that nobody else arrives at the same second.
 const OWN_MAINTENANCE_SECONDS = 3467;
 const ROLLING_RESTART_SECONDS = 3600;
 

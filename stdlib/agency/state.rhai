@@ -57,8 +57,13 @@ fn update(changes, options) {
         conditions[path] = as_condition(options.preconditions[path]);
     }
 
+    for version in options.bump {
+        changes[version] = #{ op: "increment" };
+    }
+
     operation::write_once("the transaction", options, || {
-        store::commit(options.cluster?.agency() ?? agency::current(), changes, options.bump, conditions)
+        let agency = options.cluster?.agency() ?? agency::current();
+        operation::commit(agency, changes, conditions, "agency.precondition_failed")
     })
 }
 

@@ -527,7 +527,10 @@ fn triggerLeaderElection(database, logId) {
 ///
 /// `agency_mgr::createReconfigureJob(database: string, logId: any, operations: List) -> integer`
 fn createReconfigureJob(database, logId, operations) {
-    parse_int(store::add_log_job(logs::at(database, logId), values::data(operations), #{}).id)
+    let log = logs::at(database, logId);
+    let id = store::new_id(log.cluster);
+    store::write(log, store::job_transaction(log, id, values::data(operations)), #{});
+    id
 }
 
 /// Returns the default flags by server.

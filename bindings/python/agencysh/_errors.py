@@ -223,6 +223,7 @@ _BY_KIND: dict[str, type[AgencyshError]] = {
     "agency.unauthorized": PermissionDenied,
     "http.host_refused": PermissionDenied,
     "agency.cas_exhausted": PreconditionFailed,
+    "agency.conflict": PreconditionFailed,
     "agency.precondition_failed": PreconditionFailed,
     "run.interrupted": Interrupted,
 }

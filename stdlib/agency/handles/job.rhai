@@ -139,7 +139,8 @@ private fn wait_for_effect(cluster, record, limit) {
     let leader = record.operations?.find(|step| step.operation == "set-leader")?.participant;
     model::wait_for(cluster, store::status_paths(log), |model| {
         let status = store::status_in(model, log);
-        if leader != () && leader != status?.leader && leader == model.get(store::path(log, "Target"))?.leader {
+        let requested = model.get(operation::log_path(log, "Target"))?.leader;
+        if leader != () && leader != status?.leader && leader == requested {
             return `${store::server_name(log, leader)} is not the leader of ${log}`;
         }
         status?.problem ?? true

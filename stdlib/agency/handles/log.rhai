@@ -5,7 +5,8 @@
 //!
 //! A server is given as a `Server` or by any of its names. A timeout has the errors of `wait::poll`, and a dropped
 //! log raises `log.not_found`. A change after which the log could never be ready raises `argument.invalid` before it is
-//! written, unless its option `wait` is false.
+//! written, unless its option `wait` is false. One that other clients get ahead of until its timeout raises
+//! `agency.conflict`.
 //! Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 //!
 //! ```rhai
@@ -164,7 +165,7 @@ fn Log.add_participant(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS + #{ flags: "map" });
     let requested = specs::checked_flags(options.flags ?? #{});
 
-    change_part(this, "Target", options, |log, target, model| {
+    change_target(this, options, |log, target, model| {
         target.participants[newcomer_id(log, model, target.participants, server)] = requested;
         target
     })
@@ -180,7 +181,7 @@ fn Log.remove_participant(server) { this.remove_participant(server, #{}) }
 fn Log.remove_participant(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
-    change_part(this, "Target", options, |log, target, model| {
+    change_target(this, options, |log, target, model| {
         let id = participant_id(log, target.participants, server);
         target.participants.remove(id);
         if target?.leader == id {
@@ -205,7 +206,7 @@ fn Log.set_flags(server, changes, options) {
         operation::reject_unit_option(changes, flag);
     }
 
-    change_part(this, "Target", options, |log, target, model| {
+    change_target(this, options, |log, target, model| {
         let id = participant_id(log, target.participants, server);
         target.participants[id] = specs::checked_flags(target.participants[id] + changes);
         target
@@ -223,12 +224,29 @@ fn Log.set_leader(server) { this.set_leader(server, #{}) }
 fn Log.set_leader(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
-    change_part(this, "Target", options, server, |log, target, model| {
-        target.remove("leader");
-        if server != () {
-            target.leader = participant_id(log, target.participants, server);
-        }
-        target
+    let log = this;
+    let id = ();
+    operation::change(`the change of ${log}`, options + #{ cluster: log.cluster }, #{
+        reads: target_reads(log),
+        decide: |model| {
+            let target = operation::log_part(model, log, "Target");
+            target.remove("leader");
+            if server != () {
+                id = participant_id(log, target.participants, server);
+                target.leader = id;
+            }
+            if options.wait {
+                check_target(model, log, target, id);
+            }
+            operation::log_transaction(log, "Target", specs::checked(log, "Target", target))
+        },
+        confirm: || if options.wait {
+            // A log can be ready under another leader, which is enough only if the Target has changed again.
+            wait_for(log, `${log} to be ready`, options, |status, target| {
+                let is_pending = id != () && status.leader != id && target?.leader == id;
+                status.problem ?? if is_pending { `${server} cannot take over as the leader` } else { true }
+            })
+        },
     })
 }
 
@@ -236,27 +254,39 @@ fn Log.set_leader(server, options) {
 ///
 /// `log.bump_term(options?: map) -> ()`
 ///
-/// The election uses up one term. A log without a Target keeps its leader, as the supervision would not elect another.
-/// Option `wait: boolean = true`: returns when the change has taken effect and the log is ready again.
+/// The term rises by two, because the election has one of its own. A log without a Target keeps its leader, as the
+/// supervision would not elect another.
+/// Option `wait: boolean = true`: returns when the change has taken effect and the log is ready again. Without it,
+///   even a change is written after which the log can never be ready.
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
 fn Log.bump_term() { this.bump_term(#{}) }
 fn Log.bump_term(options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
-    change_part(this, "Plan", options, |log, plan, model| {
-        plan.currentTerm.term += 1;
-        let leader = specs::leader_of(plan);
-        if model.get(store::path(log, "Target")) != () {
-            if options.wait {
-                store::check_election(log, model.logs()[0]);
+    let log = this;
+    operation::change(`the change of ${log}`, options + #{ cluster: log.cluster }, #{
+        reads: operation::log_paths(log),
+        // All that this asks the model is a precondition of the write. After a conflict, it runs again.
+        decide: |model| {
+            let plan = operation::log_part(model, log, "Plan");
+            plan.currentTerm.term += 1;
+
+            let leader = plan.currentTerm?.leader?.serverId;
+            if model.get(operation::log_path(log, "Target")) != () {
+                // The supervision holds an election in a term that has no leader.
+                plan.currentTerm.remove("leader");
+                if options.wait {
+                    operation::refuse_if(log, model.election_problem(log.database, log.id));
+                }
+            } else if leader != () {
+                // A term is valid for one start of its leader, which may have restarted.
+                plan.currentTerm.leader.rebootId = model.get(`Current/ServersKnown/${leader}/rebootId`)
+                    ?? throw_removed(leader);
             }
-            plan.currentTerm.remove("leader");
-        } else if leader != () {
-            // A term is valid for one start of its leader, which may have restarted.
-            plan.currentTerm += specs::term(log.cluster, plan.currentTerm.term, leader);
-        }
-        plan
+            operation::log_transaction(log, "Plan", plan)
+        },
+        confirm: || if options.wait { log.wait_until_ready(#{ timeout: options.timeout }) },
     })
 }
 
@@ -280,10 +310,15 @@ fn Log.reconfigure(options) {
     });
 
     let log = this;
-    operation::write_once(`the start of a job for ${log}`, options, || {
-        store::decide(log.cluster, checked_paths(log, "Target"), options, |model, preconditions| {
-            store::add_log_job(log, job_steps(log, model, options), preconditions)
-        })
+    let id = ();
+    operation::change(`the start of a job for ${log}`, options + #{ cluster: log.cluster }, #{
+        reads: target_reads(log),
+        decide: |model| {
+            let steps = job_steps(log, model, options);
+            id = id ?? store::new_id(log.cluster);
+            store::job_transaction(log, id, steps)
+        },
+        confirm: || store::job_handle(log.cluster, id),
     })
 }
 
@@ -291,7 +326,8 @@ fn Log.reconfigure(options) {
 ///
 /// `log.update_target(change: function, options?: map) -> map`
 ///
-/// `change` gets the Target and returns the new one. It is called again after a concurrent write.
+/// `change` gets the Target and returns the new one. It is called again after a concurrent write. The write concern
+/// in force is `config.softWriteConcern` while enough participants are healthy, and at least `config.writeConcern`.
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.bad_spec` for a result that servers could not read.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetTarget`, `agencyMgr.replicatedLogSetTargetParticipantsConfig`.
@@ -356,6 +392,7 @@ fn Log.wait_until_ready(options) {
 /// `log.wait_for_failover(former: Server | string, options?: map) -> Server`
 ///
 /// The agency does not record previous leaders, so take `former` from `leader()` before the fault.
+/// To wait for a leader alone, even one that has no quorum, write `wait::poll(|| log.leader() != former)`.
 /// Option `timeout: seconds = 120`.
 fn Log.wait_for_failover(former) { this.wait_for_failover(former, #{}) }
 fn Log.wait_for_failover(former, options) {
@@ -367,8 +404,11 @@ fn Log.wait_for_failover(former, options) {
         if status.leader == store::dbserver_id(log.cluster, former) {
             return `${former} is still the leader`;
         }
-        successor = if status.problem == () { find_leader(log, status.leader) };
-        status.problem ?? true
+        if status.leader == () {
+            return status.problem;
+        }
+        successor = find_leader(log, status.leader);
+        if status.problem == () { true } else { `${successor} is its leader, but ${status.problem}` }
     });
     successor
 }
@@ -386,46 +426,46 @@ fn Log.wait_until(check, options) {
     wait::poll(|| {
         let state = store::read_parts(log);
         if state.target == () && state.plan == () { throw_dropped(log) } else { check.call(state) }
-    }, options + #{ label: `a state of ${log}`, agency: log.cluster.agency(), watch: store::paths(log) })
+    }, options + #{ label: `a state of ${log}`, agency: log.cluster.agency(), watch: operation::log_paths(log) })
 }
 
 /// Returns `action(log)`, which must change nothing: with a `timeout`, it is repeated after temporary errors.
 private fn run_read(log, options, action) { operation::read(log, options, || action.call(log)) }
 
 /// Waits until `check(status, target)` returns true. Any other result describes the obstacle, for a timeout's message.
+///
+/// `status` is the log's entry in `model.logs()`. It has a `problem` until the participants, flags, leader and write
+/// concern of the Target are committed, and a quorum is alive; see `crates/core/model/src/readiness.rs`.
 private fn wait_for(log, goal, options, check) {
-    model::wait_for(log.cluster, store::status_paths(log), |model| {
-        check.call(store::status_in(model, log) ?? throw_dropped(log), model.get(store::path(log, "Target")))
+    model::wait_for(log.cluster, store::status_paths(log), |seen| {
+        let status = store::status_in(seen, log) ?? throw_dropped(log);
+        check.call(status, seen.get(operation::log_path(log, "Target")))
     }, #{ label: goal, timeout: options.timeout })
 }
 
-/// Replaces the Target or the Plan by `change(log, old, model)`, which is called again after a concurrent write.
-///
-/// With `options.wait`, this then waits until the log is ready. `appointed` is the server that the change makes the
-/// leader, or `()`. A log can be ready under another leader, so the wait checks this separately.
-private fn change_part(log, part, options, change) { change_part(log, part, options, (), change) }
-private fn change_part(log, part, options, appointed, change) {
-    let write = || store::decide(log.cluster, checked_paths(log, part), options, |model, preconditions| {
-        let changed = specs::checked(log, part, change.call(log, store::part_in(model, log, part), model));
-        if options.wait && part == "Target" {
-            check_feasible(log, after_queued_jobs(log, model, changed), appointed);
-        }
-        store::set_part(log, part, changed, preconditions);
-        changed
-    });
-
-    operation::write_once(`the change of ${log}`, options, write, |written| if options.wait {
-        wait_for(log, `${log} to be ready`, options, |status, target| {
-            // If another client has appointed another leader since, ours is not going to take over.
-            let is_led = appointed == () || status.leader == written.leader || target?.leader != written.leader;
-            status.problem ?? if is_led { true } else { `${appointed} cannot take over as the leader` }
-        })
+/// Replaces the Target by `edit(log, target, model)`, and with `options.wait` waits until the log is ready.
+private fn change_target(log, options, edit) {
+    operation::change(`the change of ${log}`, options + #{ cluster: log.cluster }, #{
+        reads: target_reads(log),
+        decide: |model| {
+            let target = edit.call(log, operation::log_part(model, log, "Target"), model);
+            if options.wait {
+                check_target(model, log, target, ());
+            }
+            operation::log_transaction(log, "Target", specs::checked(log, "Target", target))
+        },
+        confirm: || if options.wait { log.wait_until_ready(#{ timeout: options.timeout }) },
     })
 }
 
-/// Lists the paths that are checked before a part is changed.
-private fn checked_paths(log, part) {
-    if part == "Target" { [store::path(log, part), "Target/ToDo"] } else { store::paths(log) }
+/// Lists the paths that `check_target` needs.
+private fn target_reads(log) {
+    [operation::log_path(log, "Target"), `${operation::log_path(log, "Plan")}/currentTerm`, "Target/ToDo"]
+}
+
+/// Throws if the log could never be ready with this Target and its queued jobs. `leader` is an id, or `()` for any.
+private fn check_target(model, log, target, leader) {
+    operation::refuse_if(log, model.target_problem(log.database, after_queued_jobs(log, model, target), leader));
 }
 
 /// Returns a Target as it will be once the supervision has started the jobs that are queued for the log.
@@ -452,30 +492,14 @@ private fn valid_steps(job) {
     steps.filter(|step| "operation" in step && type_of(step?.participant) == "string")
 }
 
-/// Throws if the log could never be ready with this Target, so that the caller does not wait for its timeout.
-private fn check_feasible(log, target, appointed) {
-    let in_quorum = target.participants.values().filter(|own| own?.allowedInQuorum != false).len();
-    let problem = if in_quorum < target.config.writeConcern {
-        `its write concern needs ${target.config.writeConcern} participants that are allowedInQuorum; add one first`
-    } else if appointed != () && target.leader !in target.participants {
-        `a queued job removes ${appointed}; choose another leader`
-    } else if appointed != () && target.participants[target.leader]?.allowedAsLeader == false {
-        `${appointed} is not allowedAsLeader; change that with set_flags first`
-    };
-    if problem != () {
-        throw errors::of_kind("argument.invalid", `${log} would never be ready: ${problem}`);
-    }
-}
-
-/// Like `change_part`, for a user's `change(old)`. The result only has to be well-formed, and nothing is awaited.
+/// Replaces a part by a user's `change(old)`. The result only has to be well-formed, and nothing is awaited.
 private fn edit_part(log, part, change, options) {
-    let write = || store::update_part(log, part, |old| specs::checked(log, part, change.call(old)));
-    operation::write_once(`the change of ${log}`, options, write)
+    store::update_part(log, part, |old| specs::checked(log, part, change.call(old)), options)
 }
 
 /// Returns the operations of a job. The supervision accepts any id, so each is checked against those before it.
 private fn job_steps(log, model, changes) {
-    let target = after_queued_jobs(log, model, store::part_in(model, log, "Target"));
+    let target = after_queued_jobs(log, model, operation::log_part(model, log, "Target"));
     let participants = target.participants;
     let operations = [];
     for server in changes.add {
@@ -488,12 +512,12 @@ private fn job_steps(log, model, changes) {
         participants.remove(id);
         operations.push(#{ operation: "remove-participant", participant: id });
     }
-    if changes.leader != () {
-        target.leader = participant_id(log, participants, changes.leader);
-        operations.push(#{ operation: "set-leader", participant: target.leader });
+    let leader = if changes.leader != () { participant_id(log, participants, changes.leader) };
+    if leader != () {
+        operations.push(#{ operation: "set-leader", participant: leader });
     }
 
-    check_feasible(log, target + #{ participants: participants }, changes.leader);
+    operation::refuse_if(log, model.target_problem(log.database, target + #{ participants: participants }, leader));
     operations
 }
 
@@ -501,6 +525,10 @@ private fn status_of(log) { store::status_of(log) ?? throw_dropped(log) }
 
 private fn throw_dropped(log) {
     throw errors::of_kind("log.not_found", `${log} has been dropped`, #{ database: log.database, log_id: log.id });
+}
+
+private fn throw_removed(id) {
+    throw errors::of_kind("cluster.unknown_server", `${id} cannot lead: the agency has no reboot id for it`);
 }
 
 private fn planned_flags(log) { specs::participants_of(store::read_part(log, "Plan")) }
@@ -540,8 +568,6 @@ private fn newcomer_id(log, model, participants, server) {
     }
 
     store::check_planned(model, id);
-    if ["CleanedServers", "ToBeCleanedServers"].some(|list| id in (model.get(`Target/${list}`) ?? [])) {
-        throw errors::of_kind("change.refused", `${server} is giving up its replicas, or has done so; choose another`);
-    }
+    store::check_not_cleaned(model, id, server);
     id
 }

@@ -1,13 +1,14 @@
 //! Gives each operation of the agency manager one timeout, retries after temporary errors, and a known outcome.
 //!
-//! An operation is a public function such as `logs::create`. It passes its body to `read`, `write_once` or `run_steps`,
-//! together with its checked `options` and a `label`: a noun phrase for error messages, such as "the change of log 7".
+//! An operation is a public function such as `logs::create`. It passes its body to one of these functions, together
+//! with its checked `options` and a `label`: a noun phrase for error messages, such as "the change of log 7".
 //!
-//! An operation that changes something has two phases. The first is repeated after temporary errors, such as those
-//! during an election of the agency. The second runs only once. If the operation fails, `error.context.outcome` tells
-//! the caller whether the change has been made: it is "unchanged", "changed" or "unknown".
+//! * `read` changes nothing.
+//! * `change` is the usual change: it looks at the model, returns a transaction, and waits for the effect.
+//! * `write_once` is for a change that sends its own request, and `run_steps` for a procedure of several changes.
 //!
-//! The functions from `cluster_in` on are steps that several operations share.
+//! If a change fails, `error.context.outcome` tells the caller whether it has been made: it is "unchanged", "changed"
+//! or "unknown". The functions from `commit` on are steps that several operations share.
 
 // For each outcome, the words that follow the label in the error message.
 const OUTCOME_PHRASES = #{
@@ -15,6 +16,9 @@ const OUTCOME_PHRASES = #{
     unknown: "has an unknown outcome",
     changed: "was written, but its effect was not seen",
 };
+
+// The kind of the error for a write whose basis another client has changed.
+export const CONFLICT = "agency.conflict";
 
 // The pause in `work_until`. It lets the clock of a simulation advance even if the work takes no time.
 const WORK_PAUSE_SECONDS = 0.05;
@@ -30,39 +34,52 @@ fn read(label, options, query) {
     wait::retry(query, #{ label: `${label}`, timeout: timeout })
 }
 
+/// Changes the agency of `options.cluster` in one transaction. `options.timeout` limits all three `steps`:
+///
+/// * `reads` lists the paths to read into a model. That also gets the servers' health, reboot ids, locks and
+///   maintenance, and the lists of those that are planned, failed or cleaned out.
+/// * `decide(model)` makes its checks, and returns the transaction: a map from paths to operations. All that it has
+///   asked the model becomes a precondition. If another client has changed any of that, it is called again.
+/// * `confirm()` is called after the write, and may wait for its effect. Its result is returned.
+fn change(label, options, steps) {
+    let write = || {
+        let cluster = cluster_in(options);
+        let model = model::read(cluster, steps.reads);
+        let transaction = steps.decide.call(model);
+        commit(cluster.agency(), transaction, model.preconditions(), global::CONFLICT)
+    };
+    run(label, options, write, |index| steps.confirm.call(), "changed")
+}
+
 /// Makes a single change with `write`, and passes its result to `confirm`, which may wait for the change to take
 /// effect. Returns the result of `confirm`. Both together are limited by `options.timeout`.
 ///
 /// `write` is retried, so only its last step may change something. An error of `confirm` has the outcome "changed".
 fn write_once(label, options, write) { write_once(label, options, write, |result| result) }
-fn write_once(label, options, write, confirm) { run_phases(label, options, write, confirm, "changed") }
+fn write_once(label, options, write, confirm) { run(label, options, write, confirm, "changed") }
 
 /// Runs a procedure of several changes. `prepare` is retried, and must not change anything. Its result is passed to
 /// `steps`, whose result is returned. `steps` may fail between any two changes, so its errors have the outcome
 /// "unknown".
 ///
 /// `options.timeout` limits the whole call, or only `prepare` if there is an `options.total_timeout`.
-fn run_steps(label, options, prepare, steps) { run_phases(label, options, prepare, steps, "unknown") }
+fn run_steps(label, options, prepare, steps) { run(label, options, prepare, steps, "unknown") }
 
-/// Retries `first_phase` until it succeeds, and calls `second_phase` once with its result. Adds the outcome to errors.
-private fn run_phases(label, options, first_phase, second_phase, second_phase_outcome) {
-    let retry_options = #{ label: label, timeout: options.timeout };
-    let total_timeout = options.total_timeout ?? options.timeout;
-
-    // The closure shares this variable with the `catch` block, which needs to know where the error has occurred.
-    let phase = "first";
-    let both_phases = || {
-        let result = wait::retry(first_phase, retry_options);
-        phase = "second";
-        second_phase.call(result)
-    };
-
+/// Owns the timeout, the repetition and the outcome of every change.
+///
+/// `attempt` is repeated after conflicts and temporary errors, such as those during an election of the agency. Then
+/// `finish` is called once with its result. An error of `finish` has `later_outcome`.
+private fn run(label, options, attempt, finish, later_outcome) {
+    let has_succeeded = false;
     try {
-        // With a single attempt, `retry` repeats nothing, and only puts both phases under one timeout.
-        return wait::retry(both_phases, #{ label: label, timeout: total_timeout, attempts: 1 });
+        return with_timeout(label, options.total_timeout ?? options.timeout, || {
+            let result = wait::retry(attempt, #{ label: label, timeout: options.timeout, kinds: [global::CONFLICT] });
+            has_succeeded = true;
+            finish.call(result)
+        });
     } catch (caught) {
         let error = errors::normalize(caught);
-        let outcome = if phase == "first" { first_phase_outcome(error) } else { second_phase_outcome };
+        let outcome = if has_succeeded { later_outcome } else { outcome_of_attempt(error) };
         if outcome == () {
             throw;
         }
@@ -73,8 +90,8 @@ private fn run_phases(label, options, first_phase, second_phase, second_phase_ou
     }
 }
 
-/// Returns the outcome of an error in the first phase, or `()` if the error needs none, like an invalid argument.
-private fn first_phase_outcome(error) {
+/// Returns the outcome of an attempt that has failed, or `()` if the error needs none, like an invalid argument.
+private fn outcome_of_attempt(error) {
     // A write whose response was lost has set the outcome itself.
     if error.context.outcome != () {
         return error.context.outcome;
@@ -82,6 +99,63 @@ private fn first_phase_outcome(error) {
 
     let has_timed_out = error.context.elapsed != ();
     if has_timed_out { "unchanged" } else { () }
+}
+
+/// Calls `action` once, with one timeout for all its requests and waits, and returns its result.
+fn with_timeout(label, timeout, action) { wait::retry(action, #{ label: label, timeout: timeout, attempts: 1 }) }
+
+/// Sends one transaction, and returns its log index. If a precondition fails, the error has the kind `failure`.
+fn commit(agency, transaction, preconditions, failure) {
+    let response = agency.write([[transaction, preconditions]]);
+    if response.applied {
+        return response.results[0];
+    }
+
+    let context = #{ op: "update", key: transaction.keys().join(", ") };
+    if response.code != 412 {
+        let message = `the agency did not apply the change of ${context.key} (status ${response.code})`;
+        throw errors::of_kind("agency.not_applied", message, context);
+    }
+
+    // The response does not say which preconditions have failed, so evaluate them on the current tree.
+    context.failed = agency.preview([[transaction, preconditions]]).failed.to_array();
+    let paths = if context.failed.is_empty() { "a value that has changed since" } else { context.failed.join(", ") };
+    let cause = if failure == global::CONFLICT { "conflict with another client at" } else { "precondition failed for" };
+    throw errors::of_kind(failure, `${cause} ${paths}`, context);
+}
+
+/// Returns the path of a part of a log: its "Target", "Plan" or "Current".
+fn log_path(log, part) { `${part}/ReplicatedLogs/${log.database}/${log.id}` }
+
+/// Lists the paths of the three parts of a log.
+fn log_paths(log) { ["Target", "Plan", "Current"].map(|part| log_path(log, part)) }
+
+/// Returns the transaction that replaces a part of a log; `()` removes it. The new version makes servers read it.
+fn log_transaction(log, part, value) {
+    let transaction = #{};
+    transaction[log_path(log, part)] = if value == () { #{ op: "delete" } } else { #{ op: "set", "new": value } };
+    transaction[`${part}/Version`] = #{ op: "increment" };
+    transaction
+}
+
+/// Returns a part of a log from a model, as a map that can be changed.
+fn log_part(model, log, part) { existing_part(log, part, model.get(log_path(log, part))).to_map() }
+
+/// Returns the `value` that has been read for a part of a log. Throws if there is none.
+fn existing_part(log, part, value) {
+    if value == () {
+        let cause = if part == "Target" { "exists only in the Plan" } else { "is not ready yet" };
+        let message = `${log} has no ${part}: it has been dropped, or ${cause}`;
+        throw errors::of_kind("log.not_found", message, #{ database: log.database, log_id: log.id });
+    }
+    value
+}
+
+/// Throws if the model has found a `problem` with a change of a log, so that nobody waits for it in vain.
+fn refuse_if(log, problem) {
+    if problem != () {
+        throw errors::of_kind("argument.invalid", `${log} would never be ready: ${problem}`);
+    }
 }
 
 /// Returns the cluster given in the options, or else the current one. Finding that one may take a request.

@@ -3,6 +3,8 @@
 //! A `part` is "Target", "Plan" or "Current". Each write increments the version of its part in the same transaction,
 //! which makes the servers read it.
 
+import "<stdlib>/agency/support/operation" as operation;
+
 export const JOB_STATES = ["ToDo", "Pending", "Finished", "Failed"];
 
 /// Returns the handle of a job, whether it exists or not.
@@ -13,15 +15,9 @@ fn log_handle(cluster, database, id) {
     new_handle("Log", `log ${database}/${id}`, #{ cluster: cluster, database: database, id: id })
 }
 
-/// Returns the path of a part.
-fn path(log, part) { `${part}/ReplicatedLogs/${log.database}/${log.id}` }
-
-/// Lists the paths of the three parts.
-fn paths(log) { ["Target", "Plan", "Current"].map(|part| path(log, part)) }
-
 /// Reads `target`, `plan` and `current` in one request; a missing one is `()`.
 fn read_parts(log) {
-    let root = log.cluster.agency().read(paths(log))?.arango;
+    let root = log.cluster.agency().read(operation::log_paths(log))?.arango;
     let id = `${log.id}`;
     #{
         target: root?.Target?.ReplicatedLogs?[log.database]?[id],
@@ -31,18 +27,8 @@ fn read_parts(log) {
 }
 
 /// Reads a part that must exist.
-fn read_part(log, part) { existing_part(log, part, log.cluster.agency().get(path(log, part))) }
-
-/// Like `read_part`, for a model that has been read already.
-fn part_in(model, log, part) { existing_part(log, part, model.get(path(log, part))).to_map() }
-
-private fn existing_part(log, part, value) {
-    if value == () {
-        let cause = if part == "Target" { "exists only in the Plan" } else { "is not ready yet" };
-        let message = `${log} has no ${part}: it has been dropped, or ${cause}`;
-        throw errors::of_kind("log.not_found", message, #{ database: log.database, log_id: log.id });
-    }
-    value
+fn read_part(log, part) {
+    operation::existing_part(log, part, log.cluster.agency().get(operation::log_path(log, part)))
 }
 
 /// Returns the `problem`, `leader` and so on that `model.logs` gives for a log, or `()` if it has been dropped.
@@ -52,14 +38,14 @@ fn status_of(log) { status_in(model::read(log.cluster, status_paths(log)), log) 
 fn planned_database(model, name) { model.get(`Plan/Databases/${name}`) }
 
 /// Lists the paths that say whether a log exists. The model adds what else its status depends on.
-fn status_paths(log) { paths(log) + [`Plan/Databases/${log.database}`] }
+fn status_paths(log) { operation::log_paths(log) + [`Plan/Databases/${log.database}`] }
 
 /// Like `status_of`, for a model that has been read already.
 fn status_in(model, log) {
     if planned_database(model, log.database) != () {
         // Only this log has been read. If the model does not list it, it is either new and only in Target, or gone.
         let unplanned = #{ problem: "it is not in the Plan", leader: (), term: (), readable: false, shards: [] };
-        model.logs().get(0) ?? if model.get(path(log, "Target")) != () { unplanned }
+        model.logs().get(0) ?? if model.get(operation::log_path(log, "Target")) != () { unplanned }
     }
 }
 
@@ -68,74 +54,48 @@ fn status_in(model, log) {
 /// Agents take a missing key for an empty map, so a value also requires that the key exists.
 fn expecting(value) { if value == () { #{ oldEmpty: true } } else { #{ old: value, oldEmpty: false } } }
 
-/// Sends one transaction that also increments `versions`, and returns its log index. It throws as `state::update` does.
-fn commit(agency, changes, versions, preconditions) {
-    let context = #{ op: "update", key: changes.keys().join(", ") };
-    for version in versions {
-        changes[version] = #{ op: "increment" };
-    }
-
-    let response = agency.write([[changes, preconditions]]);
-    if response.applied {
-        return response.results[0];
-    }
-    if response.code != 412 {
-        let message = `the agency did not apply the change of ${context.key} (status ${response.code})`;
-        throw errors::of_kind("agency.not_applied", message, context);
-    }
-
-    // The response does not say which preconditions have failed, so evaluate them on the current tree.
-    context.failed = agency.preview([[changes, preconditions]]).failed.to_array();
-    let paths = if context.failed.is_empty() { "a value that has changed since" } else { context.failed.join(", ") };
-    throw errors::of_kind("agency.precondition_failed", `precondition failed for ${paths}`, context);
-}
-
-/// Reads the `checked` paths and the state of the servers at once, and returns `write(model, preconditions)`.
-///
-/// `write` makes its checks on the model, and sends one transaction with the preconditions, which require all that was
-/// read. If another client has changed any of that, it is called again with a new model.
-fn decide(cluster, checked, options, write) {
-    wait::retry(|| {
-        let model = model::read(cluster, checked);
-        let required = model.paths();
-        let preconditions = required.map(|key| [key, expecting(model.get(key))]).to_map();
-        write.call(model, preconditions)
-    }, #{ label: "a write without a conflict", kinds: ["agency.precondition_failed"], timeout: options.timeout })
-}
-
-/// Creates or replaces a part.
-fn set_part(log, part, value) { set_part(log, part, value, #{}) }
-fn set_part(log, part, value, preconditions) { write_parts(log, [part], #{ op: "set", "new": value }, preconditions) }
+/// Creates or replaces a part, whatever it was before.
+fn set_part(log, part, value) { write(log, operation::log_transaction(log, part, value), #{}) }
 
 /// Removes parts in one transaction.
-fn remove_parts(log, parts) { write_parts(log, parts, #{ op: "delete" }, #{}) }
+fn remove_parts(log, parts) {
+    write(log, parts.reduce(|all, part| all + operation::log_transaction(log, part, ()), #{}), #{})
+}
 
 /// Replaces a part with the result of calling `change` on it, and returns the new value. No concurrent write is lost.
-fn update_part(log, part, change) {
-    wait::retry(|| {
+///
+/// Unlike `operation::change`, this reads nothing but the part.
+fn update_part(log, part, change) { update_part(log, part, change, #{ timeout: () }) }
+fn update_part(log, part, change, options) {
+    operation::write_once(`the change of ${log}`, options, || {
         let old = read_part(log, part);
         let value = change.call(old);
-        set_part(log, part, value, [[path(log, part), expecting(old)]].to_map());
+        let unchanged = [[operation::log_path(log, part), expecting(old)]].to_map();
+        write(log, operation::log_transaction(log, part, value), unchanged);
         value
-    }, #{ label: `a write to the ${part} of ${log}`, kinds: ["agency.precondition_failed"] })
+    })
+}
+
+/// Sends a transaction to the agency of a log.
+fn write(log, transaction, preconditions) {
+    operation::commit(log.cluster.agency(), transaction, preconditions, operation::CONFLICT);
+    ()
 }
 
 /// Reserves an id. An id that is reserved and never used does no harm, so this is repeated after any lost response.
 fn new_id(cluster) {
-    wait::retry(|| cluster.agency().unique_id(), #{ label: "a new id", kinds: ["agency.unknown_outcome"] })
+    let kinds = ["agency.unknown_outcome", "agency.cas_exhausted"];
+    wait::retry(|| cluster.agency().unique_id(), #{ label: "a new id", kinds: kinds })
 }
 
-/// Writes a job that reconfigures a log, and returns it. A coordinator could do that, too, but only the agency client
-/// can tell whether a write without a response was applied.
-fn add_log_job(log, operations, preconditions) {
+/// Returns the transaction that queues a job with this id for a log. A coordinator could queue it, too, but only the
+/// agency client can tell whether a write without a response was applied.
+fn job_transaction(log, id, operations) {
     if type_of(operations) != "array" || operations.is_empty() {
         throw errors::of_kind("argument.invalid", `a job needs at least one change of ${log}`);
     }
     let record = #{ type: "reconfigureReplicatedLog", database: log.database, logId: log.id, operations: operations };
-    let job = job_handle(log.cluster, new_id(log.cluster));
-    let changes = [[`Target/ToDo/${job.id}`, #{ op: "set", "new": record + #{ jobId: job.id } }]].to_map();
-    commit(log.cluster.agency(), changes, [], preconditions);
-    job
+    [[`Target/ToDo/${id}`, #{ op: "set", "new": record + #{ jobId: `${id}` } }]].to_map()
 }
 
 /// Lists the ids of the logs that are in Target or Plan, in ascending order.
@@ -157,10 +117,9 @@ fn shard_path(shard) { `Plan/Collections/${shard.database}/${shard.collection_id
 fn planned_shard(shard) { model::read(shard.cluster, [shard_path(shard)]).shards().get(0) }
 
 /// Lists the ids of the DB-servers that may get new shards and logs.
-fn eligible_servers(cluster) { eligible_in(model::read(cluster, ["Plan/DBServers"])) }
-
-/// Like `eligible_servers`, for a model that has been read already.
-fn eligible_in(model) { model.servers().filter(|server| server.accepts_shards).map(|server| server.id) }
+fn eligible_servers(cluster) {
+    model::read(cluster, ["Plan/DBServers"]).servers().filter(|server| server.accepts_shards).map(|server| server.id)
+}
 
 /// Throws unless the DB-server with this id is still part of the cluster.
 fn check_planned(model, id) {
@@ -169,11 +128,10 @@ fn check_planned(model, id) {
     }
 }
 
-/// Throws if an election would leave a log with this status without a leader.
-fn check_election(log, status) {
-    if status?.leader != () && !status.can_elect {
-        let problem = `an election needs ${status.required_votes} healthy participants that are allowedAsLeader`;
-        throw errors::of_kind("argument.invalid", `${log} would not be ready again: ${problem}`);
+/// Throws if the DB-server with this id is being cleaned out, or has been.
+fn check_not_cleaned(model, id, name) {
+    if ["CleanedServers", "ToBeCleanedServers"].some(|list| id in (model.get(`Target/${list}`) ?? [])) {
+        throw errors::of_kind("change.refused", `${name} is giving up its replicas, or has done so; choose another`);
     }
 }
 
@@ -205,10 +163,3 @@ fn dbserver_id(cluster, server) {
 
 /// Returns the name of a participant for a message, or its id if it has left the cluster.
 fn server_name(log, id) { `${log.cluster.servers("dbserver").find(|server| server.id == id) ?? id}` }
-
-/// Applies the same operation to each of the parts, and increments their versions, in one transaction.
-private fn write_parts(log, parts, operation, preconditions) {
-    let changes = parts.map(|part| [path(log, part), operation]).to_map();
-    commit(log.cluster.agency(), changes, parts.map(|part| `${part}/Version`), preconditions);
-    ()
-}

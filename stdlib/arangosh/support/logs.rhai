@@ -7,6 +7,7 @@
 //! ```
 
 import "<stdlib>/agency/support/requests" as requests;
+import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/specs" as specs;
 import "<stdlib>/agency/support/store" as store;
 import "<stdlib>/arangosh/support/servers" as servers;
@@ -116,7 +117,7 @@ fn of_collection(database, collection) {
 
 /// Waits until a function, such as `not_established`, finds no problem.
 fn wait_for_leader(log, problem) {
-    let polling = #{ label: `${log} to have a leader`, agency: servers::agency(), watch: store::paths(log) };
+    let polling = #{ label: `${log} to have a leader`, agency: servers::agency(), watch: operation::log_paths(log) };
     wait::poll(|| problem.call() ?? true, polling);
 }
 

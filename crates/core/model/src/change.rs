@@ -272,7 +272,7 @@ impl Change {
         }
 
         let values = edits.iter().map(|edit| (&*edit.path, edit.after.as_ref()));
-        Some(self.add_preconditions(self.operations(values), &self.before))
+        Some(self.reads.add_preconditions(self.operations(values), &self.before))
     }
 
     /// The transaction that undoes the change. It applies only if everything that the change has read still has the
@@ -290,7 +290,7 @@ impl Change {
 
         let edits = self.edits();
         let values = edits.iter().map(|edit| (&*edit.path, edit.before.as_ref()));
-        Ok(self.add_preconditions(self.operations(values), &after))
+        Ok(self.reads.add_preconditions(self.operations(values), &after))
     }
 
     /// Writes values, and raises the counters and the versions of the sections concerned.
@@ -316,10 +316,12 @@ impl Change {
         }
         transaction
     }
+}
 
+impl Reads {
     /// Adds a precondition for each path that was read: it must have the same value as in `tree`.
-    fn add_preconditions(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
-        let paths = &self.reads.paths;
+    pub fn add_preconditions(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
+        let paths = &self.paths;
         // A precondition on the value of a parent, or on its absence, covers everything below it.
         let is_fixed = |parent: &str| match paths.get(parent) {
             Some(Read::Value) => true,

@@ -7,7 +7,49 @@
 
 use crate::log::effective_write_concern;
 use crate::words::listed;
-use crate::{Log, Outage, ParticipantFlags, Role, Shard, child_str};
+use crate::{Log, Node, Outage, ParticipantFlags, Role, Shard, Tree, child_str};
+
+impl Tree {
+    /// Returns why a log could never be ready with this Target, as a clause for a message. It need not be planned yet.
+    ///
+    /// `appointed` is a server that the change is to make the leader. A leader that the Target merely names is no
+    /// obstacle, because another one leads as long as it cannot.
+    pub fn target_problem(&self, database: &str, target: &Node<'_>, appointed: Option<&str>) -> Option<String> {
+        let all = target.at("participants").keys();
+        let flags = |id: &str| ParticipantFlags::read(&target.at("participants").child(id));
+
+        // The write concern rises to the soft one with each healthy participant, even one that is not in the quorum.
+        let healthy = Vec::from_iter(all.iter().filter(|id| !self.server(id).is_failed()));
+        let minimum = target.at("config/writeConcern").number().unwrap_or(1);
+        let required = effective_write_concern(minimum, target.at("config/softWriteConcern").number(), healthy.len());
+        if (healthy.iter().filter(|id| flags(id).allowed_in_quorum).count() as u64) < required {
+            return Some(format!(
+                "its write concern needs {required} participants that are allowedInQuorum and not FAILED; add one first"
+            ));
+        }
+
+        if let Some(id) = appointed {
+            let name = self.server(id).name();
+            if !all.contains(&id) {
+                return Some(format!("a queued job removes {name}; choose another leader"));
+            }
+            if !flags(id).allowed_as_leader {
+                return Some(format!(
+                    "{name} is not allowedAsLeader; change that with set_flags first"
+                ));
+            }
+        }
+
+        // The present leader stays in office even if it may not be elected again (cluster-model.md, S20).
+        if !all.iter().any(|id| flags(id).allowed_as_leader) {
+            let leader = self.planned_leader(database, target.at("id").number()?);
+            if !leader.is_some_and(|leader| all.contains(&leader)) {
+                return Some("no participant is allowedAsLeader; change that with set_flags first".to_owned());
+            }
+        }
+        None
+    }
+}
 
 impl<'a> Log<'a> {
     /// Returns why the log is not ready, as a clause for a message; `None` if it is ready.
@@ -29,6 +71,17 @@ impl<'a> Log<'a> {
             return Some(problem);
         }
         Some(format!("{problem} (the supervision reports {})", reasons.join(", ")))
+    }
+
+    /// Returns why an election would leave the log without the leader that it has, as a clause for a message.
+    pub fn election_problem(&self) -> Option<String> {
+        if self.leader().is_none() || self.can_elect() {
+            return None;
+        }
+        let votes = self.required_votes();
+        Some(format!(
+            "an election needs {votes} healthy participants that are allowedAsLeader"
+        ))
     }
 
     fn is_healthy(&self, id: &str) -> bool {
@@ -54,7 +107,17 @@ impl<'a> Log<'a> {
             }
             Outage::NotLeading(_) => format!("no leader is established in term {term}"),
             Outage::WriteConcernUnmet(required) => {
-                format!("it has no quorum: fewer than {required} participants are healthy and allowed in one")
+                let mut missing = self.participants();
+                missing.retain(|id| !self.is_healthy(id) || !self.flags(id).allowed_in_quorum);
+                let problem =
+                    format!("it has no quorum: fewer than {required} participants are healthy and allowed in one");
+                if missing.is_empty() {
+                    return problem;
+                }
+                format!(
+                    "{problem}; it lacks {}",
+                    listed(missing.iter().map(|id| self.name_of(id)))
+                )
             }
             Outage::WaitsForFollowers(ids) => {
                 let names: Vec<String> = ids.iter().map(|id| self.name_of(id)).collect();

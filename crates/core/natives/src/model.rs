@@ -2,7 +2,7 @@
 
 mod rows;
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::{AgencyClient, Mirror, Outcome};
@@ -10,7 +10,7 @@ use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
-use agencysh_model::{Agents, Change, Refusal, Scope, Snapshot, Transaction, Tree, paths};
+use agencysh_model::{Agents, Change, Read, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
@@ -33,6 +33,8 @@ pub struct Model {
     snapshot: Arc<Snapshot>,
     /// The paths that the script has asked for. The tree may have more, which their rules have needed.
     wanted: Arc<Scope>,
+    /// What the script has looked at, through any copy of this model.
+    reads: Arc<Mutex<Reads>>,
 }
 
 impl Model {
@@ -40,6 +42,7 @@ impl Model {
         Self {
             snapshot: Arc::new(snapshot),
             wanted: Arc::new(wanted.clone()),
+            reads: Arc::default(),
         }
     }
 
@@ -52,18 +55,26 @@ impl Model {
         }
     }
 
+    /// The tree for a question that may depend on all that the model was read for.
     fn tree(&self) -> Tree {
+        for path in self.wanted.paths() {
+            lock(&self.reads).add(path.to_owned(), Read::Value);
+        }
         self.snapshot.tree.without_misses()
     }
 
     /// Returns the result of a rule, and fails if that depends on a part that was not read.
     fn evaluate<T>(&self, rule: impl FnOnce(&Tree) -> T) -> Result<T> {
-        let tree = self.tree();
+        let tree = self.snapshot.tree.without_misses().recording();
         let result = rule(&tree);
-        match tree.misses().first() {
-            Some(path) => Err(not_read(path)),
-            None => Ok(result),
+        if let Some(path) = tree.misses().first() {
+            return Err(not_read(path));
         }
+
+        for (path, read) in tree.take_reads().paths {
+            lock(&self.reads).add(path, read);
+        }
+        Ok(result)
     }
 
     /// Fails unless the script has asked for a whole entry of a list. `entry` is its path there; `*` is any key.
@@ -273,9 +284,15 @@ fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &Scope)
         rows::look_at_subjects(&tree, wanted);
         tree
     })?;
+    // The time takes a request, and only the end of a maintenance is compared with it.
+    let now = if wanted.covers(paths::MAINTENANCE) {
+        agency.cluster_time()?
+    } else {
+        None
+    };
     Ok(Snapshot {
         tree,
-        now: agency.cluster_time()?,
+        now,
         ..Snapshot::default()
     })
 }
@@ -522,15 +539,60 @@ pub mod natives {
         model.evaluate(|tree| tree.get(&absolute_path(path)).map(to_tree).unwrap_or_default())
     }
 
-    /// Lists the absolute paths for which the model was read. For a `Cluster`, they include the state of the servers.
+    /// Returns the preconditions under which all answers that the model has given so far still hold.
     ///
-    /// `model.paths() -> array`
+    /// `model.preconditions() -> map`
+    ///
+    /// They are keyed by absolute path, as `agency.write` takes them. `get` and the rules add the values that they have
+    /// looked at. The lists `servers`, `shards` and `logs` add all paths for which the model was read.
     ///
     /// ```rhai
-    /// assert::equal(model::read(agency::current(), ["Plan", "Plan/Version"]).paths(), ["/arango/Plan"]);
+    /// let plan = model::read(#{ arango: #{ Plan: #{ Version: 7, Databases: #{} } } });
+    /// plan.get("Plan/Version");
+    /// assert::equal(plan.preconditions(), #{ "/arango/Plan/Version": #{ old: 7 } });
     /// ```
-    fn paths(model: &mut Model) -> Array {
-        model.wanted.paths().into_iter().map(Into::into).collect()
+    fn preconditions(model: &mut Model) -> Dynamic {
+        let required = lock(&model.reads).add_preconditions(Transaction::new(), &model.snapshot.tree.without_misses());
+        from_json(required.preconditions().clone().into())
+    }
+
+    /// Returns why an election would leave a replicated log without its leader, or `()`.
+    ///
+    /// `model.election_problem(database: string, id: integer) -> string | ()`
+    ///
+    /// Errors: `model.not_read`.
+    ///
+    /// ```rhai
+    /// let term = #{ leader: #{ serverId: "A" } };
+    /// let plan = #{ currentTerm: term, participantsConfig: #{ participants: #{ A: #{} } } };
+    /// let without_servers = model::read(#{ arango: #{ Plan: #{ ReplicatedLogs: #{ shop: #{ "12": plan } } } } });
+    /// assert::contains(without_servers.election_problem("shop", 12), "healthy participants");
+    /// ```
+    fn election_problem(model: &mut Model, database: &str, id: INT) -> Result<Dynamic> {
+        let problem = model.evaluate(|tree| tree.log(database, id.to_string().into())?.election_problem())?;
+        Ok(problem.map_or(Dynamic::UNIT, Dynamic::from))
+    }
+
+    /// Returns why a replicated log could never be ready with a new Target, or `()`.
+    ///
+    /// `model.target_problem(database: string, target: map, leader: string | ()) -> string | ()`
+    ///
+    /// `leader` is the id of a server that has to take over.
+    /// Errors: `model.not_read`.
+    ///
+    /// ```rhai
+    /// let target = #{ id: 12, config: #{ writeConcern: 2 }, participants: #{ A: #{} } };
+    /// assert::contains(model::read(#{}).target_problem("shop", target, ()), "needs 2 participants");
+    /// ```
+    fn target_problem(model: &mut Model, database: &str, target: Map, leader: Dynamic) -> Result<Dynamic> {
+        let leader = if leader.is_unit() {
+            None
+        } else {
+            Some(argument::string(&leader, "the leader")?)
+        };
+        let target = Tree::from(to_json(&target.into())?);
+        let problem = model.evaluate(|tree| tree.target_problem(database, &target.node("/"), leader.as_deref()))?;
+        Ok(problem.map_or(Dynamic::UNIT, Dynamic::from))
     }
 
     /// Returns whether the supervision is in maintenance mode, whose end is compared with the cluster's clock.
@@ -549,6 +611,8 @@ pub mod natives {
     /// Returns the time of the model by the cluster's clock, in Unix seconds; `()` if it is unknown.
     ///
     /// `model.time() -> float | ()`
+    ///
+    /// For some paths of a `Cluster`, it is known only if they include `Supervision/Maintenance`.
     ///
     /// ```rhai
     /// let skew = model::read(cluster::current()).time() - time::now();

@@ -269,8 +269,15 @@ impl AgencyClient {
         let budget = self.budget();
 
         let mut tries = 0;
+        let mut last = None;
         loop {
-            let last = self.with_remaining_time(&budget).get(&path)?;
+            let have_conflicts_taken_most = tries > 0 && budget.elapsed() > budget.remaining();
+            last = match self.with_remaining_time(&budget).get(&path) {
+                Err(ClientError::Timeout { .. }) if have_conflicts_taken_most => {
+                    return Err(ClientError::CasExhausted { path, tries, last }.into());
+                }
+                read => read?,
+            };
             let (result, change) = compute(last.as_ref())?;
             let Some(change) = change else { return Ok(result) };
             if self.with_remaining_time(&budget).swap(&path, last.as_ref(), change)? {

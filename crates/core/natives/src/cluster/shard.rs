@@ -167,13 +167,14 @@ pub mod natives {
         })
     }
 
-    /// Waits until a server other than `former` has taken over as the leader of a shard, and returns it.
+    /// Waits until a server other than `former` leads a shard and accepts writes, and returns it.
     ///
     /// `shard.wait_for_failover(former: Server | string, options?: map) -> Server`
     ///
     /// The agency does not record previous leaders, so take `former` from `leader()` before the fault.
     /// It does not matter how long ago the fault was. The new leader must be healthy, as for
-    /// `server.wait_until_healthy`.
+    /// `server.wait_until_healthy`. If the write concern needs a new follower, this also waits until that has copied
+    /// the shard. The example shows how to wait for a leader alone.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`; `cluster.unknown_shard` (1203).
     ///
@@ -182,6 +183,7 @@ pub mod natives {
     /// let follower = shard.followers()[0];
     /// let leader = shard.leader();
     /// leader.kill();
+    /// wait::poll(|| shard.leader() != leader); // It may not accept writes yet.
     /// assert(shard.wait_for_failover(leader) == follower);
     /// ```
     fn wait_for_failover(run: &Run, shard: &mut Shard, former: Dynamic, options: CallOptions) -> Result<ServerHandle> {
@@ -211,6 +213,7 @@ pub mod natives {
     ///
     /// Each server must be healthy as for `server.wait_until_healthy`, so that after a fault this waits until the
     /// server is back or has been replaced. No job may be changing the shard.
+    /// Each call waits for new heartbeats, so for many shards, call `cluster.wait_until_healthy` once.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `shard.wait_for_failover`.
     ///

@@ -14,7 +14,8 @@ use std::time::Duration;
 
 use agencysh_client::{AgencyClient, ClientError, Mirror};
 use agencysh_control::Stop;
-use agencysh_model::{Job, LivenessReport, Role as MemberRole, Scope, Shard, Tree, paths};
+use agencysh_model::words::listed;
+use agencysh_model::{Job, LivenessReport, Outage, Role as MemberRole, Scope, Shard, Tree, paths};
 use agencysh_runtime::prelude::*;
 use serde_json::json;
 
@@ -173,7 +174,7 @@ impl Observation<'_> {
         Err(self.failure.get_or_init(|| failure).message().to_owned())
     }
 
-    /// Checks that the planned leader of a shard is healthy, has taken over and can commit, and returns its id.
+    /// Checks that the planned leader of a shard is healthy, has taken over and accepts writes, and returns its id.
     pub(super) fn check_leader<'t>(&self, shard: &Shard<'t>) -> CheckResult<&'t str> {
         let leader = shard.intended_leader().ok_or("it has no leader")?;
         self.check_server(leader)?;
@@ -181,12 +182,20 @@ impl Observation<'_> {
         if !shard.has_established_leader() {
             return Err(format!("{} has not taken over as its leader", self.name(leader)));
         }
-        if let Some(log) = shard.log()
-            && log.outage_if(&mut |id| self.check_server(id).is_err()).is_some()
-        {
-            return Err("its log has no quorum of healthy servers".to_owned());
+        let is_down = |id: &str| self.check_server(id).is_err();
+        let mut problem = match shard.outage_if(&mut |id| is_down(id)) {
+            None => return Ok(leader),
+            Some(Outage::Error(message)) => format!("reports the error '{message}'"),
+            Some(Outage::WriteConcernUnmet(required)) => format!("a write needs {required} healthy replicas in sync"),
+            Some(_) => "accepts no writes".to_owned(),
+        };
+
+        let mut missing = shard.intended_replicas();
+        missing.retain(|id| is_down(id) || !shard.is_in_sync(id));
+        if !missing.is_empty() {
+            problem += &format!(", and it lacks {}", listed(missing.iter().map(|id| self.name(id))));
         }
-        Ok(leader)
+        Err(format!("{} is its leader, but {problem}", self.name(leader)))
     }
 
     /// Checks that a shard has a leader and the required number of healthy replicas in sync.
@@ -272,6 +281,7 @@ pub(super) fn wait_for<T>(
 pub(crate) fn heartbeat_wait(run: &Run, goal: &str, options: &CallOptions) -> Result<Wait> {
     let mut wait = Wait::new(run, goal, options)?;
     wait.backoff.initial = HEARTBEAT_PAUSE.min(wait.backoff.max).max(wait.backoff.initial);
+    wait.backoff.jitter = false;
     Ok(wait)
 }
 

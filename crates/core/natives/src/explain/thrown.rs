@@ -79,7 +79,7 @@ pub fn hint_for(kind: &str) -> Option<&'static str> {
         "agency.operation_failed" => {
             "does the operation match the type of the value at the path? keys must not contain '/'"
         }
-        "agency.cas_exhausted" => "other clients write the same path; retry, or write less often",
+        "agency.cas_exhausted" | "agency.conflict" => "other clients write the same path; retry, or write less often",
         "fs.outside_temp" => "remove it anyway with a second argument: remove_dir_all(path, true)",
         "agency.other_agency" => "check where the endpoint leads; a new client may use the other agency",
         "http.wrong_server" => "the cluster has named this address, but from here it leads elsewhere",

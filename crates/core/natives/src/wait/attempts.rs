@@ -24,6 +24,9 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 /// If the timeout cuts an attempt off sooner than this, the attempt's error says nothing about the servers.
 const MIN_CONCLUSIVE_ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
+/// The kind of the error for a write whose basis another client has changed. The change is then decided again.
+pub(crate) const CONFLICT_KIND: &str = "agency.conflict";
+
 /// The result of an attempt that has not failed.
 pub(crate) enum WaitAttempt<T> {
     /// The wait is over.
@@ -71,15 +74,20 @@ enum WaitObstacle {
 
 impl WaitObstacle {
     /// Returns whether to report this obstacle rather than `last`, that of the final attempt, which took `duration`.
-    fn explains_more_than(&self, last: &Self, duration: Duration) -> bool {
+    fn explains_more_than(&self, last: &Self, duration: Duration, timeout: Duration) -> bool {
         let Self::Error(error) = last else {
             return false;
         };
-        if duration < MIN_CONCLUSIVE_ATTEMPT_TIME {
+        // If conflicts have used up most of the time, they are the cause, however slow the servers are.
+        if duration < MIN_CONCLUSIVE_ATTEMPT_TIME || (self.is_conflict() && duration < timeout / 2) {
             return true;
         }
         // An attempt that the timeout has interrupted does not show that the key exists now.
         matches!(self, Self::MissingKey(_)) && error.kind() == Stop::Timeout.kind()
+    }
+
+    fn is_conflict(&self) -> bool {
+        matches!(self, Self::Error(error) if error.kind() == CONFLICT_KIND)
     }
 
     fn reason(&self) -> Dynamic {
@@ -108,7 +116,7 @@ pub(crate) struct Wait {
     attempts: u32,
     pub(crate) backoff: Backoff,
     /// Further kinds of errors that count as temporary.
-    pub(super) kinds: Vec<String>,
+    pub(crate) kinds: Vec<String>,
     /// A change that this subscription reports ends a pause early.
     pub(crate) changes: Option<ChangeSubscription>,
 }
@@ -140,6 +148,20 @@ impl Wait {
             run.extension::<TestRegistry>().set_interrupted_wait(InterruptedWait {
                 label: self.label.clone(),
                 reason: obstacle.as_ref().map(WaitObstacle::text),
+            });
+        }
+
+        // The timeout may have cut off a write. The error about its outcome stays, and is told what has taken the time.
+        if let Some(conflict) = obstacle.as_ref().filter(|obstacle| obstacle.is_conflict())
+            && let Err(error) = result
+        {
+            let error = CaughtError::catch(error)?;
+            let message = format!("{}; in the attempt before, {}", error.message(), conflict.text());
+            let is_cut_off = error.kind() == "agency.unknown_outcome";
+            return Err(if is_cut_off {
+                error.to_native().with_message(message)
+            } else {
+                error.into()
             });
         }
         result?.ok_or_else(|| self.give_up(run, run.control.environment().since(start), obstacle))
@@ -176,7 +198,7 @@ impl Wait {
             let is_last = is_over(&run.control) || number == self.max_attempts;
             if is_last
                 && let Some(previous) = obstacle.as_ref()
-                && previous.explains_more_than(&latest, clock.since(start))
+                && previous.explains_more_than(&latest, clock.since(start), self.timeout)
             {
                 break;
             }
