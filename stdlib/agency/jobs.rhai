@@ -6,7 +6,8 @@
 //! "unknown". The option `timeout` limits the start, not the job.
 //!
 //! The rules are those of the commands `shard move`, `server clean-out` and `server resign`. A job that they refuse
-//! raises `change.refused`, and one that is open already is returned instead of a second one.
+//! raises `change.refused`, and one that is open already is returned instead of a second one. Two clients that
+//! start the same job at the same moment may both queue it. The supervision then runs one, and checks the other again.
 //!
 //! ```rhai
 //! let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
@@ -45,13 +46,13 @@ fn move_shard(shard, options) {
     }
 
     operation::write_once(`the move of shard ${shard}`, options, || {
-        let planned = settled_plan(shard, options.timeout);
-        start(shard.cluster, #{
+        wait_for_plan(shard, options.timeout);
+        start(shard.cluster, options, #{
             type: "move_shard",
             shard: shard.name,
             database: shard.database,
             collection_id: shard.collection_id,
-            from: store::dbserver_id(shard.cluster, options.from ?? planned.leader),
+            from: if options.from != () { store::dbserver_id(shard.cluster, options.from) },
             to: store::dbserver_id(shard.cluster, options.to),
         })
     })
@@ -132,25 +133,28 @@ fn all(options) {
 }
 
 /// Starts a job, and returns its handle. `model::apply` checks the rules, writes the job and returns its id.
-private fn start(cluster, change) { store::job_handle(cluster, model::apply(cluster.agency(), change)) }
+///
+/// The id is reserved first. In the job's own transaction, it would conflict with every client that takes one.
+private fn start(cluster, options, change) {
+    let settings = #{ job_id: store::new_id(cluster), label: "the job to be queued", timeout: options.timeout };
+    store::job_handle(cluster, model::apply(cluster.agency(), change, settings))
+}
 
 /// Starts a job about one DB-server. A name refers to the current cluster, whereas a `Server` knows its own.
 private fn start_for(server, options, change) {
     operation::write_once(`the start of ${change.type} for ${server}`, options, || {
         let cluster = if type_of(server) == "Server" { server.cluster } else { cluster::current() };
-        start(cluster, change + #{ server: store::dbserver_id(cluster, server) })
+        start(cluster, options, change + #{ server: store::dbserver_id(cluster, server) })
     })
 }
 
-/// Returns a shard as `model.shards` describes it, once its list of servers has caught up with its log.
-private fn settled_plan(shard, timeout) {
-    let planned = ();
+/// Waits until the list of a shard's servers has caught up with its log.
+private fn wait_for_plan(shard, timeout) {
     wait::poll(|| {
-        planned = store::planned_shard(shard);
+        let planned = store::planned_shard(shard);
         if planned == () {
             throw errors::of_kind("cluster.unknown_shard", `shard ${shard} has been dropped`);
         }
         !planned.lags_behind_log
     }, #{ label: `shard ${shard} to follow its log`, timeout: timeout });
-    planned
 }

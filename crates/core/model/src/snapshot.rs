@@ -38,6 +38,8 @@ pub struct Snapshot {
     pub restarts: BTreeMap<String, Vec<SystemTime>>,
     /// When the leader was elected. It is `None` unless the log has been read, and shows an election.
     pub elected: Option<SystemTime>,
+    /// An id that the reader has taken from `Sync/LatestID` for a new job.
+    pub reserved_id: Option<u64>,
 }
 
 /// The members of the agency.

@@ -168,6 +168,15 @@ impl Tree {
         std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
+    /// Forgets the recorded reads at and below an absolute path.
+    pub(crate) fn forget_reads(&self, path: &str) {
+        let Some(reads) = &self.reads else { return };
+        let mut reads = reads.lock().unwrap_or_else(PoisonError::into_inner);
+        reads
+            .paths
+            .retain(|read, _| read != path && !paths::ancestors(read).any(|parent| parent == path));
+    }
+
     pub(crate) fn is_recording(&self) -> bool {
         self.reads.is_some()
     }

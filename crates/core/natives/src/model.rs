@@ -10,7 +10,7 @@ use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
-use agencysh_model::{Agents, Change, Read, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths};
+use agencysh_model::{Agents, Change, JobState, Read, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
@@ -21,11 +21,8 @@ use serde_json::json;
 use crate::agency::{current_client, strings, within_timeout};
 use crate::cluster::wait::{heartbeat_wait, liveness_of, observe_until};
 use crate::dump::{open_dump, read_part};
-use crate::wait::{Wait, WaitAttempt, condition};
+use crate::wait::{CONFLICT_KIND, Wait, WaitAttempt, condition};
 use crate::{cluster_error, source_error};
-
-/// The pause before a change is decided again.
-const CONFLICT_PAUSE: Duration = Duration::from_millis(20);
 
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
@@ -162,7 +159,7 @@ pub fn refusal_error(refusal: Refusal) -> NativeError {
 enum ChangeRequest {
     MoveShard {
         shard: String,
-        from: String,
+        from: Option<String>,
         to: String,
         database: Option<String>,
         collection_id: Option<String>,
@@ -209,10 +206,13 @@ impl ChangeRequest {
                 collection_id,
             } => {
                 let place = database.as_ref().zip(collection_id.as_ref());
-                match place.and_then(|(database, id)| snapshot.tree.collection(database, id)?.shard(shard)) {
-                    Some(shard) => repair::shard::move_replica_of(snapshot, shard, from, to),
-                    None => repair::shard::move_replica(snapshot, shard, from, to),
-                }
+                let shard = match place.and_then(|(database, id)| snapshot.tree.collection(database, id)?.shard(shard))
+                {
+                    Some(shard) => shard,
+                    None => repair::shard::find_shard(snapshot, shard)?,
+                };
+                let from = from.as_deref().or(shard.leader()).unwrap_or_default();
+                repair::shard::move_replica_of(snapshot, shard, from, to)
             }
             Self::CleanOut { server } => repair::server::clean_out(snapshot, server),
             Self::Resign { server, undo_moves } => repair::server::resign(snapshot, server, *undo_moves),
@@ -232,43 +232,52 @@ impl ChangeRequest {
         Ok((change.transaction(), job))
     }
 
-    /// Makes the change, and returns the id of its job. If the cluster changes in between, it is decided again.
+    /// Makes one attempt at the change, and returns the id of its job.
     fn apply(
         &self,
         agency: &AgencyClient,
+        reserved_id: Option<u64>,
         mirror: &mut Mirror,
         scope: &mut Scope,
     ) -> Result<Result<Option<String>, Refusal>> {
-        loop {
-            let mut now = None;
-            let prepared = mirror.evaluate(agency, scope, |tree| -> Result<_> {
-                // The time comes after the first read, which has found an agent that responds.
-                if now.is_none() {
-                    now = agency.cluster_time()?;
-                }
-                Ok(self.prepare(&Snapshot {
-                    tree: tree.clone(),
-                    now,
-                    ..Snapshot::default()
-                }))
-            })??;
-
-            // Without a transaction there is nothing to write, as when the same job is open already.
-            let Ok((Some(transaction), job)) = prepared else {
-                return Ok(prepared.map(|(_, job)| job));
-            };
-            match agency.write(&[transaction])?.outcome(0) {
-                Outcome::Applied { .. } => return Ok(Ok(job)),
-                Outcome::PreconditionFailed => agency.control().sleep(CONFLICT_PAUSE)?,
-                _ => {
-                    return Err(NativeError::plain(
-                        "agency.not_applied",
-                        "the agency has rejected the change",
-                    ));
-                }
+        let mut now = None;
+        let prepared = mirror.evaluate(agency, scope, |tree| -> Result<_> {
+            // The time comes after the first read, which has found an agent that responds.
+            if now.is_none() {
+                now = agency.cluster_time()?;
             }
+            Ok(self.prepare(&Snapshot {
+                tree: tree.clone(),
+                now,
+                reserved_id,
+                ..Snapshot::default()
+            }))
+        })??;
+
+        // Without a transaction there is nothing to write, as when the same job is open already.
+        let Ok((Some(transaction), job)) = prepared else {
+            return Ok(prepared.map(|(_, job)| job));
+        };
+        let transactions = [transaction];
+        match agency.write(&transactions)?.outcome(0) {
+            Outcome::Applied { .. } => Ok(Ok(job)),
+            Outcome::PreconditionFailed => Err(conflict(&agency.preview(&transactions)?.failed)),
+            _ => Err(NativeError::plain(
+                "agency.not_applied",
+                "the agency has rejected the change",
+            )),
         }
     }
+}
+
+/// The error for a write whose preconditions have failed at these paths.
+fn conflict(paths: &[String]) -> NativeError {
+    let paths = if paths.is_empty() {
+        "a value that has changed since".to_owned()
+    } else {
+        paths.join(", ")
+    };
+    NativeError::plain(CONFLICT_KIND, format!("conflict with another client at {paths}"))
 }
 
 /// The scope of a model of a `Cluster`, before the rules have added to it.
@@ -433,12 +442,14 @@ pub mod natives {
     /// "maintenance_off" with `force`. If the same job is open already, its id is returned.
     /// "own_maintenance_on" and "own_maintenance_off" leave the maintenance of other clients alone. Both take its end
     /// as `until`, in whole Unix seconds by the cluster's clock. The `database` and `collection_id` of a shard are
-    /// optional, and save a search of the whole tree.
+    /// optional, and save a search of the whole tree. Without `from`, the leader moves.
+    /// Option `job_id: integer`: a result of `agency.unique_id`. Without it, a new job conflicts with every client that
+    ///   takes an id.
     /// Option `wait: boolean = false`: waits while the change is refused, as `wait::poll` does.
     /// Option `label: string = "the change"`: completes "waiting for …" in errors.
     /// Option `timeout: seconds`: defaults to the client's timeout, or to 120 for such a wait.
     /// Errors: `change.refused` if the command would refuse it; `usage.name` for an unknown server, shard or open job;
-    /// `argument.invalid` (number 10); those of `agency.write`.
+    /// `agency.conflict` if conflicts use up the timeout; `argument.invalid` (number 10); those of `agency.write`.
     ///
     /// ```rhai
     /// let agency = agency::current();
@@ -453,21 +464,32 @@ pub mod natives {
         let request = serde_json::from_value::<ChangeRequest>(to_json(&change.into())?);
         let request = request.map_err(|error| NativeError::bad_parameter(format!("invalid change: {error}")))?;
 
-        let mut mirror = Mirror::default();
+        let waits_while_refused = options.is_set("wait")?;
+        let mut wait = Wait::new(run, &options.string("label")?.unwrap_or_default(), &options)?;
+        wait.kinds.push(CONFLICT_KIND.to_owned());
+        if !waits_while_refused {
+            wait.timeout = options.timeout()?.unwrap_or(agency.timeout());
+        }
+
         let mut scope = Scope::servers();
-        let mut apply = |agency: &AgencyClient| request.apply(agency, &mut mirror, &mut scope);
-        let job = if options.is_set("wait")? {
-            let label = options.string("label")?.unwrap_or_default();
-            Wait::new(run, &label, &options)?.until(run, || match apply(&agency)? {
+        let job_id = options
+            .int("job_id")?
+            .map(|id| integer_in_range(id, 1, INT::MAX, "job_id"))
+            .transpose()?;
+        if let Some(id) = job_id {
+            scope.add(JobState::ALL.map(|state| paths::job(state, &format!("{id}"))));
+        }
+
+        let mut mirror = Mirror::default();
+        let job = wait.until(run, || {
+            match request.apply(&agency, job_id, &mut mirror, &mut scope)? {
                 Ok(job) => Ok(WaitAttempt::Done(job)),
-                Err(refusal @ Refusal::WrongState(_)) => {
+                Err(refusal @ Refusal::WrongState(_)) if waits_while_refused => {
                     Ok(WaitAttempt::NotYet(refusal_error(refusal).message().into()))
                 }
                 Err(refusal) => Err(refusal_error(refusal)),
-            })?
-        } else {
-            within_timeout(&agency, &options, apply)?.map_err(refusal_error)?
-        };
+            }
+        })?;
         Ok(job.map_or(Dynamic::UNIT, Dynamic::from))
     }
 

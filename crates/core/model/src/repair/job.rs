@@ -18,10 +18,27 @@ pub(super) fn busy(id: &str, subject: &str) -> Refusal {
     ))
 }
 
+/// Takes back the preconditions that the work of others on other collections and jobs would break.
+///
+/// The supervision checks these again before it starts a job: it searches the Plan for the shards concerned, waits for
+/// the locks of other jobs, and fails a job that has become impossible (cluster-model.md §7.4). So two clients that ask
+/// for the same job at the same moment may both queue it, and the second one then fails or finds nothing to do.
+pub(super) fn leave_to_supervision(snapshot: &Snapshot) {
+    for path in [
+        paths::PLAN_VERSION,
+        paths::TODO_JOBS,
+        paths::PENDING_JOBS,
+        paths::SERVER_LOCKS,
+        paths::TO_BE_CLEANED_SERVERS,
+    ] {
+        snapshot.tree.forget_reads(path);
+    }
+}
+
 /// Adds the creation of a job to a step; `parameters` are the attributes that belong to its type.
 ///
-/// The job's id is the value of `Sync/LatestID`, which the step raises. Since reading it makes it a precondition, no
-/// other client can take the same id.
+/// Without a [reserved id](Snapshot::reserved_id), the job takes the value of `Sync/LatestID`, which the step raises.
+/// Since reading it makes it a precondition, no other client can take the same id.
 pub(super) fn create<'a>(
     snapshot: &Snapshot,
     step: Step,
@@ -30,7 +47,11 @@ pub(super) fn create<'a>(
 ) -> Decision {
     let tree = &snapshot.tree;
     let counter = tree.node(paths::LATEST_ID);
-    let Some(id) = counter.number().map(|id| id.to_string()) else {
+    let Some(id) = snapshot
+        .reserved_id
+        .or_else(|| counter.number())
+        .map(|id| id.to_string())
+    else {
         refuse!("Sync/LatestID is not a number, so the job cannot get an id; see `agencysh doctor`");
     };
     if JobState::ALL
@@ -53,10 +74,11 @@ pub(super) fn create<'a>(
     job.insert("creator".to_owned(), json!(CREATOR));
     job.insert("timeCreated".to_owned(), json!(timestamp(now)));
 
-    let mut step = step
-        .set(&tree.node(JobState::ToDo.path()).child(&id), Json::Object(job))
-        .raise(&counter);
-    if tree.maintenance(snapshot.now).is_active() {
+    let mut step = step.set(&tree.node(JobState::ToDo.path()).child(&id), Json::Object(job));
+    if snapshot.reserved_id.is_none() {
+        step = step.raise(&counter);
+    }
+    if tree.without_recording().maintenance(snapshot.now).is_active() {
         step = step.warn("the supervision is in maintenance, and starts the job only after that has ended");
     }
     step.job = Some(id);

@@ -43,6 +43,8 @@ pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
     );
     let step = step.set(&tree.node(paths::MAINTENANCE), end_timestamp(snapshot, duration)?);
 
+    // A warning adds no preconditions.
+    let tree = tree.without_recording();
     let unhealthy = tree.planned_servers(Role::DbServer).filter(|server| !server.is_good());
     let unhealthy: Vec<&str> = unhealthy.map(|server| server.id).collect();
     if unhealthy.is_empty() {

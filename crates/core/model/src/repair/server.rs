@@ -91,7 +91,9 @@ fn server_job(
     if let Some(undo_moves) = undo_moves {
         parameters.push(("undoMoves", json!(undo_moves)));
     }
-    job::create(snapshot, check(step)?, kind, parameters)
+    let step = check(step)?;
+    job::leave_to_supervision(snapshot);
+    job::create(snapshot, step, kind, parameters)
 }
 
 /// Requires that a DB-server can hand over its shards: it is running, still in use, and not locked.
@@ -157,7 +159,8 @@ pub fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<Strin
 /// # Errors
 /// The server is unknown, not `GOOD` or busy, or the others cannot take its shards.
 pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
-    let tree = &snapshot.tree;
+    // The job finds the replicas itself, so they need not be preconditions.
+    let tree = &snapshot.tree.without_recording();
     let server = find_server(snapshot, name, Some(Role::DbServer))?;
     let replicas = count(replicas_on(tree, server.id, Replicas::All).len(), "replica");
     let step = Step::new("clean", format!("out {} with its {replicas}", server.name()));

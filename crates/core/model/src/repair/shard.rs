@@ -15,7 +15,11 @@ use crate::{
 /// The reason why a change of the leader cannot be undone.
 pub const LEADER_CHANGE: &str = "the new leader accepts writes at once, and the former one does not have them";
 
-fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Refusal> {
+/// Searches the Plan for a shard.
+///
+/// # Errors
+/// There is none of this name.
+pub fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Refusal> {
     let shard = snapshot.tree.find_shard(name);
     shard.ok_or_else(|| Refusal::UnknownName(format!("unknown shard '{name}'; its name is like s1234")))
 }
@@ -172,6 +176,10 @@ pub fn move_replica_of(snapshot: &Snapshot, shard: Shard<'_>, from: &str, to: &s
         ("remainsFollower", json!(is_swap)),
         ("tryUndo", json!(false)),
     ];
+
+    // If a search has found the shard, only the version of the Plan has been recorded for its servers.
+    snapshot.tree.get(&prototype.plan().path());
+    job::leave_to_supervision(snapshot);
     job::create(snapshot, step, JobKind::MoveShard, parameters)
 }
 

@@ -13,7 +13,7 @@ use agencysh_runtime::rewrite::has_secret_argument;
 use crate::agency::current_client;
 use crate::declared_options;
 
-pub(crate) use attempts::{Wait, WaitAttempt, condition, is_over};
+pub(crate) use attempts::{CONFLICT_KIND, Wait, WaitAttempt, condition, is_over};
 
 /// Returns `policy` with the changes in a map, whose keys are the options of `wait::set_backoff`.
 ///
