@@ -120,12 +120,12 @@ fn a_collection_is_found_without_a_coordinator() {
     world
         .caller
         .run("assert::throws(|| cluster.shards(`classic`), `cluster.unknown_shard`)");
-    world.caller.run("assert::equal(cluster.shards(`renamed`), [classic])");
+    world.caller.run("assert::equal(cluster.shards(`renamed`)[0], classic)");
 
     world.other.run("cluster.find(`coordinator1`).suspend()");
     world
         .caller
-        .run("assert::equal(cluster.shards(`orders`, `shop`, #{ timeout: 0.5 }), [shard])");
+        .run("assert::equal(cluster.shards(`orders`, `shop`, #{ timeout: 0.5 })[0], shard)");
 }
 
 /// Each event happens before each request of a mirror: around the first read, and while it catches up.

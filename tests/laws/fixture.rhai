@@ -78,10 +78,10 @@ private fn reset_log() {
 private fn reset_shards(cluster) {
     create_database();
     try { cluster.shards("orders", "shop"); } catch {
-        db::create("orders", #{ replicationFactor: 3, writeConcern: 2 });
+        db::create("orders", #{ numberOfShards: 2, replicationFactor: 3, writeConcern: 2 });
     }
     try { cluster.shards("classic"); } catch {
-        db::create("classic", #{ replicationFactor: 2 }, #{ database: "_system" });
+        db::create("classic", #{ numberOfShards: 2, replicationFactor: 2, writeConcern: 2 }, #{ database: "_system" });
     }
 }
 
@@ -139,7 +139,7 @@ fn summary(subject) {
         summary.logs = targets().map(|target| [target.participants, target?.leader]);
     }
     if subject in ["Log", "Job"] {
-        summary.jobs = queued_jobs().map(|job| `${job.type} ${job?.operations}`);
+        summary.jobs = queued_jobs().map(|job| `${job.type} ${job?.operations} ${job?.isLeader} ${job?.undoMoves}`);
         summary.jobs.sort();
     }
     summary
@@ -211,6 +211,43 @@ private fn ballast_paths(databases) {
     lists.map(|list| `${list}/999999999`)
 }
 
+/// Writes what other clients and their servers write when they do these `kinds` of work. The servers ignore it.
+///
+/// Real work would take as long as the call beside it, and hide that this is slow.
+fn work(kinds) {
+    let mark = `${time::now()}`;
+    let changes = #{ "Test/bystander": mark };
+    if "collections" in kinds {
+        for path in ballast_paths(["_system", "shop"]).filter(|path| "Target/" !in path) {
+            changes[path] = #{ name: "ballast", shards: #{}, remark: mark };
+        }
+        for section in ["Target", "Plan", "Current"] {
+            changes[`${section}/Version`] = #{ op: "increment" };
+        }
+    }
+    if "jobs" in kinds {
+        for path in job_paths() {
+            changes[path] = #{ type: "moveShard", jobId: "999999998", shard: "s999999998", remark: mark };
+        }
+        changes["Supervision/Shards/s999999998"] = mark;
+    }
+    if "ids" in kinds {
+        changes["Sync/LatestID"] = #{ op: "increment" };
+    }
+    if "elements" in kinds {
+        changes["Test/own/list"] = #{ op: "push", "new": 9 };
+    }
+    state::update(changes);
+}
+
+/// Removes the traces of `work`.
+fn end_work() {
+    let paths = ballast_paths(["_system", "shop"]) + job_paths() + ["Supervision/Shards/s999999998"];
+    state::update(paths.map(|path| [path, #{ op: "delete" }]).to_map());
+}
+
+private fn job_paths() { ["ToDo", "Pending", "Finished", "Failed"].map(|state| `Target/${state}/999999998`) }
+
 fn drop_database() {
     db::use_database("_system");
     db::drop_database("shop");
@@ -254,4 +291,19 @@ fn use_server(server) {
     }
 }
 
-fn use_shard(shard) { db::collection(shard.collection, #{ database: shard.database }).insert(#{}); }
+/// Writes a document to this very shard.
+fn use_shard(shard) {
+    let collection = db::collection(shard.collection, #{ database: shard.database });
+    loop {
+        let key = random::alphanumeric(12);
+        if collection.shard(key) == shard {
+            return collection.insert(#{ _key: key });
+        }
+    }
+}
+
+/// Returns a DB-server that has no replica of a shard.
+fn outsider(shard) {
+    let used = shard.followers() + [shard.leader()];
+    shard.cluster.servers("dbserver").find(|server| server !in used)
+}

@@ -1,6 +1,7 @@
 //! Stands between a client and the simulated network, lists its requests, and hands one of them to the test.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -49,6 +50,10 @@ pub(crate) struct Gate {
     network: Arc<dyn SimulatedNetwork>,
     call: Mutex<Option<ObservedCall>>,
     responses: Mutex<ResponseSizes>,
+    /// The work of another client, which precedes every request.
+    pub(crate) before_each: Mutex<Option<Arc<dyn Fn() + Send + Sync>>>,
+    /// The number of writes whose preconditions have failed.
+    pub(crate) conflicts: AtomicUsize,
 }
 
 /// The bytes of the responses, by the path and the body of their request.
@@ -65,6 +70,8 @@ impl Gate {
             network,
             call: Mutex::default(),
             responses: Mutex::default(),
+            before_each: Mutex::default(),
+            conflicts: AtomicUsize::default(),
         }
     }
 
@@ -116,9 +123,17 @@ impl Gate {
 
 impl SimulatedNetwork for Gate {
     fn send(&self, request: http::Request<Vec<u8>>, timeout: Duration, control: &RunControl) -> Reply {
+        let work = self.before_each.lock().unwrap().clone();
+        if let Some(work) = work {
+            std::thread::spawn(move || work()).join().unwrap();
+        }
+
         let Some(interception) = self.list(&request) else {
             let key = (request.uri().path().to_owned(), request.body().clone());
             let response = self.network.send(request, timeout, control)?;
+            if response.status() == http::StatusCode::PRECONDITION_FAILED {
+                self.conflicts.fetch_add(1, Ordering::Relaxed);
+            }
             self.responses
                 .lock()
                 .unwrap()

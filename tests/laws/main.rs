@@ -16,6 +16,7 @@ mod world;
 mod cheap;
 mod checked;
 mod once;
+mod progress;
 mod ready;
 mod slips;
 mod timeouts;

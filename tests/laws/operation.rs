@@ -31,6 +31,14 @@ pub(crate) enum Exemption {
     Cheap,
     /// The part of the law *a small question is cheap* in which the database of the subject grows.
     SameDatabase,
+    /// The part of the law *a healthy cluster is not kept waiting* in which the other client changes the Plan.
+    OtherCollections,
+    /// The part of that law in which the other client queues jobs.
+    OtherJobs,
+    /// The part of that law in which the other client takes ids.
+    OtherIds,
+    /// The part of that law in which the other client adds to the list of the fixture.
+    OtherElements,
 }
 
 #[derive(Clone, Default)]
@@ -50,6 +58,7 @@ pub(crate) struct Operation {
     pub(crate) accepted: Vec<(Code, &'static [Code])>,
     pub(crate) is_local: bool,
     pub(crate) deadlines: &'static [f64],
+    pub(crate) max_seconds: Option<f64>,
     pub(crate) exemptions: Vec<(Exemption, &'static str)>,
 }
 
@@ -119,6 +128,12 @@ impl Operation {
     /// Adds the seconds after which a long procedure is cut short.
     pub(crate) fn deadlines(mut self, seconds: &'static [f64]) -> Self {
         self.deadlines = seconds;
+        self
+    }
+
+    /// Gives the simulated time that the call may take on a healthy cluster, if it has to wait for something.
+    pub(crate) fn within(mut self, seconds: f64) -> Self {
+        self.max_seconds = Some(seconds);
         self
     }
 

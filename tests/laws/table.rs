@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::operation::Exemption::{Cheap, Elections, Once, Ready, SameCall, SameDatabase, Slips};
+use crate::operation::Exemption::{
+    Cheap, Elections, Once, OtherCollections, OtherElements, OtherIds, OtherJobs, Ready, SameCall, SameDatabase, Slips,
+};
 use crate::operation::{Code, Operation, Subject, row};
 use crate::slips::ANY_VALUE;
 
@@ -25,6 +27,11 @@ const OWN_CONDITION: &str = "it waits for the caller's condition";
 const ONE_OWNER: &str = "the processes of a cluster have one owner";
 const WHOLE: &str = "its subject is the whole cluster";
 const ALL_REPLICAS: &str = "only a search finds the shards and logs of a server";
+const NEW_ID: &str = "an id is reserved by compare-and-swap";
+const WHOLE_LIST: &str = "it requires the list whose element it returns";
+const QUEUED_JOBS: &str = "only Target/ToDo as a whole shows that no further job is queued for the log";
+const NO_OPEN_JOB: &str = "a cluster is healthy only without open jobs";
+const CHECKED_AGAIN: &str = "both may queue the job, which the supervision checks again";
 
 const COUNT_PATH: Code = r#""Test/own/count""#;
 const LIST_PATH: Code = r#""Test/own/list""#;
@@ -95,6 +102,7 @@ fn writes_of_keys() -> Vec<Operation> {
             "agency::update",
             &[r#""Test/own""#, "|own| #{ count: (own?.count ?? 0) + 1 }"],
         )
+        .exempt(OtherElements, "the list is a part of its value")
         .effect(COUNT),
         row("agency::push", &[LIST_PATH, "4"])
             .effect(grows)
@@ -103,10 +111,12 @@ fn writes_of_keys() -> Vec<Operation> {
             .effect(grows)
             .accepts("0", ANY_VALUE),
         row("agency::pop", &[LIST_PATH])
+            .exempt(OtherElements, WHOLE_LIST)
             .effect(shrinks)
             .compare_result()
             .rival(push),
         row("agency::shift", &[LIST_PATH])
+            .exempt(OtherElements, WHOLE_LIST)
             .effect(shrinks)
             .compare_result()
             .rival(push),
@@ -115,6 +125,7 @@ fn writes_of_keys() -> Vec<Operation> {
             .effect(r#"agency.get("Test/own/list")[0]"#)
             .accepts("2", ANY_VALUE),
         row("agency::unique_id", &["1"])
+            .exempt(OtherIds, NEW_ID)
             .effect(r#"agency.get("Sync/LatestID")"#)
             .accepts("1", &["()"]),
     ]
@@ -173,6 +184,7 @@ fn agents() -> Vec<Operation> {
         row("cluster::set_log_level", &[r#""agent""#, r#""agency""#, r#""info""#]).local(),
         row("agents::wait_until_ready", &[]).ready_for(all_serve, agents),
         row("agents::elect_new_leader", &[])
+            .within(5.0)
             .ready_for(all_serve, agents)
             .deadlines(&[1.0, 2.5])
             .exempt(Elections, "it suspends the leader itself"),
@@ -196,9 +208,15 @@ fn reads_of_logs() -> Vec<Operation> {
         row("log::commit_failure", &[]),
         row("log::entry", &["1"]),
         row("log::wait_until", &["|state| true"]).exempt(Ready, OWN_CONDITION),
-        row("log::wait_until_ready", &[]).ready_for("log.append(1)", participants),
-        row("log::wait_for_failover", &["spare"]).ready_for("log.append(1)", participants),
+        row("log::wait_until_ready", &[])
+            .within(2.0)
+            .ready_for("log.append(1)", participants),
+        row("log::wait_for_failover", &["spare"])
+            .within(2.0)
+            .ready_for("log.append(1)", participants),
         row("cluster::wait_until_healthy", &[])
+            .within(2.0)
+            .exempt(OtherJobs, NO_OPEN_JOB)
             .exempt(Cheap, WHOLE)
             .ready_for("log.append(1)", &["log.leader()"]),
     ]
@@ -213,6 +231,8 @@ fn changes_of_logs() -> Vec<Operation> {
     let config = "#{ replicationFactor: 2 }";
     vec![
         row("logs::create", &[config])
+            .within(3.0)
+            .exempt(OtherIds, NEW_ID)
             .option("servers", "[server, spare]")
             .effect("fixture::targets().len()")
             .rival("fixture::drop_database()")
@@ -225,17 +245,25 @@ fn changes_of_logs() -> Vec<Operation> {
             .effect("fixture::coins_in(log)")
             .accepts(r#""coin""#, ANY_VALUE),
         row("log::add_participant", &["spare"])
+            .within(3.0)
+            .exempt(OtherJobs, QUEUED_JOBS)
             .effect("log.read().target.participants.len()")
             .rival(remove_spare)
             .rival(clean_out_spare),
         row("log::remove_participant", &["server"])
+            .within(3.0)
+            .exempt(OtherJobs, QUEUED_JOBS)
             .effect("-log.read().target.participants.len()")
             .rival(remove_third),
         row("log::set_flags", &["server", "#{ forced: true }"])
+            .within(3.0)
+            .exempt(OtherJobs, QUEUED_JOBS)
             .effect("log.read().target.participants[server.id].forced")
             .rival(remove_server)
             .ready_for("log.append(1)", &["log.leader()"]),
         row("log::set_leader", &["server"])
+            .within(3.0)
+            .exempt(OtherJobs, QUEUED_JOBS)
             .effect("log.read().target?.leader == server.id")
             .rival(r#"log.set_leader("dbserver3")"#)
             .ready_for("log.append(1)", &["log.leader()"])
@@ -243,15 +271,20 @@ fn changes_of_logs() -> Vec<Operation> {
         row("log::update_target", &[longer_trace]).effect("log.read().target.supervision.maxActionsTraceLength"),
         row("log::update_plan", &[next_generation]).effect("log.read().plan.participantsConfig.generation"),
         row("log::bump_term", &[])
+            .within(3.0)
             .before("log.set_leader((), #{ wait: false })")
             .effect("fixture::elections_in(log)")
             .ready_for("log.append(1)", &["server"]),
         row("log::reconfigure", &[])
+            .exempt(OtherJobs, QUEUED_JOBS)
+            .exempt(OtherIds, NEW_ID)
             .option("add", "[spare]")
             .before("servers::set_maintenance(true)")
             .effect("fixture::queued_jobs().len()")
             .rival(remove_spare),
         row("log::reconfigure", &[])
+            .exempt(OtherJobs, QUEUED_JOBS)
+            .exempt(OtherIds, NEW_ID)
             .option("remove", "[server]")
             .before("servers::set_maintenance(true)")
             .effect("fixture::queued_jobs().len()")
@@ -269,14 +302,24 @@ fn shards() -> Vec<Operation> {
         row("cluster::diverged_shards", orders),
         row("shard::leader", &[]),
         row("shard::followers", &[]),
-        row("shard::wait_until_in_sync", &[]).ready_for("fixture::use_shard(shard)", replicas),
         row("shard::wait_until_in_sync", &[])
+            .within(2.0)
+            .ready_for("fixture::use_shard(shard)", replicas),
+        row("shard::wait_until_in_sync", &[])
+            .within(2.0)
             .on("classic")
             .ready_for("fixture::use_shard(classic)", classic_replicas),
-        row("shard::wait_for_failover", &["spare"]).ready_for("fixture::use_shard(shard)", replicas),
+        row("shard::wait_for_failover", &["spare"])
+            .within(2.0)
+            .ready_for("fixture::use_shard(shard)", replicas),
+        row("shard::wait_for_failover", &["fixture::outsider(classic)"])
+            .within(2.0)
+            .on("classic")
+            .ready_for("fixture::use_shard(classic)", classic_replicas),
         row("logs::of_shard", &["shard"]),
         row("recovery::logs_of", &[r#""orders""#]),
         row("recovery::recover", &[r#""orders""#])
+            .within(3.0)
             .effect("fixture::elections_in(logs::of_shard(shard))")
             .ready_for("fixture::use_shard(shard)", replicas),
     ]
@@ -296,9 +339,12 @@ fn jobs() -> Vec<Operation> {
             .accepts("false", &["()", "true"]),
         row("job::abort", &[]).before("servers::set_maintenance(false); job.wait_until_finished()"),
         row("job::wait_until_finished", &[])
+            .within(2.0)
             .before("servers::set_maintenance(false); job.wait_until_finished()")
             .exempt(Ready, "it reports the end of a job, which may have been long ago"),
         row("jobs::move_shard", &["shard"])
+            .exempt(SameCall, CHECKED_AGAIN)
+            .exempt(OtherIds, NEW_ID)
             .exempt(
                 SameDatabase,
                 "only a search finds the shards that are distributed like it",
@@ -307,11 +353,21 @@ fn jobs() -> Vec<Operation> {
             .effect(queued)
             .rival(clean_out_spare)
             .rival("fixture::drop_database()"),
+        row("jobs::move_shard", &["cluster.shards(`classic`)[1]"])
+            .exempt(SameCall, CHECKED_AGAIN)
+            .exempt(OtherIds, NEW_ID)
+            .option("to", "fixture::outsider(cluster.shards(`classic`)[1])")
+            .exempt(Cheap, "it searches its database, which is the one that gets ballast")
+            .effect(queued),
         row("jobs::resign_leadership", &["spare"])
+            .exempt(SameCall, CHECKED_AGAIN)
+            .exempt(OtherIds, NEW_ID)
             .exempt(Cheap, ALL_REPLICAS)
             .effect(queued)
             .rival(remove_spare),
         row("jobs::clean_out", &["spare"])
+            .exempt(SameCall, CHECKED_AGAIN)
+            .exempt(OtherIds, NEW_ID)
             .exempt(Cheap, ALL_REPLICAS)
             .effect(queued)
             .rival(remove_spare),
@@ -341,11 +397,15 @@ fn servers() -> Vec<Operation> {
             .effect("-server.fail_points().len()")
             .local(),
         row("server::bump_reboot_id", &[]).effect("server.reboot_id()"),
-        row("server::wait_until_healthy", &[]).ready_for(use_server, &["server"]),
         row("server::wait_until_healthy", &[])
+            .within(2.0)
+            .ready_for(use_server, &["server"]),
+        row("server::wait_until_healthy", &[])
+            .within(2.0)
             .on("coordinator")
             .ready_for(use_coordinator, &["coordinator"]),
         row("server::wait_until_failed", &[])
+            .within(12.0)
             .before("server.suspend()")
             .exempt(Ready, "it waits for the opposite"),
         row("server::restart", &[])
@@ -356,6 +416,10 @@ fn servers() -> Vec<Operation> {
             .effect("coordinator.reboot_id()")
             .ready_for(use_coordinator, &["coordinator"]),
         row("server::remove", &[])
+            .exempt(
+                OtherCollections,
+                "only the version of the Plan shows that no new shard is on it",
+            )
             .exempt(Cheap, ALL_REPLICAS)
             .on("newest")
             .before("let added = cluster.add_dbserver(); added.kill(); added.wait_until_failed()")
@@ -368,12 +432,22 @@ fn procedures() -> Vec<Operation> {
     let use_result = "for server in [result].flat() { fixture::use_server(server) }";
     vec![
         row("cluster::wait_until_healthy", &[])
+            .within(2.0)
+            .exempt(OtherJobs, NO_OPEN_JOB)
             .exempt(Cheap, WHOLE)
             .ready_for(use_all, &["server", "coordinator", "cluster.leader()"]),
+        row("cluster::wait_until_healthy", &[])
+            .within(2.0)
+            .option("servers", "[server, coordinator]")
+            .ready_for("fixture::use_server(coordinator)", &["coordinator"]),
         row("servers::set_maintenance", &["true"])
+            .within(2.0)
             .effect(r#"agency.exists("Supervision/Maintenance")"#)
             .rival("servers::set_maintenance(false)"),
         row("servers::rolling_restart", &[])
+            .within(15.0)
+            .exempt(OtherJobs, NO_OPEN_JOB)
+            .exempt(OtherIds, NEW_ID)
             .exempt(Cheap, WHOLE)
             .option("roles", r#"["dbserver"]"#)
             .effect("server.reboot_id()")
@@ -382,6 +456,9 @@ fn procedures() -> Vec<Operation> {
             .deadlines(&[3.0, 4.0, 5.0, 8.0, 10.0])
             .exempt(SameCall, ONE_OWNER),
         row("servers::rolling_restart", &[])
+            .within(15.0)
+            .exempt(OtherJobs, NO_OPEN_JOB)
+            .exempt(OtherIds, NEW_ID)
             .exempt(Cheap, WHOLE)
             .option("roles", r#"["agent", "coordinator"]"#)
             .effect("coordinator.reboot_id()")
@@ -389,6 +466,7 @@ fn procedures() -> Vec<Operation> {
             .exempt(Elections, "it restarts the leader itself")
             .exempt(SameCall, ONE_OWNER),
         row("servers::revive_all", &[])
+            .within(2.0)
             .before("server.suspend()")
             .ready_for(use_result, &["coordinator"])
             .local(),

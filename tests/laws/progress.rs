@@ -1,0 +1,171 @@
+//! Law 6, *a healthy cluster is not kept waiting*: the work of others on other collections, logs and jobs never makes
+//! an operation start over, and a call returns soon after its result is true.
+//!
+//! This law has one case for each row, so `cargo test` checks all of them.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use crate::once::outcome;
+use crate::operation::{Exemption, Operation, Subject, row};
+use crate::runner::Law;
+use crate::world::{Call, World};
+
+/// The simulated time of a call that waits for nothing.
+const DEFAULT_SECONDS: f64 = 1.0;
+
+/// The kinds of work of the other client, as `fixture::work` names them.
+const WORK: [(Exemption, &str); 4] = [
+    (Exemption::OtherCollections, "collections"),
+    (Exemption::OtherJobs, "jobs"),
+    (Exemption::OtherIds, "ids"),
+    (Exemption::OtherElements, "elements"),
+];
+
+#[test]
+fn a_healthy_cluster_is_not_kept_waiting() {
+    let law = Law {
+        test: "progress::",
+        agents: 3,
+        sampled_in_full: &[],
+        sample_step: 1,
+        cases,
+        check,
+    };
+    law.check_table();
+}
+
+fn cases(_: &mut World, operation: &Operation) -> Vec<Vec<&'static str>> {
+    let work = WORK.into_iter().filter(|(part, _)| !operation.is_exempt(*part));
+    vec![work.map(|(_, name)| name).collect()]
+}
+
+fn check(world: &mut World, operation: &Operation, work: &Vec<&'static str>) {
+    world.prepare(operation);
+    world.gate.conflicts.store(0, Ordering::Relaxed);
+    let call = call_beside(world, &operation.call(), &format!("fixture::work({work:?})"));
+    world.other.run("fixture::end_work()");
+
+    assert_within(&call, operation.max_seconds.unwrap_or(DEFAULT_SECONDS));
+    // A write also fails its precondition if the agency has a new leader.
+    if !operation.is_exempt(Exemption::Elections) {
+        assert_eq!(world.gate.conflicts.load(Ordering::Relaxed), 0, "it has started over");
+    }
+}
+
+/// Runs a call while the other client does some `work` before each of its requests.
+fn call_beside(world: &mut World, code: &str, work: &str) -> Call {
+    let other = world.other.clone();
+    let work = work.to_owned();
+    *world.gate.before_each.lock().unwrap() = Some(Arc::new(move || other.run(&work)));
+    let call = world.call(code, None);
+    *world.gate.before_each.lock().unwrap() = None;
+    call
+}
+
+#[track_caller]
+fn assert_within(call: &Call, seconds: f64) {
+    if let Err(error) = &call.result {
+        panic!("{}", error.report());
+    }
+    assert!(
+        call.duration.as_secs_f64() <= seconds,
+        "it has taken {:?}",
+        call.duration
+    );
+}
+
+fn prepared(subject: Subject, agents: usize) -> World {
+    let mut world = World::start(subject, agents, agencysh_test_setup::seed());
+    world.prepare(&row("", &[]));
+    world
+}
+
+#[test]
+fn many_subjects_share_one_wait() {
+    let mut world = prepared(Subject::Shard, 1);
+    world
+        .other
+        .run("db::create(`wide`, #{ numberOfShards: 32, replicationFactor: 3 })");
+    let work = "fixture::work([`collections`])";
+    assert_within(&call_beside(&mut world, "recovery::recover(`wide`)", work), 5.0);
+    assert_within(&call_beside(&mut world, "cluster.wait_until_healthy()", work), 2.0);
+
+    world
+        .other
+        .run("for server in cluster.servers(`dbserver`) { server.suspend(); }");
+    assert_within(&call_beside(&mut world, "servers::revive_all()", work), 2.0);
+}
+
+#[test]
+fn a_job_starts_while_an_application_creates_collections_in_its_database() {
+    let mut world = prepared(Subject::Shard, 1);
+    world.gate.conflicts.store(0, Ordering::Relaxed);
+    for start in [
+        "jobs::move_shard(shard, #{ to: spare })",
+        "jobs::resign_leadership(shard.leader())",
+    ] {
+        let call = call_beside(&mut world, start, "db::create(`c${random::alphanumeric(9)}`)");
+        world.caller.variables.insert("job".into(), call.result.unwrap());
+        world.caller.run("job.wait_until_finished()");
+    }
+    assert_eq!(world.gate.conflicts.load(Ordering::Relaxed), 0);
+}
+
+#[test]
+fn a_timeout_by_conflicts_names_the_path() {
+    let mut world = prepared(Subject::Log, 1);
+    let toggle = "state::update(#{ \"Supervision/Maintenance\": `2001-01-01T00:00:00Z${time::now()}` })";
+    for (code, work, path) in [
+        (
+            "log.set_leader(server, #{ timeout: 9 })",
+            "fixture::work([`jobs`])",
+            "Target/ToDo",
+        ),
+        (
+            "logs::create(#{}, #{ timeout: 9 })",
+            "fixture::work([`ids`])",
+            "Sync/LatestID",
+        ),
+        (
+            "servers::set_maintenance(true, #{ timeout: 9 })",
+            toggle,
+            "Supervision/Maintenance",
+        ),
+    ] {
+        let error = call_beside(&mut world, code, work).result.unwrap_err();
+        assert!(error.message().contains(path), "{}", error.report());
+        assert!(
+            matches!(outcome(&error), Some("unchanged" | "unknown")),
+            "{}",
+            error.report()
+        );
+    }
+}
+
+#[test]
+fn reads_and_waits_leave_a_suspended_leader_soon_after_the_election() {
+    let mut world = prepared(Subject::Keys, 3);
+    for code in [
+        "agency.get(`Test`)",
+        "assert(cluster.leader() != leader)",
+        "follower.wait_until_healthy()",
+    ] {
+        world.other.run("fixture::end_faults(); agents::wait_until_ready()");
+        world.prepare(&row("", &[]));
+        world.other.run("leader.suspend()");
+        // An election takes up to 2 s.
+        assert_within(&world.call(code, None), 4.0);
+    }
+}
+
+#[test]
+fn a_wait_for_agents_commits_one_entry_and_leaves_the_tree_as_it_is() {
+    prepared(Subject::Keys, 3).caller.run(
+        "let tree = agency.read(`/`);
+        let index = agency.config().commitIndex;
+        agents::wait_until_ready();
+        js::require(`arangosh/agency_mgr`).detectAgencyAlive();
+        assert::equal([agency.read(`/`), agency.config().commitIndex], [tree, index + 1]);",
+    );
+}
