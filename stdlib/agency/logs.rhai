@@ -209,7 +209,7 @@ private fn choose_servers(cluster, model, count, given, leader) {
         // The list of servers comes from a model of its own, so that the write depends only on those that are chosen.
         let ids = store::random_servers(store::eligible_servers(cluster), count);
         for id in ids {
-            require_eligible(model, id);
+            store::require_eligible(model, id);
         }
         if leader != () && leader !in ids {
             ids[0] = leader;
@@ -226,13 +226,4 @@ private fn choose_servers(cluster, model, count, given, leader) {
         throw errors::of_kind("argument.invalid", `the leader must be one of the servers: ${given.join(", ")}`);
     }
     ids
-}
-
-/// Makes the state of a chosen server a precondition. If the model is older than that state, the choice is made again.
-private fn require_eligible(model, id) {
-    store::check_not_cleaned(model, id, id);
-    let health = `Supervision/Health/${id}/Status`;
-    if model.get(health) != "GOOD" || model.get(`Current/MaintenanceDBServers/${id}`) != () {
-        throw errors::of_kind(operation::CONFLICT, `the state of ${id} has just changed`);
-    }
 }

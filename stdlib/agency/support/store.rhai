@@ -135,6 +135,15 @@ fn check_not_cleaned(model, id, name) {
     }
 }
 
+/// Makes the state of a chosen server a precondition. If the model is older than that state, the choice is made again.
+fn require_eligible(model, id) {
+    check_not_cleaned(model, id, id);
+    let health = `Supervision/Health/${id}/Status`;
+    if model.get(health) != "GOOD" || model.get(`Current/MaintenanceDBServers/${id}`) != () {
+        throw errors::of_kind(operation::CONFLICT, `the state of ${id} has just changed`);
+    }
+}
+
 /// Returns `count` of the `ids` of the eligible servers at random.
 fn random_servers(ids, count) {
     if ids.len() < count {

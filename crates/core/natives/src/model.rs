@@ -477,7 +477,7 @@ pub mod natives {
             .map(|id| integer_in_range(id, 1, INT::MAX, "job_id"))
             .transpose()?;
         if let Some(id) = job_id {
-            scope.add(JobState::ALL.map(|state| paths::job(state, &format!("{id}"))));
+            scope.add(JobState::ALL.map(|state| paths::job(state, id)));
         }
 
         let mut mirror = Mirror::default();
