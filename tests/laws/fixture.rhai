@@ -114,7 +114,11 @@ fn handles(subject) {
 
     let shard = cluster.shards("orders", "shop")[0];
     let used = logs::of_shard(shard).participants();
-    handles += #{ shard: shard, classic: cluster.shards("classic")[0], spare: dbservers.find(|each| each !in used) };
+    handles += #{ shard: shard, spare: dbservers.find(|each| each !in used) };
+
+    let classic = cluster.shards("classic");
+    handles += #{ classic: classic[0], classic_spare: outsider(classic[0]) };
+    handles += #{ sibling: classic[1], sibling_spare: outsider(classic[1]) };
     if subject == "Job" {
         handles.job = jobs::get(agency.get("Fixture/job"));
     }
@@ -303,7 +307,7 @@ fn use_shard(shard) {
 }
 
 /// Returns a DB-server that has no replica of a shard.
-fn outsider(shard) {
+private fn outsider(shard) {
     let used = shard.followers() + [shard.leader()];
     shard.cluster.servers("dbserver").find(|server| server !in used)
 }

@@ -312,7 +312,7 @@ fn shards() -> Vec<Operation> {
         row("shard::wait_for_failover", &["spare"])
             .within(2.0)
             .ready_for("fixture::use_shard(shard)", replicas),
-        row("shard::wait_for_failover", &["fixture::outsider(classic)"])
+        row("shard::wait_for_failover", &["classic_spare"])
             .within(2.0)
             .on("classic")
             .ready_for("fixture::use_shard(classic)", classic_replicas),
@@ -353,10 +353,10 @@ fn jobs() -> Vec<Operation> {
             .effect(queued)
             .rival(clean_out_spare)
             .rival("fixture::drop_database()"),
-        row("jobs::move_shard", &["cluster.shards(`classic`)[1]"])
+        row("jobs::move_shard", &["sibling"])
             .exempt(SameCall, CHECKED_AGAIN)
             .exempt(OtherIds, NEW_ID)
-            .option("to", "fixture::outsider(cluster.shards(`classic`)[1])")
+            .option("to", "sibling_spare")
             .exempt(Cheap, "it searches its database, which is the one that gets ballast")
             .effect(queued),
         row("jobs::resign_leadership", &["spare"])
