@@ -470,7 +470,9 @@ impl AgencyClient {
         let may_be_large = call.attempt_timeout.is_none() || call.poll_until.is_some();
         if may_be_large && self.transport.is_none() {
             request.timeout = Some(remaining);
-            request.idle_timeout = Some(timeout).filter(|_| call.on_silence != OnSilence::StayOpen);
+            if call.on_silence != OnSilence::StayOpen {
+                request.idle_timeout = Some(timeout);
+            }
         }
 
         if self.uses_velocypack {

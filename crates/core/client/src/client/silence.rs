@@ -25,9 +25,9 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The share of the remaining time for which a read stays open at a confirmed leader.
-const PATIENCE: f64 = 0.9;
+const IDLE_TIMEOUT_SHARE: f64 = 0.9;
 
-/// What a silent agent means for an attempt.
+/// The policy of an attempt whose agent does not respond.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OnSilence {
     /// The attempt ends by its timeout.
@@ -73,16 +73,16 @@ impl AgencyClient {
         let client = self.clone();
         let silent = endpoint.clone();
         // A leader ends a long poll on time, however busy it is.
-        let (interval, patience) = match call.poll_until {
+        let (interval, idle_limit) = match call.poll_until {
             Some(_) => (POLL_INTERVAL, Duration::ZERO),
-            None => (INTERVAL, remaining.mul_f64(PATIENCE)),
+            None => (INTERVAL, remaining.mul_f64(IDLE_TIMEOUT_SHARE)),
         };
-        let ask = Arc::new(move |timeout: Duration| client.ask_who_leads(&silent, timeout.min(INTERVAL), patience));
+        let ask = Arc::new(move |timeout: Duration| client.ask_who_leads(&silent, timeout.min(INTERVAL), idle_limit));
         Some(SilenceCheck { interval, ask })
     }
 
     /// Asks the other agents who leads. If one of them does, it becomes the current endpoint.
-    fn ask_who_leads(&self, silent: &Endpoint, timeout: Duration, patience: Duration) -> SilenceVerdict {
+    fn ask_who_leads(&self, silent: &Endpoint, timeout: Duration, idle_limit: Duration) -> SilenceVerdict {
         // A former leader may not know yet that it has been replaced, and an agent may have two addresses.
         let known = self.inner.endpoints.latest_leadership();
         let own_term = known
@@ -118,7 +118,7 @@ impl AgencyClient {
                 self.adopt(successor.endpoint);
                 SilenceVerdict::GiveUp
             }
-            None if is_confirmed => SilenceVerdict::WaitUpTo(patience),
+            None if is_confirmed => SilenceVerdict::WaitUpTo(idle_limit),
             None => SilenceVerdict::Unknown,
         }
     }
