@@ -389,7 +389,7 @@ private fn inject(cluster, step, active, work, limit) {
 ///
 /// Unless the step overlaps the next one, this calls `work` until the job has ended.
 private fn move_shard(cluster, step, work, limit) {
-    let shards = wait::retry(|| model::read(cluster, ["Plan/Collections"]).shards(), limit);
+    let shards = wait::retry(|| model::read(cluster, ["Plan", "Target/Pending"]).shards(), limit);
     let own = shards.filter(|shard| !shard.collection.starts_with("_"));
     let chosen = at(if own.is_empty() { shards } else { own }, step?.shard);
 

@@ -10,12 +10,23 @@ fn test_a_row_has_the_right_value_or_lacks_the_key() {
     let completed = whole.filter(|key, value| key !in ["successors", "locked"]);
     assert::equal(model::read(shard.cluster, [path]).shards(), [completed]);
 
-    let bare = model::read(agency::current(), [path]).shards()[0];
+    let bare = model::read(agency::current(), [path, "Plan/Databases", "Target/Pending"]).shards()[0];
     assert::equal(bare.planned, whole.planned);
     assert("in_sync" !in bare);
-    assert::equal(bare.job, "not read");
+    assert::equal(bare.job, ());
     assert::throws(|| model::read(shard.cluster, [`${path}/name`]).shards(), "model.not_read");
     assert("shards" !in model::read(shard.cluster, [path]).servers()[0]);
+}
+
+fn test_a_list_fails_rather_than_say_that_there_is_no_job_or_problem() {
+    let error = assert::throws(|| model::read(cluster::current(), ["Plan"]).shards(), "model.not_read");
+    assert::contains(error.message, "Target/Pending was not read");
+
+    db::create_database("shop", #{ replicationVersion: "2" });
+    assert::throws(|| model::read(cluster::current(), ["Plan"]).logs(), "model.not_read");
+    assert::throws(|| model::read(agency::current(), ["Plan/Collections", "Target"]).shards(), "model.not_read");
+    assert(model::read(cluster::current(), ["Plan", "Target/Pending"]).shards().some(|shard| shard.log != ()));
+    db::drop_database("shop");
 }
 
 fn test_a_question_about_another_part_is_an_error() {

@@ -156,7 +156,7 @@ private fn wait_for_shard_lists(cluster, id, limit) {
         return;
     }
 
-    model::wait_for(cluster, planned, |model| {
+    model::wait_for(cluster, planned + ["Target/Pending"], |model| {
         let stale = model.shards().find(|shard| shard.lags_behind_log && id in shard.planned);
         if stale == () { true } else { `shard ${stale.name} does not list the servers of its log yet` }
     }, limit);

@@ -85,6 +85,11 @@ impl Tree {
         coverage.map(|coverage| coverage.misses().clone()).unwrap_or_default()
     }
 
+    /// The last of [`Self::misses`].
+    pub fn last_miss(&self) -> Option<String> {
+        self.coverage.as_ref()?.misses().last().cloned()
+    }
+
     /// Returns the result of a rule that reads this tree, or `None` if it has looked outside of the tree's scope.
     pub fn known<T>(&self, rule: impl FnOnce() -> T) -> Option<T> {
         let count = || self.coverage.as_ref().map(|coverage| coverage.misses().len());

@@ -30,7 +30,7 @@ pub struct Model {
     snapshot: Arc<Snapshot>,
     /// The paths that the script has asked for. The tree may have more, which their rules have needed.
     wanted: Arc<Scope>,
-    /// What the script has looked at, through any copy of this model.
+    /// The paths that the script has looked at, through any copy of this model.
     reads: Arc<Mutex<Reads>>,
 }
 
@@ -319,8 +319,8 @@ pub mod natives {
     /// A map is a tree with `arango` in it, such as the result of `agency.read`. If the leader cannot be read, another
     /// agent's copy of the tree is used.
     /// If `paths` are given, only these are read from an agency. The rest does not count as missing: a method that
-    /// needs it raises `model.not_read`, and the map of a server, shard or log lacks the keys that depend on it. Its
-    /// `job`, `log`, `maintenance` and `problem` are "not read" instead.
+    /// needs it raises `model.not_read`, and the map of a server, shard or log lacks the keys that depend on it. If
+    /// that is `job`, `log`, `maintenance` or `problem`, for which `()` means none, the whole list raises the error.
     /// A `Cluster` is read only from the leader, always with the state of its DB-servers and coordinators, and without
     /// that of its agents. A server that is known to be down is BAD, even before the supervision has noticed. For the
     /// path of one collection, shard or log in the Plan, the entries on which its state depends are read as well.
@@ -682,7 +682,7 @@ pub mod natives {
     /// ```
     fn servers(model: &mut Model) -> Result<Array> {
         model.evaluate(|tree| tree.known_servers().len())?;
-        Ok(rows::servers(&model.tree()))
+        rows::servers(&model.tree())
     }
 
     /// Lists the planned shards within the model's paths, with the servers that hold every write or may take over.
@@ -726,6 +726,6 @@ pub mod natives {
     /// ```
     fn logs(model: &mut Model) -> Result<Array> {
         model.require_some_of(paths::PLAN_LOGS, "*/*")?;
-        Ok(rows::logs(&model.tree(), &model.wanted))
+        rows::logs(&model.tree(), &model.wanted)
     }
 }

@@ -1,26 +1,36 @@
 //! The maps in which a model describes its servers, shards and logs.
 
-use std::collections::HashMap;
+use std::collections::hash_map::{Entry, HashMap};
 
 use agencysh_model::{Log, Scope, Server, Shard, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_store::segments;
 use serde_json::json;
 
-/// The keys for which `()` means that there is none. A missing key equals `()`, so these say that they were not read.
+use super::not_read;
+
+/// The keys for which `()` means that there is none. A missing key equals `()`, so a row is wrong without them.
 const NEVER_OMITTED: [&str; 4] = ["job", "log", "maintenance", "problem"];
 
 /// Builds a map, without the keys whose values depend on a part of the tree that was not read.
+///
+/// It fails if one of these is in [`NEVER_OMITTED`], but only at the end, so that the tree notes all that is missing.
 macro_rules! row {
     ($tree:expr, { $($key:literal: $value:expr,)* }) => {{
         let mut row = Map::new();
+        let mut error = None;
         $(if let Some(value) = $tree.known(|| json!($value)) {
             row.insert($key.into(), from_json(value));
         } else if NEVER_OMITTED.contains(&$key) {
-            row.insert($key.into(), "not read".into());
+            error = $tree.last_miss().map(|path| not_read(&list_of(&path)));
         })*
-        row
+        error.map_or(Ok(row), Err)
     }};
+}
+
+/// The list in which a path lies, such as `/arango/Plan/ReplicatedLogs`. The next row would miss another entry of it.
+fn list_of(path: &str) -> String {
+    format!("/{}", Vec::from_iter(segments(path).take(3)).join("/"))
 }
 
 /// Builds the row of each collection, shard or log that a path names, so that the tree notes what these lack.
@@ -29,7 +39,7 @@ pub(super) fn look_at_subjects(tree: &Tree, wanted: &Scope) {
         match Vec::from_iter(segments(path))[..] {
             ["arango", "Plan", "ReplicatedLogs", database, id] => {
                 if let Some(log) = tree.log(database, id.into()) {
-                    log_row(&log);
+                    drop(log_row(&log));
                 }
             }
             ["arango", "Plan", "Collections", database, id, ..] => {
@@ -37,7 +47,7 @@ pub(super) fn look_at_subjects(tree: &Tree, wanted: &Scope) {
                     continue;
                 };
                 for shard in collection.shards().filter(|shard| wanted.covers(&shard.plan().path())) {
-                    shard_row(&shard);
+                    drop(shard_row(&shard));
                 }
             }
             _ => {}
@@ -72,13 +82,13 @@ fn count_replicas<'a>(placements: impl Iterator<Item = (Option<&'a str>, Vec<&'a
 }
 
 /// Builds the result of `model.servers()`. The replicas are counted for all servers in one pass.
-pub(super) fn servers(tree: &Tree) -> Array {
+pub(super) fn servers(tree: &Tree) -> Result<Array> {
     let shards = tree.known(|| count_replicas(tree.shards().map(|shard| (shard.leader(), shard.planned()))));
     let logs = tree.known(|| count_replicas(tree.logs().map(|log| (log.leader(), log.participants()))));
 
     let mut rows = Array::new();
     for server in tree.known_servers() {
-        let mut row = server_row(tree, &server);
+        let mut row = server_row(tree, &server)?;
         for (key, counts) in [("shards", &shards), ("logs", &logs)] {
             if let Some(counts) = counts {
                 let own = counts.get(server.id).copied().unwrap_or_default();
@@ -87,10 +97,10 @@ pub(super) fn servers(tree: &Tree) -> Array {
         }
         rows.push(row.into());
     }
-    rows
+    Ok(rows)
 }
 
-fn server_row(tree: &Tree, server: &Server<'_>) -> Map {
+fn server_row(tree: &Tree, server: &Server<'_>) -> Result<Map> {
     row!(tree, {
         "id": server.id,
         "short_name": server.short_name(),
@@ -111,17 +121,18 @@ pub(super) fn shards(run: &Run, tree: &Tree, wanted: &Scope) -> Result<Array> {
     let mut rows = Array::new();
     for shard in tree.shards().filter(|shard| wanted.covers(&shard.plan().path())) {
         run.control.check()?;
-        let group = groups
-            .entry(shard.prototype().name)
-            .or_insert_with(|| group_row(&shard));
-        let mut row = shard_row(&shard);
+        let group = match groups.entry(shard.prototype().name) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(group_row(&shard)?),
+        };
+        let mut row = shard_row(&shard)?;
         row.extend(group.clone());
         rows.push(row.into());
     }
     Ok(rows)
 }
 
-fn shard_row(shard: &Shard<'_>) -> Map {
+fn shard_row(shard: &Shard<'_>) -> Result<Map> {
     let collection = &shard.collection;
     row!(shard.tree(), {
         "name": shard.name,
@@ -144,7 +155,7 @@ fn shard_row(shard: &Shard<'_>) -> Map {
 
 /// The keys that are the same for all shards that `distributeShardsLike` ties to one prototype. Finding those shards
 /// takes a search of their database.
-fn group_row(shard: &Shard<'_>) -> Map {
+fn group_row(shard: &Shard<'_>) -> Result<Map> {
     row!(shard.tree(), {
         "successors": match shard.log() {
             Some(log) => log.voters().into_iter().filter(|id| log.leader() != Some(id)).collect(),
@@ -155,12 +166,12 @@ fn group_row(shard: &Shard<'_>) -> Map {
 }
 
 /// Builds the result of `model.logs()`.
-pub(super) fn logs(tree: &Tree, wanted: &Scope) -> Array {
+pub(super) fn logs(tree: &Tree, wanted: &Scope) -> Result<Array> {
     let logs = tree.logs().filter(|log| wanted.covers(&log.plan.path()));
-    logs.map(|log| log_row(&log).into()).collect()
+    logs.map(|log| Ok(log_row(&log)?.into())).collect()
 }
 
-fn log_row(log: &Log<'_>) -> Map {
+fn log_row(log: &Log<'_>) -> Result<Map> {
     row!(log.tree(), {
         "database": log.database,
         "id": log.id,
