@@ -235,10 +235,7 @@ fn Log.set_leader(server, options) {
                 id = participant_id(log, target.participants, server);
                 target.leader = id;
             }
-            if options.wait {
-                check_target(model, log, target, id);
-            }
-            operation::log_transaction(log, "Target", specs::checked(log, "Target", target))
+            target_transaction(log, model, target, id, options)
         },
         confirm: || if options.wait {
             // A log can be ready under another leader, which is enough only if the Target has changed again.
@@ -449,23 +446,25 @@ private fn change_target(log, options, edit) {
         reads: target_reads(log),
         decide: |model| {
             let target = edit.call(log, operation::log_part(model, log, "Target"), model);
-            if options.wait {
-                check_target(model, log, target, ());
-            }
-            operation::log_transaction(log, "Target", specs::checked(log, "Target", target))
+            target_transaction(log, model, target, (), options)
         },
         confirm: || if options.wait { log.wait_until_ready(#{ timeout: options.timeout }) },
     })
 }
 
-/// Lists the paths that `check_target` needs.
+/// Lists the paths that `target_transaction` needs.
 private fn target_reads(log) {
     [operation::log_path(log, "Target"), `${operation::log_path(log, "Plan")}/currentTerm`, "Target/ToDo"]
 }
 
-/// Throws if the log could never be ready with this Target and its queued jobs. `leader` is an id, or `()` for any.
-private fn check_target(model, log, target, leader) {
-    operation::refuse_if(log, model.target_problem(log.database, after_queued_jobs(log, model, target), leader));
+/// Returns the transaction that writes a Target. `leader` is the id of a server that has to take over, or `()`.
+///
+/// With `options.wait`, it throws if the log could not become ready with this Target and its queued jobs.
+private fn target_transaction(log, model, target, leader, options) {
+    if options.wait {
+        operation::refuse_if(log, model.target_problem(log.database, after_queued_jobs(log, model, target), leader));
+    }
+    operation::log_transaction(log, "Target", specs::checked(log, "Target", target))
 }
 
 /// Returns a Target as it will be once the supervision has started the jobs that are queued for the log.
