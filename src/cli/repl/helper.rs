@@ -151,7 +151,7 @@ fn shell_word(name: &str) -> String {
 /// The text that is shown after the cursor.
 pub(super) struct LineHint {
     text: String,
-    /// What the right arrow key inserts, if anything.
+    /// The text that the right arrow key inserts, if any.
     input: Option<String>,
 }
 

@@ -4,9 +4,9 @@
 //! requested, Plan what the supervision has decided, and Current what the servers report.
 //!
 //! A server is given as a `Server` or by any of its names. A timeout has the errors of `wait::poll`, and a dropped
-//! log raises `log.not_found`. A change after which the log could never be ready raises `argument.invalid` before it is
-//! written, unless its option `wait` is false. One that other clients get ahead of until its timeout raises
-//! `agency.conflict`.
+//! log raises `log.not_found`. A change after which the log could not become ready, or only if a FAILED server came
+//! back, raises `argument.invalid` before it is written, unless its option `wait` is false. If conflicts with other
+//! clients use up its timeout, it raises `agency.conflict`.
 //! Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 //!
 //! ```rhai
@@ -217,6 +217,7 @@ fn Log.set_flags(server, changes, options) {
 ///
 /// `log.set_leader(server: Server | string | (), options?: map) -> ()`
 ///
+/// If the participant is down, the request is written, and the call waits for it to come back.
 /// Options of `bump_term`.
 /// Errors: `log.not_a_participant`.
 /// arangosh equivalent: `instanceManager.setLeader`, `unsetLeader`.
@@ -254,7 +255,7 @@ fn Log.set_leader(server, options) {
 /// The term rises by two, because the election has one of its own. A log without a Target keeps its leader, as the
 /// supervision would not elect another.
 /// Option `wait: boolean = true`: returns when the change has taken effect and the log is ready again. Without it,
-///   even a change is written after which the log can never be ready.
+///   even a change is written after which the log cannot become ready.
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
 fn Log.bump_term() { this.bump_term(#{}) }

@@ -154,7 +154,7 @@ fn existing_part(log, part, value) {
 /// Throws if the model has found a `problem` with a change of a log, so that nobody waits for it in vain.
 fn refuse_if(log, problem) {
     if problem != () {
-        throw errors::of_kind("argument.invalid", `${log} would never be ready: ${problem}`);
+        throw errors::of_kind("argument.invalid", `${log} would not become ready: ${problem}`);
     }
 }
 

@@ -136,6 +136,8 @@ fn check_not_cleaned(model, id, name) {
 }
 
 /// Makes the state of a chosen server a precondition. If the model is older than that state, the choice is made again.
+///
+/// This leaves out the server's lock, which every job that moves another shard to it changes.
 fn require_eligible(model, id) {
     check_not_cleaned(model, id, id);
     let health = `Supervision/Health/${id}/Status`;

@@ -10,7 +10,7 @@ use crate::words::listed;
 use crate::{Log, Node, Outage, ParticipantFlags, Role, Shard, Tree, child_str};
 
 impl Tree {
-    /// Returns why a log could never be ready with this Target, as a clause for a message. It need not be planned yet.
+    /// Returns why a log could not become ready with this Target, as a clause for a message. It need not be planned.
     ///
     /// `appointed` is a server that the change is to make the leader. A leader that the Target merely names is no
     /// obstacle, because another one leads as long as it cannot.

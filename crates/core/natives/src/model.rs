@@ -595,7 +595,7 @@ pub mod natives {
         Ok(problem.map_or(Dynamic::UNIT, Dynamic::from))
     }
 
-    /// Returns why a replicated log could never be ready with a new Target, or `()`.
+    /// Returns why a replicated log could not become ready with a new Target, or `()`.
     ///
     /// `model.target_problem(database: string, target: map, leader: string | ()) -> string | ()`
     ///
