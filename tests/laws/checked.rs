@@ -164,9 +164,9 @@ fn race(world: &mut World, operation: &Operation, rival: &str, turn: RivalTurn) 
 
     let mut results = Vec::new();
     if operation.is_result_compared {
-        results.push(as_json(&call.result));
+        results.push(as_json(world, &call.result));
         if rival == operation.call() {
-            results.push(as_json(&rival_result));
+            results.push(as_json(world, &rival_result));
         }
     }
     let ending = Ending {
@@ -177,10 +177,50 @@ fn race(world: &mut World, operation: &Operation, rival: &str, turn: RivalTurn) 
     (ending, call.result.err())
 }
 
-fn as_json(result: &Result<Dynamic, HostError>) -> Value {
+fn as_json(world: &World, result: &Result<Dynamic, HostError>) -> Value {
     match result {
-        Ok(value) => agencysh::to_json(value).unwrap(),
+        Ok(value) => {
+            let mut client = world.other.clone();
+            client.variables.insert("result".into(), value.clone());
+            agencysh::to_json(&client.value("fixture::comparable(result)")).unwrap()
+        }
         Err(error) => error.kind().into(),
+    }
+}
+
+/// The rows of jobs are exempt from a rival that does the same, because both may queue their job.
+#[test]
+fn the_second_of_two_equal_jobs_ends_without_harm() {
+    for (start, is_done) in [
+        ("jobs::move_shard(shard, #{ to: spare })", "shard.leader() == spare"),
+        (
+            "jobs::move_shard(classic, #{ to: classic_spare })",
+            "classic.leader() == classic_spare",
+        ),
+        (
+            "jobs::resign_leadership(server)",
+            "shard.leader() != server && classic.leader() != server",
+        ),
+        (
+            "jobs::clean_out(server)",
+            "agency.get(`Target/CleanedServers`) == [server.id]",
+        ),
+    ] {
+        let mut world = World::start(Subject::Shard, 1, agencysh_test_setup::seed());
+        world.prepare(&row("", &[]));
+        world.caller.run(&format!(
+            "servers::set_maintenance(true);
+            let first = {start};
+            let id = `${{agency.unique_id()}}`;
+            agency.set(`Target/ToDo/${{id}}`, agency.get(`Target/ToDo/${{first.id}}`) + #{{ jobId: id }});
+            servers::set_maintenance(false);
+
+            cluster.wait_until_healthy();
+            assert({is_done});
+            assert::equal([shard.followers().len(), classic.followers().len()], [2, 1]);
+            fixture::use_shard(shard);
+            fixture::use_shard(classic);"
+        ));
     }
 }
 

@@ -149,6 +149,15 @@ fn summary(subject) {
     summary
 }
 
+/// Replaces each server in the result of an operation by its name.
+fn comparable(result) {
+    switch type_of(result) {
+        "array" => result.map(|element| comparable(element)),
+        "Server" => result.name,
+        _ => result,
+    }
+}
+
 /// Fails for a log that no order of calls may leave behind: one on a server that is gone, or one without a quorum.
 private fn check_logs() {
     let agency = agency::current();

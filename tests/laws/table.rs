@@ -71,10 +71,12 @@ fn reads_of_keys() -> Vec<Operation> {
         row("agency::read_tree", &[COUNT_PATH]).compare_result(),
         row("agency::exists", &[COUNT_PATH]).compare_result(),
         row("agency::inquire", &[r#""id""#]),
-        row("agency::preview", &[INCREMENT]),
+        row("agency::preview", &[INCREMENT]).compare_result(),
         row("agency::poll", &["0"]).exempt(Cheap, WHOLE),
-        row("agency::watch", &[COUNT_PATH, "|value| true"]),
-        row("agency::wait_until", &[COUNT_PATH, "|value| true"]).exempt(Ready, OWN_CONDITION),
+        row("agency::watch", &[COUNT_PATH, "|value| true"]).compare_result(),
+        row("agency::wait_until", &[COUNT_PATH, "|value| true"])
+            .compare_result()
+            .exempt(Ready, OWN_CONDITION),
     ]
 }
 
@@ -200,18 +202,19 @@ fn reads_of_logs() -> Vec<Operation> {
         row("logs::all", &[]).exempt(SameDatabase, "it lists the logs of its database"),
         row("logs::get", &["log.id"]),
         row("log::read", &[]),
-        row("log::term", &[]),
-        row("log::leader", &[]),
-        row("log::followers", &[]),
-        row("log::participants", &[]),
-        row("log::flags", &[r#""DBServer0002""#]),
+        row("log::term", &[]).compare_result(),
+        row("log::leader", &[]).compare_result(),
+        row("log::followers", &[]).compare_result(),
+        row("log::participants", &[]).compare_result(),
+        row("log::flags", &[r#""DBServer0002""#]).compare_result(),
         row("log::commit_failure", &[]),
-        row("log::entry", &["1"]),
+        row("log::entry", &["1"]).compare_result(),
         row("log::wait_until", &["|state| true"]).exempt(Ready, OWN_CONDITION),
         row("log::wait_until_ready", &[])
             .within(2.0)
             .ready_for("log.append(1)", participants),
         row("log::wait_for_failover", &["spare"])
+            .compare_result()
             .within(2.0)
             .ready_for("log.append(1)", participants),
         row("cluster::wait_until_healthy", &[])
@@ -299,7 +302,7 @@ fn shards() -> Vec<Operation> {
     vec![
         row("cluster::shard", &["shard.name"]).exempt(Cheap, "only a search finds a shard by its name alone"),
         row("cluster::shards", orders),
-        row("cluster::diverged_shards", orders),
+        row("cluster::diverged_shards", orders).compare_result(),
         row("shard::leader", &[]),
         row("shard::followers", &[]),
         row("shard::wait_until_in_sync", &[])
@@ -332,7 +335,7 @@ fn jobs() -> Vec<Operation> {
         row("jobs::all", &[]).exempt(Cheap, "it lists the finished jobs"),
         row("jobs::get", &["job.id"]),
         row("job::read", &[]),
-        row("job::state", &[]),
+        row("job::state", &[]).compare_result(),
         row("job::abort", &[])
             .option("wait", false)
             .effect("job.read()?.abort == true")
