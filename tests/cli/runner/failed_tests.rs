@@ -66,6 +66,24 @@ fn tests_that_check_nothing_fail() {
     assert_eq!(kinds(&results), ["test.returned_false", "test.unused_predicate"]);
 }
 
+#[test]
+fn a_timeline_omits_the_entry_of_a_wait_for_agents() {
+    let script = r#"
+        fn cluster() { #{ agents: 3, dbservers: 0, coordinators: 0 } }
+        fn test_wait() {
+            agents::wait_until_ready();
+            agency::current().set("Test/marker", 1);
+            assert(false);
+        }
+    "#;
+    let timeline = results(script, &[])[0]["timeline"].to_string();
+    assert!(timeline.contains("Test/marker"), "{timeline}");
+    assert!(
+        !timeline.contains(&agencysh_model::paths::SIGN_OF_LIFE[1..]),
+        "{timeline}"
+    );
+}
+
 fn has_failed_server(test: &Value) -> bool {
     let events = test["timeline"].as_array().unwrap();
     events.iter().any(|event| event["kind"] == "server-failed")
