@@ -52,6 +52,8 @@ pub(crate) struct Gate {
     responses: Mutex<ResponseSizes>,
     /// The work of another client, which precedes every request.
     pub(crate) before_each: Mutex<Option<Arc<dyn Fn() + Send + Sync>>>,
+    /// The address to which the next request goes instead. That of a suspended server loses it without a sign.
+    pub(crate) diversion: Mutex<Option<http::Uri>>,
     /// The number of writes whose preconditions have failed.
     pub(crate) conflicts: AtomicUsize,
 }
@@ -71,6 +73,7 @@ impl Gate {
             call: Mutex::default(),
             responses: Mutex::default(),
             before_each: Mutex::default(),
+            diversion: Mutex::default(),
             conflicts: AtomicUsize::default(),
         }
     }
@@ -122,7 +125,10 @@ impl Gate {
 }
 
 impl SimulatedNetwork for Gate {
-    fn send(&self, request: http::Request<Vec<u8>>, timeout: Duration, control: &RunControl) -> Reply {
+    fn send(&self, mut request: http::Request<Vec<u8>>, timeout: Duration, control: &RunControl) -> Reply {
+        if let Some(address) = self.diversion.lock().unwrap().take() {
+            *request.uri_mut() = address;
+        }
         let work = self.before_each.lock().unwrap().clone();
         if let Some(work) = work {
             std::thread::spawn(move || work()).join().unwrap();

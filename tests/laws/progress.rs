@@ -4,12 +4,14 @@
 //! This law has one case for each row, so `cargo test` checks all of them.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use agencysh::Permissions;
 
 use crate::once::outcome;
 use crate::operation::{Exemption, Operation, Subject, row};
 use crate::runner::Law;
-use crate::world::{Call, World};
+use crate::world::{Call, Client, World};
 
 /// The simulated time of a call that waits for nothing.
 const DEFAULT_SECONDS: f64 = 1.0;
@@ -168,4 +170,45 @@ fn a_wait_for_agents_commits_one_entry_and_leaves_the_tree_as_it_is() {
         js::require(`arangosh/agency_mgr`).detectAgencyAlive();
         assert::equal([agency.read(`/`), agency.config().commitIndex], [tree, index + 1]);",
     );
+}
+
+#[test]
+fn a_wait_that_may_not_write_takes_the_agreement_of_the_agents() {
+    let mut world = prepared(Subject::Keys, 3);
+    world.caller = Client::with_permissions(world.cluster.clone(), 1, Permissions::all().read_only());
+    let commit_index = |world: &World| world.other.value("agency.config().commitIndex").as_int();
+
+    let before = commit_index(&world);
+    assert_within(&world.call("agents::wait_until_ready()", None), 1.0);
+    assert_eq!(commit_index(&world), before);
+
+    world.other.run("follower.suspend()");
+    let call = world.call("agents::wait_until_ready(#{ timeout: 9 })", None);
+    let name = world.other.value("follower.name").to_string();
+    assert!(call.result.unwrap_err().message().contains(&name));
+}
+
+#[test]
+fn a_read_that_is_lost_on_its_way_to_a_confirmed_leader_is_sent_again_near_its_timeout() {
+    let mut world = prepared(Subject::Keys, 3);
+    let silent = world.other.value("follower.suspend(); follower.url").to_string();
+    *world.gate.diversion.lock().unwrap() = Some(silent.parse().unwrap());
+
+    let call = world.call("agency.get(`Test`, #{ timeout: 100 })", None);
+    assert_within(&call, 92.0);
+    assert!(call.duration.as_secs() >= 89, "{:?}", call.duration);
+}
+
+#[test]
+fn a_single_silent_agent_gets_a_read_twice() {
+    let mut world = prepared(Subject::Servers, 1);
+    world.other.run("cluster.leader().suspend()");
+    let requests = Arc::new(AtomicUsize::new(0));
+    let counted = Arc::clone(&requests);
+    *world.gate.before_each.lock().unwrap() = Some(Arc::new(move || {
+        counted.fetch_add(1, Ordering::Relaxed);
+    }));
+
+    assert!(world.call("agency.get(`Test`, #{ timeout: 30 })", None).result.is_err());
+    assert_eq!(requests.load(Ordering::Relaxed), 2);
 }

@@ -24,8 +24,12 @@ pub(crate) struct Client {
 
 impl Client {
     fn new(cluster: Cluster, seed: u64) -> Self {
+        Self::with_permissions(cluster, seed, Permissions::all())
+    }
+
+    pub(crate) fn with_permissions(cluster: Cluster, seed: u64, permissions: Permissions) -> Self {
         let builder = Host::builder()
-            .permissions(Permissions::all())
+            .permissions(permissions)
             .module_folder(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/laws"))
             .log_sink(|_| ())
             .target(cluster)

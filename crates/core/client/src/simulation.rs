@@ -39,10 +39,15 @@ pub trait SimulatedNetwork: Simulation {
 /// Lets the client whose request is being [sent](SimulatedNetwork::send) on this thread look for a better server, as it
 /// does while it waits at a socket. Returns the time after which to call this again, if at all.
 ///
+/// If there is such a time, the client ends the request itself, because it may extend the timeout.
+///
 /// # Errors
 /// The client has abandoned the request.
 pub fn check_silence() -> Result<Option<Duration>, HttpError> {
-    crate::http::check_silence(HttpPhase::Read)
+    let Some(next_check) = crate::http::check_silence(HttpPhase::Read)? else {
+        return Ok(None);
+    };
+    Ok(Some(next_check.min(crate::http::remaining(HttpPhase::Read)?)))
 }
 
 /// Returns the environment in which runs use the clock and the network of a simulation.

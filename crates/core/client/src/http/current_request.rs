@@ -143,7 +143,7 @@ pub(crate) fn check_silence(phase: HttpPhase) -> Result<Option<Duration>> {
 ///
 /// # Errors
 /// [`HttpError::Timeout`] if no time is left, and [`HttpError::Stopped`] if the run was stopped.
-pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
+pub(crate) fn remaining(phase: HttpPhase) -> Result<Duration> {
     check_silence(phase)?;
 
     // The values are cloned, because the wait hook of the `RunControl` may send a request on this thread.

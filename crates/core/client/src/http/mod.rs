@@ -30,7 +30,7 @@ use pem::PemError;
 use transport::{PollingTransport, to_ureq_error};
 
 pub use client::HttpClient;
-pub(crate) use current_request::check_silence;
+pub(crate) use current_request::{check_silence, remaining};
 pub use endpoint::{Endpoint, EndpointError, HttpVersion};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};

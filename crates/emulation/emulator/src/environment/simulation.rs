@@ -324,10 +324,15 @@ impl SimulatedNetwork for Simulation {
         // The request runs as a task of the simulation, which is driven until that task ends. The response comes back
         // through the channel, unless this caller has been stopped by then.
         let (running, has_ended) = tokio::sync::watch::channel(());
+        let is_ended_by_client = agencysh_client::simulation::check_silence()?.is_some();
         ServerNode::outside(self.environment()).spawn(async move {
-            let _running = running;
-            let response = tokio::time::timeout(timeout, Ports::request(request.map(Into::into)));
-            drop(sender.send(response.await));
+            let response = tokio::select! {
+                biased;
+                response = Ports::request(request.map(Into::into)) => Some(response),
+                () = running.closed(), if is_ended_by_client => None,
+                () = tokio::time::sleep(timeout), if !is_ended_by_client => None,
+            };
+            drop(sender.send(response));
         });
         while has_ended.has_changed().is_ok() {
             let next_check = agencysh_client::simulation::check_silence()?.unwrap_or(Duration::MAX);
@@ -337,14 +342,14 @@ impl SimulatedNetwork for Simulation {
         }
 
         match receive(&result, control).map_err(HttpError::Stopped)? {
-            Ok(Ok(response)) => Ok(response.map(Into::into)),
-            Ok(Err(SimulatedError::Outside)) => Err(HttpError::OutsideSimulation { endpoint }),
-            Ok(Err(SimulatedError::Refused)) => Err(HttpError::Unreachable {
+            Some(Ok(response)) => Ok(response.map(Into::into)),
+            Some(Err(SimulatedError::Outside)) => Err(HttpError::OutsideSimulation { endpoint }),
+            Some(Err(SimulatedError::Refused)) => Err(HttpError::Unreachable {
                 endpoint,
                 source: io::ErrorKind::ConnectionRefused.into(),
             }),
-            Ok(Err(SimulatedError::Closed)) => Err(HttpError::Closed { endpoint }),
-            Err(_) => Err(HttpError::Timeout {
+            Some(Err(SimulatedError::Closed)) => Err(HttpError::Closed { endpoint }),
+            None => Err(HttpError::Timeout {
                 endpoint,
                 after: timeout,
                 phase: HttpPhase::Read,
