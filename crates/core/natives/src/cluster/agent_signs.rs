@@ -83,7 +83,7 @@ impl AgentSigns {
                     },
                     None => Entry::NotAllowed,
                 });
-                Some(first)
+                return self.problem(agency, ids);
             }
         };
         match lagging {
