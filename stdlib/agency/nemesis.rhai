@@ -150,7 +150,6 @@ fn run(steps, work, options) {
     if options.timeout == () {
         inject_all.call();
     } else {
-        // With a single attempt, this only applies the timeout.
         operation::with_timeout("the schedule of faults", limit.timeout, inject_all);
     }
     ()

@@ -130,18 +130,21 @@ fn check_planned(model, id) {
 
 /// Throws if the DB-server with this id is being cleaned out, or has been.
 fn check_not_cleaned(model, id, name) {
-    if ["CleanedServers", "ToBeCleanedServers"].some(|list| id in (model.get(`Target/${list}`) ?? [])) {
+    if is_cleaned(model, id) {
         throw errors::of_kind("change.refused", `${name} is giving up its replicas, or has done so; choose another`);
     }
+}
+
+private fn is_cleaned(model, id) {
+    ["CleanedServers", "ToBeCleanedServers"].some(|list| id in (model.get(`Target/${list}`) ?? []))
 }
 
 /// Makes the state of a chosen server a precondition. If the model is older than that state, the choice is made again.
 ///
 /// This leaves out the server's lock, which every job that moves another shard to it changes.
 fn require_eligible(model, id) {
-    check_not_cleaned(model, id, id);
     let health = `Supervision/Health/${id}/Status`;
-    if model.get(health) != "GOOD" || model.get(`Current/MaintenanceDBServers/${id}`) != () {
+    if model.get(health) != "GOOD" || is_cleaned(model, id) || model.get(`Current/MaintenanceDBServers/${id}`) != () {
         throw errors::of_kind(operation::CONFLICT, `the state of ${id} has just changed`);
     }
 }
