@@ -268,15 +268,15 @@ fn Log.bump_term(options) {
         // All that this asks the model is a precondition of the write. After a conflict, it runs again.
         decide: |model| {
             let plan = operation::log_part(model, log, "Plan");
-            plan.currentTerm.term += 1;
+            if options.wait {
+                operation::refuse_if(log, model.election_problem(log.database, log.id));
+            }
 
+            plan.currentTerm.term += 1;
             let leader = plan.currentTerm?.leader?.serverId;
             if model.get(operation::log_path(log, "Target")) != () {
                 // The supervision holds an election in a term that has no leader.
                 plan.currentTerm.remove("leader");
-                if options.wait {
-                    operation::refuse_if(log, model.election_problem(log.database, log.id));
-                }
             } else if leader != () {
                 // A term is valid for one start of its leader, which may have restarted.
                 plan.currentTerm.leader.rebootId = model.get(`Current/ServersKnown/${leader}/rebootId`)
@@ -455,7 +455,8 @@ private fn change_target(log, options, edit) {
 
 /// Lists the paths that `target_transaction` needs.
 private fn target_reads(log) {
-    [operation::log_path(log, "Target"), `${operation::log_path(log, "Plan")}/currentTerm`, "Target/ToDo"]
+    let plan = operation::log_path(log, "Plan");
+    [operation::log_path(log, "Target"), `${plan}/currentTerm`, `${plan}/participantsConfig`, "Target/ToDo"]
 }
 
 /// Returns the transaction that writes a Target. `leader` is the id of a server that has to take over, or `()`.

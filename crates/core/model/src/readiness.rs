@@ -5,9 +5,11 @@
 //! finally shows in the server lists of the shards. There is a check for each of these stages, which returns what is
 //! still missing. They run in this order, so that the message names the cause rather than a consequence.
 
+use std::collections::BTreeSet;
+
 use crate::log::effective_write_concern;
 use crate::words::listed;
-use crate::{Log, Node, Outage, ParticipantFlags, Role, Shard, Tree, child_str};
+use crate::{Log, Node, Outage, ParticipantFlags, Role, Shard, Tree, child_str, paths};
 
 impl Tree {
     /// Returns why a log could not become ready with this Target, as a clause for a message. It need not be planned.
@@ -18,13 +20,29 @@ impl Tree {
         let all = target.at("participants").keys();
         let flags = |id: &str| ParticipantFlags::read(&target.at("participants").child(id));
 
-        // The write concern rises to the soft one with each healthy participant, even one that is not in the quorum.
-        let healthy = Vec::from_iter(all.iter().filter(|id| !self.server(id).is_failed()));
+        let (failed, alive): (Vec<&str>, Vec<&str>) = all.iter().partition(|id| self.server(id).is_failed());
+        let mut advice = String::new();
+        if !failed.is_empty() {
+            let names = listed(failed.iter().map(|id| self.server(id).name().to_owned()));
+            advice = format!(", or wait_until_healthy() for those that are FAILED: {names}");
+        }
+
         let minimum = target.at("config/writeConcern").number().unwrap_or(1);
-        let required = effective_write_concern(minimum, target.at("config/softWriteConcern").number(), healthy.len());
-        if (healthy.iter().filter(|id| flags(id).allowed_in_quorum).count() as u64) < required {
+        let soft = target.at("config/softWriteConcern").number();
+        let required = effective_write_concern(minimum, soft, self.count_usable(database, target));
+        if (alive.iter().filter(|id| flags(id).allowed_in_quorum).count() as u64) < required {
+            let setting = if required > minimum {
+                "softWriteConcern"
+            } else {
+                "writeConcern"
+            };
             return Some(format!(
-                "its write concern needs {required} participants that are allowedInQuorum and not FAILED; add one first"
+                "its {setting} needs {required} participants that are allowedInQuorum; add one or lower that{advice}"
+            ));
+        }
+        if failed.iter().any(|id| flags(id).forced) {
+            return Some(format!(
+                "nothing is committed without a forced participant; clear that flag{advice}"
             ));
         }
 
@@ -41,13 +59,34 @@ impl Tree {
         }
 
         // The present leader stays in office even if it may not be elected again (cluster-model.md, S20).
-        if !all.iter().any(|id| flags(id).allowed_as_leader) {
+        if !alive.iter().any(|id| flags(id).allowed_as_leader) {
             let leader = self.planned_leader(database, target.at("id").number()?);
-            if !leader.is_some_and(|leader| all.contains(&leader)) {
-                return Some("no participant is allowedAsLeader; change that with set_flags first".to_owned());
+            if !leader.is_some_and(|leader| alive.contains(&leader)) {
+                return Some(format!(
+                    "no healthy participant is allowedAsLeader; change that with set_flags{advice}"
+                ));
             }
         }
         None
+    }
+
+    /// Counts the participants that raise the write concern of a log towards the soft one, even outside the quorum.
+    ///
+    /// One that the Target omits counts as long as it is planned, and so may prevent its own removal (cluster-model.md
+    /// §4.7). That does not happen to the log of a shard, for which the supervision adds a replacement.
+    fn count_usable(&self, database: &str, target: &Node<'_>) -> usize {
+        let mut ids = BTreeSet::from_iter(target.at("participants").keys());
+        let is_of_shard = target.at("properties/implementation/parameters/groupId").exists();
+        if !is_of_shard && let Some(id) = target.at("id").number() {
+            ids.extend(
+                self.node(paths::PLAN_LOGS)
+                    .child(database.to_owned())
+                    .child(id.to_string())
+                    .at("participantsConfig/participants")
+                    .keys(),
+            );
+        }
+        ids.into_iter().filter(|id| !self.server(id).is_down()).count()
     }
 }
 
@@ -73,9 +112,16 @@ impl<'a> Log<'a> {
         Some(format!("{problem} (the supervision reports {})", reasons.join(", ")))
     }
 
-    /// Returns why an election would leave the log without the leader that it has, as a clause for a message.
+    /// Returns why a new term would leave the log without a working leader, as a clause for a message.
     pub fn election_problem(&self) -> Option<String> {
-        if self.leader().is_none() || self.can_elect() {
+        let leader = self.tree().server(self.leader()?);
+        if !self.target.exists() && leader.is_failed() {
+            return Some(format!(
+                "its leader {} is FAILED, and there is no election without a Target",
+                leader.name()
+            ));
+        }
+        if !self.target.exists() || self.can_elect() {
             return None;
         }
         let votes = self.required_votes();

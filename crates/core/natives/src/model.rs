@@ -578,17 +578,17 @@ pub mod natives {
         from_json(required.preconditions().clone().into())
     }
 
-    /// Returns why an election would leave a replicated log without its leader, or `()`.
+    /// Returns why a new term would leave a replicated log without a working leader, or `()`.
     ///
     /// `model.election_problem(database: string, id: integer) -> string | ()`
     ///
     /// Errors: `model.not_read`.
     ///
     /// ```rhai
-    /// let term = #{ leader: #{ serverId: "A" } };
-    /// let plan = #{ currentTerm: term, participantsConfig: #{ participants: #{ A: #{} } } };
-    /// let without_servers = model::read(#{ arango: #{ Plan: #{ ReplicatedLogs: #{ shop: #{ "12": plan } } } } });
-    /// assert::contains(without_servers.election_problem("shop", 12), "healthy participants");
+    /// let logs = #{ shop: #{ "12": #{ currentTerm: #{ leader: #{ serverId: "A" } } } } };
+    /// let health = #{ A: #{ Status: "FAILED" } };
+    /// let seen = model::read(#{ arango: #{ Plan: #{ ReplicatedLogs: logs }, Supervision: #{ Health: health } } });
+    /// assert::contains(seen.election_problem("shop", 12), "is FAILED");
     /// ```
     fn election_problem(model: &mut Model, database: &str, id: INT) -> Result<Dynamic> {
         let problem = model.evaluate(|tree| tree.log(database, id.to_string().into())?.election_problem())?;
@@ -599,7 +599,7 @@ pub mod natives {
     ///
     /// `model.target_problem(database: string, target: map, leader: string | ()) -> string | ()`
     ///
-    /// `leader` is the id of a server that has to take over.
+    /// `leader` is the id of a server that has to take over. The `target` of a new log needs no `id`.
     /// Errors: `model.not_read`.
     ///
     /// ```rhai
