@@ -61,10 +61,6 @@ fn create(config, options) {
             for id in servers {
                 store::check_planned(model, id);
             }
-            if options.wait {
-                let target = #{ config: config, participants: specs::participants(servers) };
-                operation::refuse_if("the log", model.target_problem(database, target, ()));
-            }
 
             log = log ?? store::log_handle(cluster, database, store::new_id(cluster));
             creation(log, config, servers, leader, options)

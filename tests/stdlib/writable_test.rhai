@@ -45,7 +45,6 @@ fn test_a_change_that_needs_a_failed_server_is_refused() {
     assert_refused(|| log.set_flags(victim, #{ forced: true }), `FAILED: ${victim.short_name}`);
     assert_refused(|| log.remove_participant("dbserver1"), "allowedAsLeader");
     assert_refused(|| planned.bump_term(), "is FAILED");
-    assert_refused(|| logs::create(#{}, #{ servers: ["dbserver1", victim] }), "needs 2 participants");
     log.append(1);
 
     servers::revive_all();

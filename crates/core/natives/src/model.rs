@@ -599,7 +599,7 @@ pub mod natives {
     ///
     /// `model.target_problem(database: string, target: map, leader: string | ()) -> string | ()`
     ///
-    /// `leader` is the id of a server that has to take over. The `target` of a new log needs no `id`.
+    /// `leader` is the id of a server that has to take over.
     /// Errors: `model.not_read`.
     ///
     /// ```rhai
