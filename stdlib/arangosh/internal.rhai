@@ -9,7 +9,6 @@
 import "<stdlib>/arangosh/support/build" as build;
 import "<stdlib>/arangosh/support/downloads" as downloads;
 import "<stdlib>/arangosh/support/environment" as environment;
-import "<stdlib>/arangosh/support/fail_points" as fail_points;
 import "<stdlib>/arangosh/support/requests" as requests;
 import "<stdlib>/arangosh/support/secure_random" as secure_random;
 import "<stdlib>/arangosh/support/servers" as servers;
@@ -634,30 +633,30 @@ fn continueExternal(pid) {
 /// Same as `instanceManager.debugCanUseFailAt`.
 ///
 /// `internal::debugCanUseFailAt() -> boolean`
-fn debugCanUseFailAt() { call_instance_manager("debugCanUseFailAt") }
+fn debugCanUseFailAt() { call_instance_manager("debugCanUseFailAt", []) }
 
 /// Sets a failure point on all running servers.
 ///
 /// `internal::debugSetFailAt(point: string) -> ()`
 ///
 /// Errors: `cluster.unsupported` for servers without failure points.
-fn debugSetFailAt(point) { fail_points::set_on(point, (), ()); }
+fn debugSetFailAt(point) { call_instance_manager("debugSetFailAt", [point]); }
 
 /// Removes a failure point from all servers.
 ///
 /// `internal::debugRemoveFailAt(point: string) -> ()`
-fn debugRemoveFailAt(point) { fail_points::clear_on(point, (), ()); }
+fn debugRemoveFailAt(point) { call_instance_manager("debugRemoveFailAt", [point]); }
 
 /// Removes a failure point, or all, from all servers.
 ///
 /// `internal::debugClearFailAt(point?: string) -> ()`
 fn debugClearFailAt() { debugClearFailAt(()) }
-fn debugClearFailAt(point) { fail_points::clear_on(point, (), ()); }
+fn debugClearFailAt(point) { call_instance_manager("debugClearFailAt", [point]); }
 
 /// Logs a message, and does what `instanceManager.debugTerminate` does.
 ///
 /// `internal::debugTerminate(message?: string) -> ()`
-fn debugTerminate() { call_instance_manager("debugTerminate"); }
+fn debugTerminate() { call_instance_manager("debugTerminate", []); }
 fn debugTerminate(message) {
     js::console_log(message);
     debugTerminate();
@@ -677,7 +676,7 @@ private fn colors() {
 }
 
 /// A method call would resolve to the function in this file with the same name.
-private fn call_instance_manager(name) { js::apply_method(js::require("arangosh/instance_manager"), name, []) }
+private fn call_instance_manager(name, arguments) { js::apply_method(servers::manager(), name, arguments) }
 
 /// Scripts pass a number, or the result of `executeExternal`.
 private fn pid_of(process) {

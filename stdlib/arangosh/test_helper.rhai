@@ -16,12 +16,15 @@ export const agency = js::require("arangosh/test_helper_agency");
 /// Returns a number that is new in the cluster.
 ///
 /// `test_helper::uniqid() -> integer`
-fn uniqid() { servers::agency().unique_id() }
+fn uniqid() { servers::manager().agencyMgr.uniqId(1) }
 
 /// Lists the servers with a role: "agent", "dbserver", "coordinator" or "single".
 ///
 /// `test_helper::getServersByType(role: string) -> [server]`
-fn getServersByType(role) { servers::with_role(role.to_lower()) }
+fn getServersByType(role) {
+    let wanted = role.to_lower();
+    js::filter(servers::manager().arangods, |server| server.instanceRole.to_lower() == wanted)
+}
 
 /// Lists the DB-servers.
 ///

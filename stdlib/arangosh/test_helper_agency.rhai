@@ -1,4 +1,4 @@
-//! The member `agency` of arangosh's `@arangodb/test-helper`: a part of `arangosh/agency_mgr`, with the same errors.
+//! The member `agency` of arangosh's `@arangodb/test-helper`: a part of `instanceManager.agencyMgr`, with its errors.
 //!
 //! ```rhai
 //! import "arangosh/test_helper_agency" as helper_agency;
@@ -6,7 +6,6 @@
 //! assert::equal(helper_agency::get("Test/colour").arango.Test.colour, "green");
 //! ```
 
-import "arangosh/agency_mgr" as agencyMgr;
 import "<stdlib>/arangosh/support/servers" as servers;
 
 /// Reads a key and returns the tree from the root; a JWT replaces the credentials of the run.
@@ -15,37 +14,40 @@ import "<stdlib>/arangosh/support/servers" as servers;
 fn get(key) { get(key, ()) }
 fn get(key, token) {
     if !js::truthy(token) {
-        return agencyMgr::get(key);
+        return call_manager("get", [key]);
     }
 
-    let agency = agency::connect(#{ endpoints: servers::agency().endpoints(), jwt_token: token });
+    let agency = agency::connect(#{ endpoints: js::plain(servers::manager().agencyMgr.urls), jwt_token: token });
     js::value(agency.read("/arango/" + js::text(key)))
 }
 
 /// Sets a key and returns `results`.
 ///
 /// `test_helper_agency::set(key: string, value: any) -> Object`
-fn set(key, value) { agencyMgr::set(key, value) }
+fn set(key, value) { call_manager("set", [key, value]) }
 
 /// Removes a key and returns `results`.
 ///
 /// `test_helper_agency::remove(key: string) -> Object`
-fn remove(key) { agencyMgr::remove(key) }
+fn remove(key) { call_manager("remove", [key]) }
 
 /// Increments a key and returns true.
 ///
 /// `test_helper_agency::increaseVersion(key: string) -> boolean`
 fn increaseVersion(key) {
-    agencyMgr::increaseVersion(key);
+    call_manager("increaseVersion", [key]);
     true
 }
 
 /// Sends write transactions and returns `results`.
 ///
 /// `test_helper_agency::write(body: List) -> Object`
-fn write(body) { agencyMgr::write(body) }
+fn write(body) { call_manager("write", [body]) }
 
 /// Sends transactions that read and write, and returns their results.
 ///
 /// `test_helper_agency::transact(body: List) -> List`
-fn transact(body) { agencyMgr::transact(body) }
+fn transact(body) { call_manager("transact", [body]) }
+
+/// A method call would resolve to the function in this file with the same name.
+private fn call_manager(name, arguments) { js::apply_method(servers::manager().agencyMgr, name, arguments) }

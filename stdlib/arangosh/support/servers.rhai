@@ -20,6 +20,11 @@ const BUILD = cell::create(());
 /// `servers::agency() -> Agency`
 fn agency() { cluster::agency(cluster::current()) }
 
+/// Returns `global.instanceManager`: that of the test framework, or else ours.
+///
+/// `servers::manager() -> Object`
+fn manager() { js::globals().instanceManager }
+
 /// Lists the servers with a role, or all: agents, DB-servers, coordinators.
 ///
 /// `servers::with_role(role?: string) -> [server]`

@@ -272,7 +272,7 @@ fn declarations(program: &Program, session: &SessionNames) -> Vec<SourceEdit> {
 
     let mut edits = Vec::new();
     for name in scopes.assigned_globals() {
-        if session.has_variable(&name) || session.globals.contains(&name) || Path::global(&name).is_some() {
+        if session.has_variable(&name) || session.globals.contains(&name) || Path::is_predefined(&name) {
             continue;
         }
         // `orders = db._create("orders")` reads best as one `let`.

@@ -65,11 +65,13 @@ impl Path {
         }
     }
 
-    /// The value that a global name has before any script assigns to it.
+    /// Returns whether a global name has a value before any script assigns to it.
+    pub(crate) fn is_predefined(name: &str) -> bool {
+        globals::MANAGER_NAMES.contains(&name) || Self::global(name).is_some()
+    }
+
+    /// The value that a global name has before any script assigns to it, if that is known at translation time.
     pub(crate) fn global(name: &str) -> Option<Self> {
-        if let Some(module) = globals::initial_module(name) {
-            return Self::library_module(module);
-        }
         if let Some(constant) = Self::constant(name) {
             return Some(constant);
         }

@@ -155,7 +155,7 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
         ("require('semver').valid('a', true);", "argument 2 of semver.valid"),
         ("db._create('c').refresh();", "collection.refresh"),
         (
-            "for (const server of instanceManager.arangods) { print(server.colour); }",
+            "for (const server of require('@arangodb/test-helper').getDBServers()) { print(server.colour); }",
             "server.colour",
         ),
         (

@@ -205,12 +205,9 @@ impl Unit {
             }
 
             // `var db = require("internal").db` has the same value before and after its declaration.
-            let predefined = if self.is_global() {
-                Path::global(&binding.name)
-            } else {
-                None
-            };
-            let changes_predefined = predefined.is_some() && predefined != scopes.initial_path(id);
+            let initial = scopes.initial_path(id);
+            let keeps_value = initial.is_some() && initial == Path::global(&binding.name);
+            let changes_predefined = self.is_global() && Path::is_predefined(&binding.name) && !keeps_value;
             if NAMES_OF_FILE.contains(&binding.name.as_str()) || changes_predefined {
                 scopes.bindings[id].sources.push(ValueSource::Unknown);
                 scopes.inherited.push(id);

@@ -30,6 +30,9 @@ pub const MODULE: &str = "arangosh/globals";
 /// The names of the global object itself.
 pub const OWN_NAMES: [&str; 3] = ["GLOBAL", "global", "globalThis"];
 
+/// The variables to which a test framework assigns its instance manager. Until then, they have ours.
+pub const MANAGER_NAMES: [&str; 2] = ["instanceManager", "theInstanceManager"];
+
 /// Globals of JavaScript, arangosh and mocha that look like a script's own variables.
 const LOWER_CASE_NAMES: &[&str] = &[
     "after",
@@ -73,14 +76,6 @@ pub fn constant(name: &str) -> Option<ShellModule> {
             .into_iter()
             .find(|path| builtin(path).is_some())
             .map(ShellModule::Builtin),
-    }
-}
-
-/// Returns the module that a global variable holds until a script, such as one that starts servers, assigns to it.
-pub fn initial_module(name: &str) -> Option<&'static str> {
-    match name {
-        "instanceManager" | "theInstanceManager" => Some("arangosh/instance_manager"),
-        _ => None,
     }
 }
 
@@ -128,8 +123,8 @@ pub(crate) fn predefined_value(ctx: &Call, name: &str) -> Result {
     if name == "ARGUMENTS" {
         return members::of_any(ctx, modules::require(ctx, "arangosh/internal")?, &name.into());
     }
-    if let Some(path) = initial_module(name) {
-        return modules::require(ctx, path);
+    if MANAGER_NAMES.contains(&name) {
+        return modules::require(ctx, "arangosh/instance_manager");
     }
 
     match constant(name) {

@@ -268,7 +268,7 @@ impl<'a> Emitter<'a> {
             Parent::Expr(user) if matches!(user.kind, ExprKind::Unary(UnaryOp::Typeof, _))
         );
 
-        let is_known = self.scopes.known_globals.contains(name) || Path::global(name).is_some();
+        let is_known = self.scopes.known_globals.contains(name) || Path::is_predefined(name);
 
         if self.scopes.session_function(expr).is_some() {
             return rhai::Expr::call("Fn", [rhai::Expr::string(name)]);

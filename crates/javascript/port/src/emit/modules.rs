@@ -35,11 +35,8 @@ impl<'a> Emitter<'a> {
         let declared = (0..self.scopes.bindings.len())
             .find(|id| matches!(self.scopes.alias(*id), Some(Path::Module(aliased)) if aliased == *module))
             .map(|id| self.scopes.bindings[id].name.as_str());
-        let global = ["instanceManager"]
-            .into_iter()
-            .find(|name| Path::global(name) == Some(Path::Module(module.clone())));
 
-        let mut alias = rhai_name(declared.or(global).unwrap_or(module.name()));
+        let mut alias = rhai_name(declared.unwrap_or(module.name()));
         let aliases = &mut self.out.aliases;
         // An import must not hide a session's namespaces, or the namespaces that the translation itself calls.
         let of_session = self.scopes.session.map_or(&[][..], |session| &session.modules);
