@@ -7,6 +7,9 @@ use crate::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
 /// Prefix of the names of test functions.
 pub const TEST_PREFIX: &str = "test_";
 
+/// The modules for ported suites and specs.
+pub const FRAMEWORK_MODULES: [&str; 2] = ["arangosh/jsunity", "arangosh/mocha"];
+
 /// The functions of the namespace `test` that create tests.
 const ADDING_FUNCTIONS: [&str; 2] = ["add_suite", "await_suite"];
 
@@ -19,6 +22,44 @@ pub fn has_test_name(path: &Path) -> bool {
 /// Returns false if a text certainly defines no tests. This is much faster than indexing it.
 pub fn may_define_tests(text: &str) -> bool {
     text.contains(TEST_PREFIX) || ADDING_FUNCTIONS.iter().any(|function| text.contains(function))
+}
+
+/// Returns whether a script makes jsunity or mocha run tests while it is loaded.
+pub fn runs_suite(index: &ScriptIndex) -> bool {
+    framework_calls(index, &["run", "run_tests", "done"]).any(|offset| runs_at_load(index, offset))
+}
+
+/// The offsets of the calls of these functions of jsunity or mocha.
+pub fn framework_calls(index: &ScriptIndex, functions: &[&str]) -> impl Iterator<Item = usize> {
+    let is_module = |path: &str| FRAMEWORK_MODULES.contains(&path);
+    let is_required_as = move |variable: &str| {
+        let mut requires = index.requires().filter(|(path, _)| is_module(path));
+        requires.any(|(path, _)| index.has_tokens(&[variable, "=", "js", "::", "require", "(", &format!("{path:?}")]))
+    };
+    let is_framework = move |at: usize| match (index.token(at), index.token(at + 1)) {
+        (alias, "::") => index.import_path(alias).is_some_and(is_module),
+        // The end of `js::require("arangosh/jsunity")`.
+        (")", ".") => is_module(index.token(at.saturating_sub(1)).trim_matches('"')),
+        (variable, ".") => is_required_as(variable),
+        _ => false,
+    };
+    (0..index.code.len())
+        .filter(move |at| functions.contains(&index.token(at + 2)) && is_framework(*at))
+        .map(|at| index.token_range(at).start)
+}
+
+/// Returns whether code is outside of all functions, or in one that such code calls, as with `main();`. A function of
+/// a helper module may run suites too, but only for others.
+fn runs_at_load(index: &ScriptIndex, offset: usize) -> bool {
+    let function_at = |offset| index.functions().find(|function| function.full_range.contains(&offset));
+    let Some(function) = function_at(offset) else {
+        return true;
+    };
+    (0..index.code.len()).any(|at| {
+        index.token(at) == function.name
+            && index.token(at + 1) == "("
+            && function_at(index.token_range(at).start).is_none()
+    })
 }
 
 impl ScriptIndex {

@@ -16,18 +16,10 @@ use agencysh_natives::js::loader::PortHeader;
 use agencysh_port::tokens as javascript_tokens;
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_syntax::index::ScriptIndex;
-use agencysh_syntax::test_file::{TEST_PREFIX, has_test_name, may_define_tests};
+use agencysh_syntax::test_file::{FRAMEWORK_MODULES, TEST_PREFIX, has_test_name, may_define_tests, runs_suite};
 
 use crate::Glob;
 use crate::protocols::TEST_MODULE_PREFIX;
-
-/// The module for ported suites.
-const JSUNITY_MODULE: &str = "arangosh/jsunity";
-
-/// The module for ported specs.
-const MOCHA_MODULE: &str = "arangosh/mocha";
-
-const FRAMEWORK_MODULES: [&str; 2] = [JSUNITY_MODULE, MOCHA_MODULE];
 
 const QUOTES: [char; 3] = ['"', '\'', '`'];
 
@@ -413,44 +405,6 @@ fn framework_user(path: &Path) -> Option<ScriptIndex> {
     // Most files need not be parsed.
     let text = text_of(path).filter(|text| FRAMEWORK_MODULES.iter().any(|module| text.contains(module)))?;
     Some(ScriptIndex::new(text))
-}
-
-/// Returns whether a script makes jsunity or mocha run tests while it is loaded.
-fn runs_suite(index: &ScriptIndex) -> bool {
-    framework_calls(index, &["run", "run_tests", "done"]).any(|offset| runs_at_load(index, offset))
-}
-
-/// The offsets of the calls of these functions of jsunity or mocha.
-pub(crate) fn framework_calls(index: &ScriptIndex, functions: &[&str]) -> impl Iterator<Item = usize> {
-    let is_module = |path: &str| FRAMEWORK_MODULES.contains(&path);
-    let is_required_as = move |variable: &str| {
-        let mut requires = index.requires().filter(|(path, _)| is_module(path));
-        requires.any(|(path, _)| index.has_tokens(&[variable, "=", "js", "::", "require", "(", &format!("{path:?}")]))
-    };
-    let is_framework = move |at: usize| match (index.token(at), index.token(at + 1)) {
-        (alias, "::") => index.import_path(alias).is_some_and(is_module),
-        // The end of `js::require("arangosh/jsunity")`.
-        (")", ".") => is_module(index.token(at.saturating_sub(1)).trim_matches('"')),
-        (variable, ".") => is_required_as(variable),
-        _ => false,
-    };
-    (0..index.code.len())
-        .filter(move |at| functions.contains(&index.token(at + 2)) && is_framework(*at))
-        .map(|at| index.token_range(at).start)
-}
-
-/// Returns whether code is outside of all functions, or in one that such code calls, as with `main();`. A function of
-/// a helper module may run suites too, but only for others.
-fn runs_at_load(index: &ScriptIndex, offset: usize) -> bool {
-    let function_at = |offset| index.functions().find(|function| function.full_range.contains(&offset));
-    let Some(function) = function_at(offset) else {
-        return true;
-    };
-    (0..index.code.len()).any(|at| {
-        index.token(at) == function.name
-            && index.token(at + 1) == "("
-            && function_at(index.token_range(at).start).is_none()
-    })
 }
 
 #[cfg(test)]

@@ -13,9 +13,9 @@ use agencysh_runtime::script::{Location, ScriptError};
 use agencysh_runtime::source::Sources;
 use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::ScriptIndex;
+use agencysh_syntax::test_file::framework_calls;
 use rhai::AST;
 
-use crate::discovery::framework_calls;
 use crate::host::{HostFactory, HostResult, ScriptHost, TestCode};
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, is_ported_suite, isolation, protocols};
