@@ -68,6 +68,9 @@ pub struct HostBuilder {
     pub(super) leaks_data: bool,
     /// Whether the value of a script keeps its `js` objects, which are valid only as long as the host.
     pub(crate) keeps_objects: bool,
+    /// Whether the host runs a test file for a script that has assigned an instance manager of its own.
+    #[cfg(feature = "testing")]
+    pub(super) withholds_manager: bool,
     /// Scripts that are JavaScript whatever their names are.
     pub(crate) javascript_files: Vec<PathBuf>,
     /// Takes effect with [`Host::enable_pauses`].

@@ -137,9 +137,10 @@ fn runTest(path, details, filter) {
 ///
 /// `jsunity::runRhai(path: string) -> Object`
 ///
-/// `path` is relative to the running test file. The tests see the servers as `cluster::current()`; see
-/// `test::run_file`. Of the filter's special characters, only `*` and `?` are accepted. `agencysh test` skips the
-/// calling file, because it runs Rhai files itself. arangosh lacks this function.
+/// `path` is relative to the running test file. A file that calls `run_tests` or `run` itself, as a ported one does,
+/// runs in this shell, and so shares its `instanceManager`. Any other file runs as with `test::run_file`, and sees the
+/// servers as `cluster::current()`; of the filter's special characters, it accepts only `*` and `?`. `agencysh test`
+/// skips the calling file, because it runs Rhai files itself. arangosh lacks this function.
 /// Errors: those of `test::run_file` and `cluster::adopt`; an `Error` if a test fails outside of `runTest`.
 fn runRhai(path) {
     if test::is_loading() {
@@ -173,6 +174,18 @@ private fn run_javascript_file(path) {
 
 /// Runs a Rhai test file with the current filters, records its results as those of a suite, and returns `done()`.
 private fn run_rhai_file(path) {
+    if !test::is_suite(fs::read(path)) {
+        return run_isolated(path);
+    }
+
+    // A ported suite needs the globals and modules of the harness, as its source did.
+    js::load(fs::absolute(path));
+    let file = results::current();
+    if file.is_done { file.result } else { done() }
+}
+
+/// Gives a file to our own test runner, in which it shares only the servers with the harness.
+private fn run_isolated(path) {
     let patterns = js::plain(results::current().filters);
     for pattern in patterns {
         if js::regex(`[\[{,]`).test(pattern) {

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 
 use agencysh_cluster::Cluster;
+use agencysh_natives::js::loader::globals;
 use agencysh_natives::test::{TestRegistry, TestServices};
 use agencysh_natives::{NativeContext, NativeError, NativeResult, with_causes};
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -28,6 +29,10 @@ struct HostTestServices {
 /// Makes the services available to the scripts of a host. The tests that they start get the settings of `builder`,
 /// except for its target and those that only suit the main script of a process.
 pub(in crate::host) fn register(builder: &HostBuilder, interpreter: &Arc<Interpreter>) {
+    if builder.withholds_manager {
+        globals::withhold_manager(&interpreter.context);
+    }
+
     let services = HostTestServices {
         builder: HostBuilder {
             target: Target::None,
@@ -65,7 +70,9 @@ impl TestServices for HostTestServices {
             ..Selection::default()
         };
 
-        let runner = TestRunner::new(self.builder.clone(), target, settings);
+        let mut builder = self.builder.clone();
+        builder.withholds_manager = globals::assigned(run).contains_key("instanceManager");
+        let runner = TestRunner::new(builder, target, settings);
         let results = runner.run_while(&files, &selection, &OutputForwarder(run), || {
             run.control.run_wait_hook();
             // A second interrupt would end the cleanups of the test.

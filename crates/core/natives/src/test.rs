@@ -12,10 +12,12 @@ use std::sync::{Mutex, OnceLock};
 
 use agencysh_cluster::Cluster;
 use agencysh_runtime::failures::{ErrorId, Failures, RecordedFailure};
-use agencysh_runtime::link::{pointer_to, script_functions};
+use agencysh_runtime::link::{loading_functions, pointer_to, script_functions};
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::{CallState, ScriptError, abort};
+use agencysh_syntax::index::ScriptIndex;
+use agencysh_syntax::test_file::runs_suite;
 use rhai::{EvalAltResult, FnAccess};
 use script_suite::ScriptSuite;
 use serde_json::Value;
@@ -580,19 +582,34 @@ pub(super) mod natives {
         Ok(from_json(results))
     }
 
+    /// Returns whether a Rhai script runs all its tests itself, with jsunity or mocha, as a ported suite does.
+    ///
+    /// `test::is_suite(text: string) -> boolean`
+    ///
+    /// ```rhai
+    /// assert(test::is_suite(`import "arangosh/jsunity" as jsunity; fn test_sum() {} jsunity::run_tests();`));
+    /// assert(!test::is_suite("fn test_sum() {}"));
+    /// ```
+    fn is_suite(text: &str) -> bool {
+        let index = ScriptIndex::new(text.to_owned());
+        runs_suite(&index) && (index.runs_own_tests() || !index.has_test_functions())
+    }
+
     /// Returns the tests and hooks of the running script, which `agencysh test` calls, in the order of the file.
     ///
     /// `test::functions() -> array`
     ///
     /// Each one is a map with `name`, `function`, `parameters` (their number) and `title`. The title is the first line
     /// of the function's comment if it is a name in backquotes (``/// `testName` ``), else `()`.
+    /// While the script imports, requires or loads another file, they are those of that file.
     ///
     /// ```rhai
     /// fn test_sum() { assert::equal(1 + 1, 2); }
     /// assert::equal(test::functions().map(|entry| entry.name), ["test_sum"]);
     /// ```
     fn functions(ctx: &Call) -> EngineResult<Array> {
-        let Some(script) = script_functions(ctx) else {
+        let loading = loading_functions(ctx);
+        let Some(script) = loading.as_deref().or(script_functions(ctx)) else {
             return Ok(Array::new());
         };
 

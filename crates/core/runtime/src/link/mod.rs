@@ -78,6 +78,8 @@ struct LinkedFiles {
     script: Option<Arc<File>>,
     /// The module with the number `n` is at index `n - 1`.
     modules: Vec<Arc<File>>,
+    /// The modules and texts whose statements are running, outermost first.
+    running: Vec<Arc<File>>,
     gateways: Shared<Module>,
     /// Former versions of `gateways`, oldest first.
     former_gateways: Vec<FormerGateways>,
@@ -372,7 +374,7 @@ impl Linker {
 
         // No lock is held while the module runs, because its imports load further modules.
         let mut scope = Scope::new();
-        engine.run_ast_with_scope(&mut scope, &with_records(ast, &file, Imports::new()))?;
+        self.run_statements(ast, &file, |ast| engine.run_ast_with_scope(&mut scope, ast))?;
 
         // As in Rhai, the imports of a module are its sub-modules.
         let files = lock(&self.files);
@@ -394,13 +396,21 @@ impl Linker {
         let file = self.add_file(ast, Some(level))?;
         prepare(&file);
 
-        let result = engine.eval_ast(&with_records(ast, &file, Imports::new()));
+        let result = self.run_statements(ast, &file, |ast| engine.eval_ast(ast));
 
         // Nothing can refer to a text without functions, so `eval` in a loop need not use up memory.
         if file.gateways.is_empty() {
             lock(&self.files).modules.pop_if(|last| Arc::ptr_eq(last, &file));
         }
         result.map(Dynamic::flatten)
+    }
+
+    /// Calls `run` with the linked statements of a module or text.
+    fn run_statements<T>(&self, ast: &AST, file: &Arc<File>, run: impl FnOnce(&AST) -> T) -> T {
+        lock(&self.files).running.push(Arc::clone(file));
+        let result = run(&with_records(ast, file, Imports::new()));
+        lock(&self.files).running.pop();
+        result
     }
 
     /// The number that the next module or text gets.
@@ -629,6 +639,15 @@ fn event_of(statement: &Stmt) -> Option<FileEvent> {
 /// Returns the functions of the running script, whichever file has called a built-in function.
 pub fn script_functions<'a>(call: &'a NativeCallContext) -> Option<&'a Module> {
     script_library(call.namespaces())
+}
+
+/// Returns the functions of the innermost module or text that is being loaded, if any.
+pub fn loading_functions(call: &NativeCallContext) -> Option<Shared<Module>> {
+    let linker = NativeContext::linker_in(call.tag()?)?;
+    lock(&linker.files)
+        .running
+        .last()
+        .map(|file| Shared::clone(&file.library))
 }
 
 /// Finds the script's functions in a stack of libraries. In a linked file, which has three, they are attached to the

@@ -1,6 +1,7 @@
 //! The global object, and the code that runs in its scope: `executeScript`, `load` and `eval`.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use agencysh_macros::natives;
@@ -61,6 +62,25 @@ const LOWER_CASE_NAMES: &[&str] = &[
 /// The global object of a run.
 #[derive(Default)]
 struct Globals(OnceLock<JsObject>);
+
+/// Marks the run of a test file that another run has started, and whose instance manager it therefore cannot reach.
+#[derive(Default)]
+struct ManagerElsewhere(AtomicBool);
+
+/// Makes a use of the instance manager an error. Ours would silently take the place of the framework's.
+pub fn withhold_manager(run: &NativeContext) {
+    run.extension::<ManagerElsewhere>().0.store(true, Ordering::Relaxed);
+}
+
+/// Returns our instance manager, for a run that has assigned none.
+fn default_manager(ctx: &Call) -> Result {
+    if run_of(ctx)?.extension::<ManagerElsewhere>().0.load(Ordering::Relaxed) {
+        let message = "this test file runs apart from the test framework, and cannot use its instanceManager; \
+                       import \"arangosh/jsunity\" and end with jsunity::run_tests(), or use cluster::current()";
+        return Err(error::unsupported(ctx, message));
+    }
+    modules::require(ctx, "arangosh/instance_manager")
+}
 
 /// Returns the value of a global name that scripts cannot replace, such as `db` or `Math`.
 pub fn constant(name: &str) -> Option<ShellModule> {
@@ -124,7 +144,7 @@ pub(crate) fn predefined_value(ctx: &Call, name: &str) -> Result {
         return members::of_any(ctx, modules::require(ctx, "arangosh/internal")?, &name.into());
     }
     if MANAGER_NAMES.contains(&name) {
-        return modules::require(ctx, "arangosh/instance_manager");
+        return default_manager(ctx);
     }
 
     match constant(name) {
