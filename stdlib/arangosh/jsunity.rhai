@@ -122,13 +122,15 @@ fn setTestFilter(filter) { js::set_member(results::current(), "filters", results
 /// `jsunity::runTest(path: string, details?: boolean, filter?: string | List) -> any`
 ///
 /// `filter` is as for `setTestFilter`. If the name contains `test-module-`, the file's export `run` is called. A file
-/// `*.rhai` runs as with `runRhai`. Failures do not change the exit code, and untranslated code fails only its test.
+/// `*.rhai` runs as with `runRhai`, and so does the port to which a file forwards. Failures do not change the exit
+/// code, and untranslated code fails only its test.
 /// Errors: none. If the file throws, the result has failed and has a `message`.
 fn runTest(path) { runTest(path, false, ()) }
 fn runTest(path, details) { runTest(path, details, ()) }
 fn runTest(path, details, filter) {
     let result = results::of_file(path, filter, || {
-        if path.ends_with(".rhai") { run_rhai_file(path) } else { run_javascript_file(path) }
+        let script = results::rhai_file(path);
+        if script != () { run_rhai_file(script) } else { run_javascript_file(path) }
     });
     if details == true { result } else { result?.status ?? false }
 }

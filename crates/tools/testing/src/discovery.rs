@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::js::loader::PortHeader;
+use agencysh_natives::js::loader::{PortHeader, forwarded_port};
 #[cfg(feature = "javascript")]
 use agencysh_port::tokens as javascript_tokens;
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
@@ -94,7 +94,7 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
                 files.extend(below.into_iter().filter(|file| !modules.contains_key(file)));
                 left_out.extend(modules);
             }
-            Ok(_) => files.push(path.clone()),
+            Ok(_) => files.push(port_in_place_of(path).unwrap_or_else(|| path.clone())),
             Err(source) => {
                 return Err(DiscoveryError {
                     path: path.clone(),
@@ -140,6 +140,11 @@ pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
         path.file_stem().unwrap_or_default().display()
     );
     Err(ScriptError::new("test.uncertain_file", message).with_hint(hint).into())
+}
+
+/// Returns the port to which a JavaScript file forwards.
+fn port_in_place_of(file: &Path) -> Option<PathBuf> {
+    forwarded_port(file, &text_of(file)?)
 }
 
 pub(crate) fn canonical(path: &Path) -> PathBuf {

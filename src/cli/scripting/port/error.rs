@@ -22,6 +22,11 @@ pub(super) enum PortError {
     #[error("'{}' exists, and was not ported from this file; --force overwrites it", .0.display())]
     Exists(PathBuf),
     #[error(
+        "it uses '{0}', which its translation would overwrite; rename one of them, or reduce this file to \
+         module.exports = require(\"./{0}\");"
+    )]
+    UsesOwnScript(String),
+    #[error(
         "it has changed, and '{}' has been edited; make the same change there and write `source {source_hash}` \
          into the comment at its top, or discard the edits with --force",
         .path.display()

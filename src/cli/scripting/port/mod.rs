@@ -17,8 +17,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::js::loader::PortHeader;
-use agencysh_natives::js::loader::lookup::CheckedFiles;
+use agencysh_natives::js::loader::lookup::{CheckedFiles, script_path};
+use agencysh_natives::js::loader::{PortHeader, forwarded_port};
 use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
 use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
@@ -161,7 +161,11 @@ fn port_together(
     let mut sources = Vec::new();
     for path in paths {
         match SourceFile::new(&path, layout, &search.module_path) {
-            Ok(source) => sources.push(source),
+            Ok(Some(source)) => sources.push(source),
+            Ok(None) => output::note(&format!(
+                "{}: skipped, because it forwards to its port",
+                shortest_path(&path).display()
+            )),
             Err(error) => ported.push(PortedFile::new(&path, 0, Err(error))),
         }
     }
@@ -189,16 +193,27 @@ struct SourceFile {
 }
 
 impl SourceFile {
-    fn new(path: &Path, layout: &mut OutputLayout, module_path: &[PathBuf]) -> Result<Self, PortError> {
+    /// Returns `None` for a file that forwards to its port, which is then the only copy of the code.
+    fn new(path: &Path, layout: &mut OutputLayout, module_path: &[PathBuf]) -> Result<Option<Self>, PortError> {
         // A pipe would be empty for the translator.
         if !path.is_file() {
             return Err(PortError::NotAFile(path.to_owned()));
         }
-        Ok(Self {
+
+        let contents = read_script_bytes(path).map_err(PortError::Read)?;
+        let text = String::from_utf8_lossy(&contents);
+        if forwarded_port(path, &text).is_some() {
+            return Ok(None);
+        }
+        if let Some(name) = named_port(path, &text) {
+            return Err(PortError::UsesOwnScript(name));
+        }
+
+        Ok(Some(Self {
             path: path.to_owned(),
-            hash: PortHeader::hash(&read_script_bytes(path).map_err(PortError::Read)?),
+            hash: PortHeader::hash(&contents),
             script: layout.script_path(path, module_path)?,
-        })
+        }))
     }
 
     fn to_port(&self) -> FileToPort {
@@ -315,6 +330,19 @@ impl SourceFile {
             advice: "complete it, or translate the file again with --force".to_owned(),
         }]
     }
+}
+
+/// Returns the name of the script beside a source, if a string in the source names it, as in a call of `runRhai`.
+fn named_port(source: &Path, text: &str) -> Option<String> {
+    let script = script_path(source);
+    let name = script.file_name()?.to_str()?;
+    if !text.contains(name) || !script.exists() {
+        return None;
+    }
+
+    let mut tokens = agencysh_port::tokens(text).into_iter();
+    let is_named = tokens.any(|token| Path::new(token.trim_matches(['"', '\'', '`'])).ends_with(name));
+    is_named.then(|| name.to_owned())
 }
 
 /// The result of porting one file.

@@ -20,6 +20,7 @@ use agencysh_runtime::source::stdlib;
 use agencysh_runtime::{NativeError, lock, with_causes};
 
 use super::cache::{FoundModules, RequireKey};
+use super::forwarded_port;
 
 /// Path prefixes of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
 const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
@@ -378,7 +379,16 @@ impl Lookup<'_> {
     /// Tries a path as `require` does.
     fn file_at(&self, path: &Path) -> Option<PathBuf> {
         let mut files = self.spellings(Inclusion::Require, path).into_iter();
-        files.find(|file| self.files.is_file(file))
+        let file = files.find(|file| self.files.is_file(file))?;
+        Some(self.port_in_place_of(&file).unwrap_or(file))
+    }
+
+    /// Returns the port to which a file forwards. Most files have none beside them, and need not be read.
+    fn port_in_place_of(&self, file: &Path) -> Option<PathBuf> {
+        if !self.files.is_file(&script_path(file)) {
+            return None;
+        }
+        forwarded_port(file, &self.files.read(file).ok()?)
     }
 
     /// Returns the entry point of a directory: the `main` of its `package.json`, or else its `index`.

@@ -9,11 +9,13 @@
 //! * `cache`: the modules that a run has found
 //! * [`translation`]: a translated script, with its mapping back to the JavaScript
 //! * `port_header`: whether a ported file or its source has changed
+//! * `forwarding`: a file that only leads to its port
 //! * `replacements`: members of modules that a script has replaced
 
 pub(crate) mod arangosh_module;
 mod cache;
 mod counterparts;
+mod forwarding;
 pub mod globals;
 pub mod lookup;
 pub mod modules;
@@ -36,6 +38,7 @@ use lookup::{CheckedFiles, Importer, Inclusion, Lookup, ResolvedModule, SourceFi
 use translation::{Form, TranslatedScript};
 
 pub use cache::FoundModules;
+pub use forwarding::forwarded_port;
 pub use port_header::PortHeader;
 pub use require::read_required;
 pub(crate) use require::{INSTALLED_PREFIX, RequiredModule, is_installed, require};

@@ -15,6 +15,8 @@ use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_runtime::with_causes;
 use sha2::{Digest, Sha256};
 
+use super::forwarded_port;
+
 const SOURCE_LINE: &str = "// Ported from ";
 const LOADED_MARK: &str = ", for internal.load";
 const HASHES_LINE: &str = "// Hashes: source ";
@@ -98,8 +100,8 @@ impl PortHeader {
         })
     }
 
-    /// Returns an error if the source of the file `script` has changed. A source that is gone has not changed: the
-    /// script has replaced it.
+    /// Returns an error if the source of the file `script` has changed. A source that is gone, or that forwards to
+    /// the script, has not changed: the script has replaced it.
     pub fn outdated_error(&self, script: &Path) -> Option<ScriptError> {
         if !self.source.is_file() {
             return None;
@@ -113,6 +115,7 @@ impl PortHeader {
         )]
         let problem = match read_script_bytes(&self.source) {
             Ok(contents) if Self::hash(&contents) == self.source_hash => return None,
+            Ok(contents) if forwarded_port(&self.source, &String::from_utf8_lossy(&contents)).is_some() => return None,
             Ok(_) => format!("'{source}' has changed since it was ported to '{}'", script.display()),
             Err(error) => format!("'{}' may be outdated: {}", script.display(), with_causes(&error)),
         };
