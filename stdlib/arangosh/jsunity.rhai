@@ -123,11 +123,15 @@ fn setTestFilter(filter) { js::set_member(results::current(), "filters", results
 ///
 /// `filter` is as for `setTestFilter`. If the name contains `test-module-`, the file's export `run` is called. A file
 /// `*.rhai` runs as with `runRhai`, and so does the port to which a file forwards. Failures do not change the exit
-/// code, and untranslated code fails only its test.
+/// code, and untranslated code fails only its test. A spec goes to `mocha_runner`.
 /// Errors: none. If the file throws, the result has failed and has a `message`.
 fn runTest(path) { runTest(path, false, ()) }
 fn runTest(path, details) { runTest(path, details, ()) }
 fn runTest(path, details, filter) {
+    if js::has_spec_name(path) {
+        return js::invoke(js::require("arangosh/mocha_runner"), path, details, filter);
+    }
+
     let result = results::of_file(path, filter, || {
         let script = results::rhai_file(path);
         if script != () { run_rhai_file(script) } else { run_javascript_file(path) }
@@ -180,6 +184,9 @@ private fn run_rhai_file(path) {
         return run_isolated(path);
     }
 
+    if js::has_spec_name(path) {
+        js::require("arangosh/mocha").reset();
+    }
     // A ported suite needs the globals and modules of the harness, as its source did.
     js::load(fs::absolute(path));
     let file = results::current();

@@ -1,4 +1,4 @@
-//! The globals of mocha, which files named `NAME-spec.js` have. Their translation ends with a call of `run`.
+//! The globals of mocha, which files named `NAME-spec.js` or `NAME.spec.js` have. Their translation ends with `run`.
 //!
 //! A hook applies to the `describe` around it and to all nested ones. The name of a test is `test: `, followed by the
 //! titles of its groups and its own title. A group that a running test or hook declares is added to the end of the
@@ -25,13 +25,10 @@ const ENTERED_GROUPS = js::list();
 // `groups` and `body` of each test by name; a skipped test has neither.
 const TESTS = js::object();
 
-// The helpers of a spec find these names in the global object.
-js::defaults(js::globals(), globals());
+reset();
 
 /// Returns the global functions of a spec by name.
-///
-/// `mocha::globals() -> Object`
-fn globals() {
+private fn globals() {
     let functions = js::object(#{
         describe: |title, body| describe(title, body),
         xdescribe: |title, body| xdescribe(title, body),
@@ -48,10 +45,12 @@ fn globals() {
     functions
 }
 
-/// Forgets all tests, hooks and groups.
+/// Prepares for the next spec: forgets all tests, hooks and groups, and defines the global functions.
 ///
 /// `mocha::reset() -> ()`
 fn reset() {
+    // An earlier file may have assigned to an undeclared variable such as `before`.
+    js::assign(js::globals(), globals());
     for groups in [global::OPEN_GROUPS, global::ENTERED_GROUPS] {
         js::set_member(groups, "length", 0);
     }
@@ -131,14 +130,10 @@ fn afterEach(description, hook) { add_hook("afterEach", hook); }
 
 /// Runs the declared tests like `jsunity::run`, and returns the result of `jsunity::done`.
 ///
-/// `mocha::run(filter?: string | List) -> Object`
-///
-/// With a filter, only those tests run whose titles contain one of its strings.
-fn run() { run(()) }
-fn run(filter) {
+/// `mocha::run() -> Object`
+fn run() {
     results::begin_suite();
     let file = innermost_group();
-    file.filters = results::filters(filter);
 
     // Tests may declare further groups, so they run in rounds. The file's own group stays entered between these.
     do {
@@ -154,7 +149,7 @@ fn run(filter) {
 /// The selected tests that no round has taken yet.
 private fn pending_names() {
     let file = file_group();
-    let words = file.filters;
+    let words = results::filters(results::current().title_filter);
     let tests = global::TESTS;
     let is_selected = |name| js::is_empty(words) || js::some(words, |word| word in name.sub_string("test: ".len));
     js::filter(js::filter(names_in_order(file), |name| tests[name].is_taken != true), is_selected)
@@ -199,7 +194,6 @@ private fn run_round() {
 /// * `failure` and `unsupported`: the error of those hooks, and the unsupported features that they have requested.
 /// * `last_test`: the name of the test after which the group is left.
 /// * `ignores_groups`: whether a `describe` in it has no effect at present.
-/// * `filters`: those of `run`, only in the file's group.
 private fn new_group(title, context, is_skipped) {
     let hooks = #{ before: [], after: [], beforeEach: [], afterEach: [] };
     js::object(#{ title: title, context: context, hooks: hooks, is_skipped: is_skipped, tests: [], inner: [] })

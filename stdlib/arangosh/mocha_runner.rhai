@@ -8,6 +8,7 @@
 //! fs::remove_file(file);
 //! ```
 
+import "arangosh/jsunity" as jsunity;
 import "arangosh/mocha" as mocha;
 import "<stdlib>/arangosh/support/results" as results;
 
@@ -15,26 +16,38 @@ import "<stdlib>/arangosh/support/results" as results;
 ///
 /// `mocha_runner::mocha_runner(files: string | List, details?: boolean, filter?: string | List) -> any`
 ///
-/// `filter` is as for `mocha::run`. In the result, the name of a test consists of its titles.
+/// With a filter, only those tests run whose titles contain one of its strings. In the result, the name of a test
+/// consists of its titles. A file in Rhai, or one that forwards to its port, runs as with `jsunity::runRhai`.
 /// Errors: none. Failures are handled as by `jsunity::runTest`.
 fn mocha_runner(files) { mocha_runner(files, false, ()) }
 fn mocha_runner(files, details) { mocha_runner(files, details, ()) }
 fn mocha_runner(files, details, filter) {
     let paths = js::concat([], files);
 
-    // An earlier file may have assigned to an undeclared variable such as `before`.
-    js::assign(js::globals(), mocha::globals());
     let result = results::of_file(js::join(paths, ", "), (), || {
-        for path in paths {
-            // Unlike a suite of jsunity, a spec is a module in arangosh.
-            let own = js::object(#{ id: path, filename: path, exports: js::object() });
-            let text = fs::read(path, #{ lossy: true });
-            let spec = js::execute_script("(function (module, exports) {" + text + "\n})", path);
-            js::invoke(spec, own, own.exports);
+        js::set_member(results::current(), "title_filter", filter);
+        let scripts = js::map(paths, |path| results::rhai_file(path));
+        let sources = js::filter(paths, |path, index| scripts[index] == ());
+        if !js::is_empty(sources) {
+            run_javascript(sources);
         }
-        mocha::run(filter)
+        for script in js::compact(scripts) {
+            jsunity::runRhai(fs::absolute(script));
+        }
+        results::current().result
     });
-    mocha::reset();
 
     if js::truthy(details) { result } else { result.status }
+}
+
+/// Runs specs together, so that the hooks outside of their groups apply to all of them.
+private fn run_javascript(paths) {
+    mocha::reset();
+    for path in paths {
+        // Unlike a suite of jsunity, a spec is a module in arangosh.
+        let own = js::object(#{ id: path, filename: path, exports: js::object() });
+        let text = fs::read(path, #{ lossy: true });
+        js::invoke(js::execute_script("(function (module, exports) {" + text + "\n})", path), own, own.exports);
+    }
+    mocha::run()
 }

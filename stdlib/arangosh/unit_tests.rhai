@@ -56,12 +56,8 @@ private fn write_summary(path, summary) {
     }
 }
 
-/// Runs a file with mocha if it is a spec, or else with jsunity. The argument `true` asks both for detailed results.
+/// Runs a file, and returns its detailed results.
 private fn run_file(file, filters) {
-    if "-spec" in file.split("/")[-1] && !file.ends_with(".rhai") {
-        return js::invoke(js::require("arangosh/mocha_runner"), file, true, filters);
-    }
-
     let result = jsunity::runTest(file, true, filters);
     if js::is_object(result) {
         return result;

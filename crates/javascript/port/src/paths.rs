@@ -3,8 +3,8 @@
 //! A variable that only stands for such a name is an *alias*, and has no translation of its own: after
 //! `const { time } = require('internal')`, `time` is `internal.time`.
 
-use agencysh_js::loader::globals;
 use agencysh_js::loader::lookup::ShellModule;
+use agencysh_js::loader::{globals, specs};
 use agencysh_js::{Builtin, builtin, lodash_name};
 
 use crate::interface::{Module, ModuleMember};
@@ -233,7 +233,10 @@ impl Scopes<'_> {
 
     /// Returns the path of an undeclared name, unless its value is only known at run time.
     pub(crate) fn global_path(&self, name: &str) -> Option<Path> {
-        if self.binds_late || self.known_globals.contains(name) {
+        let is_assigned = self.known_globals.contains(name);
+        if self.is_spec && specs::GLOBALS.contains(&name) && !is_assigned {
+            Path::library_module("arangosh/mocha")?.member(name)
+        } else if self.binds_late || is_assigned {
             Path::constant(name)
         } else {
             Path::global(name)

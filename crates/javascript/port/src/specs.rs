@@ -1,44 +1,38 @@
-//! Files for mocha, `NAME-spec.js`. arangosh gives them mocha's globals, and runs their tests after loading them.
+//! Files for mocha. A spec runs its tests after its last statement.
+//!
+//! That call makes the translation import `arangosh/mocha` before its first line, which defines the global functions.
 
 use std::path::Path;
 
-use crate::TranslateError;
-use crate::scopes::Scopes;
+use agencysh_js::loader::specs::{GLOBALS, has_spec_name};
+
 use crate::source::JsSource;
 use crate::syntax::{Span, has_return};
+use crate::{TranslateError, tokens};
 
-const MOCHA_GLOBALS: [&str; 8] = [
-    "after",
-    "afterEach",
-    "before",
-    "beforeEach",
-    "describe",
-    "it",
-    "xdescribe",
-    "xit",
-];
-
-/// Adds the code that arangosh runs around a spec. Returns any other file unchanged.
-pub(crate) fn complete(source: JsSource, file: &Path) -> Result<JsSource, TranslateError> {
-    let is_spec = file
-        .file_stem()
-        .is_some_and(|name| name.to_string_lossy().contains("-spec"));
-    if !is_spec {
-        return Ok(source);
+/// Returns whether a file is a spec. Despite its name, it may be a module with data for one, or a suite of jsunity.
+///
+/// This looks at the tokens only, so that a spec with a syntax error is found and fails.
+pub fn is_spec(file: &Path, source: &str) -> bool {
+    if !has_spec_name(file) {
+        return false;
     }
 
-    let scopes = Scopes::of(&source.program.body);
-    let used: Vec<&str> = MOCHA_GLOBALS
-        .into_iter()
-        .filter(|name| scopes.globals.contains_key(*name) && scopes.assigned_globals().all(|own| own != *name))
-        .collect();
-    if used.is_empty() {
-        return Ok(source);
-    }
+    let tokens = tokens(source);
+    let calls_mocha = (0..tokens.len()).any(|at| {
+        let is_own_name = matches!(tokens[..at], [.., "." | "function"]);
+        let is_call = matches!(tokens[at + 1..], ["(", ..] | [".", "skip" | "only", ..]);
+        GLOBALS.contains(&tokens[at]) && is_call && !is_own_name
+    });
+    calls_mocha
+        || !tokens
+            .iter()
+            .any(|token| ["exports", "jsunity"].contains(&token.trim_matches(['"', '\''])))
+}
 
-    // These names become aliases, which are valid in the whole file, so they can be declared at its end.
-    let names = used.join(", ");
-    let ending = format!("\n;const {{ {names} }} = require('mocha'); require('mocha').run();");
+/// Adds the call that runs the tests of a spec.
+pub(crate) fn complete(source: JsSource) -> Result<JsSource, TranslateError> {
+    let ending = "\n;require('mocha').run();".to_owned();
     let end = Span::at(source.text.len());
     if source.program.body.iter().any(has_return) {
         // Wrap the file in a function, so that tests declared before a top-level `return` still run.

@@ -98,14 +98,17 @@ pub(crate) struct Unit {
     pub(crate) exports: Exports,
     pub(crate) suite: Option<FlattenedSuite>,
     pub(crate) form: Form,
+    is_spec: bool,
 }
 
 impl Unit {
     /// Applies the rewrites that a script of this `form` needs. Flattening a suite has to come last: it changes only
     /// the tree, which an edit of the text would parse anew.
     pub(crate) fn new(source: JsSource, form: Form, file: &FilePath, cycle: Cycle) -> Result<Self, TranslateError> {
+        let is_spec = matches!(form, Form::Main | Form::Module) && specs::is_spec(file, &source.text);
         let source = match &form {
-            Form::Main | Form::Module => specs::complete(source, file)?,
+            _ if is_spec => specs::complete(source)?,
+            Form::Main | Form::Module => source,
             Form::LocalEval(variables) => entry::with_value(source, variables)?,
             _ => entry::with_value(source, &[])?,
         };
@@ -119,6 +122,7 @@ impl Unit {
             exports,
             suite: None,
             form,
+            is_spec,
         };
         let is_global = unit.is_global() && unit.form != Form::Entry;
         unit.source = eval::pass_variables(unit.source, is_global)?;
@@ -131,13 +135,15 @@ impl Unit {
     }
 
     pub(crate) fn scopes(&self) -> Scopes<'_> {
-        Scopes::of(&self.source.program.body).with_exports(&self.exports)
+        let mut scopes = Scopes::of(&self.source.program.body).with_exports(&self.exports);
+        scopes.is_spec = self.is_spec;
+        scopes
     }
 
     /// Returns whether the top-level names are global. arangosh runs a test file inside of a function.
     fn is_global(&self) -> bool {
         match self.form {
-            Form::Main if self.returns_at_top_level() => false,
+            Form::Main if self.is_spec || self.returns_at_top_level() => false,
             Form::Main | Form::Entry => !self.exports.is_module() && self.suite.is_none(),
             Form::Script | Form::GlobalEval => true,
             Form::Module | Form::LocalEval(_) => false,

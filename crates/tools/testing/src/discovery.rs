@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use agencysh_natives::js::loader::{PortHeader, forwarded_port};
 #[cfg(feature = "javascript")]
-use agencysh_port::tokens as javascript_tokens;
+use agencysh_port::{is_spec, tokens as javascript_tokens};
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::test_file::{FRAMEWORK_MODULES, TEST_PREFIX, has_test_name, may_define_tests, runs_suite};
@@ -311,7 +311,7 @@ fn has_suite_as_source(path: &Path) -> bool {
 
     // A test module is included so that it is visibly refused instead of being overlooked.
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with(TEST_MODULE_PREFIX) || is_javascript_suite(&source) || is_mocha_spec(path, &source)
+    name.starts_with(TEST_MODULE_PREFIX) || is_javascript_suite(&source) || is_spec(path, &source)
 }
 
 fn has_extension(path: &Path, extension: &str) -> bool {
@@ -332,6 +332,11 @@ fn text_of(path: &Path) -> Option<String> {
 #[cfg(not(feature = "javascript"))]
 fn javascript_tokens(_source: &str) -> Vec<&str> {
     Vec::new()
+}
+
+#[cfg(not(feature = "javascript"))]
+fn is_spec(_file: &Path, _source: &str) -> bool {
+    false
 }
 
 /// Returns the module that the tokens `require ( "NAME" )` name.
@@ -393,13 +398,6 @@ fn names_from_jsunity<'a>(tokens: &[&'a str]) -> BTreeSet<&'a str> {
         }
     }
     names
-}
-
-/// A spec has `-spec` in its name, and takes `describe` from its runner.
-fn is_mocha_spec(path: &Path, source: &str) -> bool {
-    path.file_stem()
-        .is_some_and(|name| name.to_string_lossy().contains("-spec"))
-        && source.lines().any(|line| line.trim_start().starts_with("describe("))
 }
 
 /// Indexes a Rhai script if it names the module of jsunity or mocha.

@@ -14,11 +14,11 @@ use rhai::{Dynamic, EvalAltResult};
 use crate::builtins::replacement::ObjectOwner;
 use crate::builtins::{self, builtin};
 use crate::functions::function::get_property;
-use crate::loader;
 use crate::loader::arangosh_module::ArangoshModule;
 use crate::loader::lookup::ShellModule;
 use crate::loader::modules::{self, FileObjects};
 use crate::loader::translation::Form;
+use crate::loader::{self, specs};
 use crate::objects::members;
 use crate::objects::object::{JsObject, ObjectKind};
 use crate::values::coercion::to_string;
@@ -34,22 +34,16 @@ pub const OWN_NAMES: [&str; 3] = ["GLOBAL", "global", "globalThis"];
 /// The variables to which a test framework assigns its instance manager. Until then, they have ours.
 pub const MANAGER_NAMES: [&str; 2] = ["instanceManager", "theInstanceManager"];
 
-/// Globals of JavaScript, arangosh and mocha that look like a script's own variables.
+/// Globals of JavaScript and arangosh that look like a script's own variables.
 const LOWER_CASE_NAMES: &[&str] = &[
-    "after",
-    "afterEach",
     "aqlQuery",
-    "before",
-    "beforeEach",
     "clear",
     "clearInterval",
     "clearTimeout",
-    "describe",
     "escape",
     "exit",
     "fm",
     "help",
-    "it",
     "more",
     "quit",
     "setInterval",
@@ -108,6 +102,7 @@ pub fn may_be_predefined(name: &str) -> bool {
             .iter()
             .any(|start| name.starts_with(start))
         || LOWER_CASE_NAMES.contains(&name)
+        || specs::GLOBALS.contains(&name)
 }
 
 /// Returns the global variables that the scripts of a run have created.
@@ -234,6 +229,11 @@ pub mod natives {
 
         if !value.is_unit() || globals.own_property(&name).is_some() {
             Ok(value)
+        } else if specs::GLOBALS.contains(&name.as_str()) {
+            Err(error::unsupported(
+                ctx,
+                &format!("{name} is not defined: {}", specs::ADVICE),
+            ))
         } else if may_be_predefined(&name) {
             Err(error::unsupported(ctx, &format!("the name {name} has no translation")))
         } else {

@@ -10,6 +10,7 @@
 //! * [`translation`]: a translated script, with its mapping back to the JavaScript
 //! * `port_header`: whether a ported file or its source has changed
 //! * `forwarding`: a file that only leads to its port
+//! * [`specs`]: the files that have the globals of mocha
 //! * `replacements`: members of modules that a script has replaced
 
 pub(crate) mod arangosh_module;
@@ -22,6 +23,7 @@ pub mod modules;
 mod port_header;
 pub(crate) mod replacements;
 mod require;
+pub mod specs;
 pub mod translation;
 
 use std::path::Path;

@@ -267,6 +267,18 @@ pub mod natives {
         Ok(port.map_or(Dynamic::UNIT, |port| port.display().to_string().into()))
     }
 
+    /// Returns whether a file has the name of a spec for mocha: the word `spec` follows a hyphen or a dot.
+    ///
+    /// `js::has_spec_name(path: string) -> boolean`
+    ///
+    /// ```rhai
+    /// assert(js::has_spec_name("shards-spec-cluster.js") && js::has_spec_name("shards.spec.js"));
+    /// assert(!js::has_spec_name("shards-special.js"));
+    /// ```
+    fn has_spec_name(ctx: &Call, path: Dynamic) -> Result<bool> {
+        Ok(loader::specs::has_spec_name(Path::new(to_string(ctx, &path)?.as_str())))
+    }
+
     /// Returns whether a script has replaced a member of one of arangosh's modules, and has not restored it.
     ///
     /// `js::is_replaced(path: string, name: string) -> boolean`

@@ -8,6 +8,7 @@
 
 use agencysh_js::builtin;
 use agencysh_js::loader::globals::may_be_predefined;
+use agencysh_js::loader::specs;
 use agencysh_js::loader::translation::Form;
 
 use super::Emitter;
@@ -312,11 +313,12 @@ impl<'a> Emitter<'a> {
 
     fn report_undeclared(&mut self, span: Span, name: &str) {
         self.out.undeclared_names.push(name.to_owned());
-        self.report(
-            span,
-            &format!("the name {name}"),
-            "nothing declares it; declare or require it",
-        );
+        let advice = if specs::GLOBALS.contains(&name) {
+            specs::ADVICE
+        } else {
+            "nothing declares it; declare or require it"
+        };
+        self.report(span, &format!("the name {name}"), advice);
     }
 
     /// Translates a member access, index or call, which an earlier `?.` in the chain may skip.

@@ -201,6 +201,8 @@ pub(crate) struct Scopes<'a> {
     pub(crate) has_startup_directory: bool,
     /// Whether the modules were looked up by `port`, and not by the run that uses them.
     pub(crate) is_ported: bool,
+    /// Whether the file has the global functions of mocha.
+    pub(crate) is_spec: bool,
     pub(crate) has_generators: bool,
     /// The blocks in braces, other than the bodies of functions.
     pub(crate) blocks: HashSet<Span>,
