@@ -298,6 +298,12 @@ impl<'a> KnownNames<'a> {
         Some(variables.map(str::to_owned).collect())
     }
 
+    /// Returns whether an imported module assigns to `exports`, which only `js::require` sees.
+    pub(crate) fn has_module_object(&self, module: &str) -> bool {
+        let mut imported = self.modules.iter().filter(|(alias, _)| alias == module);
+        imported.any(|(_, source)| source.index.has_tokens(&["js", "::", "current_module"]))
+    }
+
     /// Returns whether an imported module has a map key or function of this name, which may be called as a method.
     pub(crate) fn is_in_module(&self, method: &str) -> bool {
         let mut names = self.modules.iter().flat_map(|(_, source)| &source.index.names);

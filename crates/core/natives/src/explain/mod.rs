@@ -117,6 +117,10 @@ impl Explainer<'_> {
             }
         }
 
+        if error.message.ends_with("cannot be called without new") && self.interpreter.sources.is_users_rhai(source) {
+            return Some("js::construct(class, …) creates an object of a class".into());
+        }
+
         if let Some(exact) = js::exact_form(engine_message)
             && js::type_error_message(engine_message).is_none()
             && self.is_ported(source)

@@ -165,7 +165,9 @@ pub fn exact_form(message: &str) -> Option<String> {
         EngineErrorKind::WrongType { expected: "bool", .. } | EngineErrorKind::UnknownFunction { name: "!", .. } => {
             TRUTHY.to_owned()
         }
-        EngineErrorKind::WrongType { expected: "Fn", .. } => INVOKE.to_owned(),
+        EngineErrorKind::WrongType { expected: "Fn", .. } => {
+            format!("{INVOKE}\njs::apply_method(object, \"call\", [arguments]) calls a method that is named call")
+        }
         // Rhai has found no overload for `pointer.call(…)`.
         EngineErrorKind::UnknownFunction { name, .. } if is_gateway_name(name) => INVOKE.to_owned(),
         EngineErrorKind::UnboundThis => {

@@ -78,6 +78,7 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
     variable_hint(call, names)
         .or_else(|| handle_hint(call, names))
         .or_else(|| scripted_hint(call, names))
+        .or_else(|| export_hint(call, names))
         .or_else(|| object_hint(call))
         .or_else(|| unit_hint(call, names))
         .or_else(|| javascript_hint(call, names))
@@ -126,11 +127,34 @@ fn method_as_function_hint(call: &FailedCall<'_>, module: &str, name: &str, name
     Some(handles::method_hint(handle, name, names.source.range_at(call.offset)))
 }
 
+/// Returns the hint for a call of something that a module exports other than as a function, such as a ported class.
+fn export_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
+    let name = call.name;
+    let (module, item) = name.rsplit_once("::")?;
+    let is_imported = names.source.index.import_path(module).is_some();
+    if is_imported && names.variables_of(module)?.iter().any(|variable| variable == item) {
+        return Some(Hint::new(format!(
+            "it is a variable: write {name}.call(…) for a closure, or js::construct({name}, …) for a ported class"
+        )));
+    }
+    javascript::exports_hint(module, item, names)
+}
+
 /// Returns the hint for a call on a `js` object. `null` has the same Rhai type as those objects.
 fn object_hint(call: &FailedCall<'_>) -> Option<Hint> {
     let is_on_object = call.is_method && call.types.first() == Some(&"Object");
     if !is_on_object {
         return None;
+    }
+    // A function of a module gets this suffix if its name is reserved, but a method does not.
+    if let Some(word) = call
+        .name
+        .strip_suffix('_')
+        .filter(|word| !rhai::is_valid_function_name(word))
+    {
+        return Some(Hint::new(format!(
+            "write js::apply_method(object, \"{word}\", [arguments])"
+        )));
     }
     Some(Hint::new(format!(
         "the value is null, or it has no method '{}'",

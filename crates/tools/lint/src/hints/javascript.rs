@@ -6,6 +6,7 @@ use agencysh_syntax::index::ScriptIndex;
 
 use super::values::MAP_LOOP;
 use crate::diagnostic::Hint;
+use crate::names::KnownNames;
 
 pub(super) const PORT_ADVICE: &str = "`agencysh port FILE.js` translates JavaScript";
 
@@ -61,8 +62,9 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
         "throw \"message\"; or throw errors::of_kind(\"my.kind\", \"message\");",
     ),
     (
-        &["^class", "=/(/,/return ^new _ ("],
-        "there are no classes: a function returns a map, whose closures use `this`",
+        &["^class", "^new _ (/::/.", "./:: ^new ("],
+        "there are no classes: a function returns a map, whose closures use `this`\n\
+         js::construct(class, …) creates an object of a class that was ported from JavaScript",
     ),
     (&["^delete _ ./["], "map.remove(\"key\") removes a key"),
     (
@@ -86,6 +88,10 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
         "write regex::find(text, pattern), or regex::is_match(text, pattern)",
     ),
     (&["^Date"], "write time::now(), time::iso8601()"),
+    (
+        &["^instanceManager", "^global . instanceManager"],
+        "this declares arangosh's object: let instanceManager = js::globals().instanceManager;",
+    ),
     (
         &["^db ."],
         "this declares arangosh's object: let db = js::require(\"arangosh/db\");",
@@ -157,6 +163,17 @@ pub(super) fn construct_hint(index: &ScriptIndex, offset: usize) -> Option<Hint>
         .iter()
         .find(|(patterns, _)| patterns.iter().any(|pattern| matches(index, error, pattern)))?;
     Some(Hint::new(format!("{rhai}\n{PORT_ADVICE}")))
+}
+
+/// Returns the hint for a missing `module::item`, if that module has been ported with its object `exports`.
+pub(super) fn exports_hint(module: &str, item: &str, names: &KnownNames<'_>) -> Option<Hint> {
+    let path = names.source.index.import_path(module).unwrap_or(module);
+    names.has_module_object(module).then(|| {
+        Hint::new(format!(
+            "an import does not see what this module assigns to `exports`: write js::require({path:?}).{item}\n\
+             js::construct(class, …) creates an object of a class"
+        ))
+    })
 }
 
 /// Returns whether a pattern of [`CONSTRUCTS`] matches around the token with the index `error`.

@@ -33,6 +33,10 @@ fn module_variable_hint(module: &str, item: &str, diagnostic: &Diagnostic, names
         ));
     }
 
+    if let Some(hint) = javascript::exports_hint(module, item, names) {
+        return hint;
+    }
+
     match nearest(item, &names.variables_of(module).unwrap_or_default()) {
         Some(near) => Hint::did_you_mean(diagnostic.range.clone(), &format!("{module}::{near}")),
         None => Hint::new(format!(
