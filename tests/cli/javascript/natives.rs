@@ -110,3 +110,13 @@ fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
         assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
     }
 }
+
+#[test]
+fn an_object_that_inherits_from_an_error_is_printed_as_one() {
+    let code = "function Late(message) { this.message = message; }
+        Late.prototype = new Error();
+        print(new Late('a'), `${new Late('b')}`, [new Late('c')].join(),
+            Object.create(new TypeError('d')).toString());";
+    let output = crate::support::agencysh(&["--server.endpoint=none", "--javascript.execute-string", code]);
+    assert_eq!(output.stdout, "Error: a Error: b Error: c TypeError: d\n");
+}

@@ -248,6 +248,13 @@ pub(crate) fn name_of(error: &JsObject) -> Option<ImmutableString> {
     Some(text_property(error, "name").unwrap_or_else(|| "Error".into()))
 }
 
+/// Returns whether an object has an error among its prototypes, as after `Late.prototype = new Error()`.
+pub(crate) fn inherits_from_error(object: &JsObject) -> bool {
+    object
+        .prototype_chain()
+        .any(|prototype| prototype.class_name() == "Error")
+}
+
 /// `Error.prototype.toString.call(error)`, for any object.
 pub(crate) fn summary(error: &JsObject) -> ImmutableString {
     let name = text_property(error, "name").unwrap_or_else(|| "Error".into());

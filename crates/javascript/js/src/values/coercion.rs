@@ -235,7 +235,7 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
 
 /// Converts an object to a string, provided that it is not an array and has no `toString` of its own.
 pub(crate) fn non_array_to_string(object: &JsObject) -> ImmutableString {
-    if object.class_name() == "Error" {
+    if object.class_name() == "Error" || error::inherits_from_error(object) {
         return error::summary(object);
     }
     object.with(|content| match &content.kind {

@@ -17,6 +17,7 @@ use rhai::{Array, Dynamic, INT, ImmutableString, Map};
 
 use crate::builtins::{buffer, date};
 use crate::collections::collection::iterable_elements;
+use crate::error::inherits_from_error;
 use crate::objects::object::{
     Accessor, Inner, JsObject, ObjectContent, ObjectKind, Properties, define, new_array, new_object,
 };
@@ -154,7 +155,7 @@ impl SharedData for Inner {
         if let Some(elements) = iterable_elements(&object) {
             return HandleContent::Elements(elements.into_iter().map(printable).collect());
         }
-        if !object.with(|content| matches!(content.kind, ObjectKind::Plain)) {
+        if !object.with(|content| matches!(content.kind, ObjectKind::Plain)) || inherits_from_error(&object) {
             return HandleContent::Text(non_array_to_string(&object));
         }
 
