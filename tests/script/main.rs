@@ -17,6 +17,7 @@ mod db_requests;
 mod deadlines;
 mod dump;
 mod examples;
+mod gateway;
 mod http;
 mod js_collections;
 mod js_values;

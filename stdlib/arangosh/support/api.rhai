@@ -49,7 +49,7 @@ fn exchange(target, method, path, body, parts) {
     }
 
     let ignored_errors = parts.remove("unless") ?? [];
-    parts += #{ database: target?._dbName, transaction: running_transaction_id(target?._transaction) };
+    parts += #{ api: true, database: target?._dbName, transaction: running_transaction_id(target?._transaction) };
     let response = requests::exchange(method, path, body, take(parts));
     if !response.error && "parsed_body" in response {
         js::value(response.parsed_body)

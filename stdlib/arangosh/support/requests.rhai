@@ -121,7 +121,7 @@ fn error_of(result) {
 ///
 /// Errors: an ArangoError with the server's `errorNum`; those of `raw`.
 fn send(method, path) { send(method, path, ()) }
-fn send(method, path, body) { successful_body(raw(method, path, body, ())) }
+fn send(method, path, body) { successful_body(result_of(exchange(method, path, body, #{ api: true }))) }
 
 /// Returns the prefix of paths in a database.
 ///

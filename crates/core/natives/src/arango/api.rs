@@ -100,6 +100,14 @@ fn camel_case(name: &str) -> String {
     joined
 }
 
+/// Fails for a redirect or a web page in place of a response of ArangoDB's API.
+fn reject_diversion(response: &ServerResponse) -> Result<()> {
+    let Some(message) = response.diversion() else {
+        return Ok(());
+    };
+    Err(NativeError::arango("arango.bad_response", ErrorCode::Internal, message).with_code(response.status.into()))
+}
+
 #[natives("arango")]
 pub mod natives {
     /// Sends a request to the current server, and returns the body of a successful response.
@@ -128,10 +136,7 @@ pub mod natives {
     /// ```
     fn request(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Dynamic> {
         let response = exchange(run, method, path, &body, &options)?;
-        if let Some(message) = response.diversion() {
-            let error = NativeError::arango("arango.bad_response", ErrorCode::Internal, message);
-            return Err(error.with_code(response.status.into()));
-        }
+        reject_diversion(&response)?;
         if !response.is_error() {
             return convert_response(run, response, body_of);
         }
@@ -150,6 +155,8 @@ pub mod natives {
     ///
     /// The result is that of `arango::get_raw`, but `parsed_body` is still to be converted by `js::value`. A map would
     /// have lost the order of its members.
+    /// A redirect or a web page is an error only if `/_api/version` has one too, as behind a gateway's sign-in page.
+    /// Option `api: boolean = false`: the path belongs to ArangoDB's API, so that either is always an error.
     /// Options of `request` except `unless`.
     /// Errors: those of `arango::request`, apart from `arango.error`.
     ///
@@ -158,6 +165,12 @@ pub mod natives {
     /// ```
     fn request_raw(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
         let response = exchange(run, method, path, &body, &options)?;
+        // A server has redirects and pages of its own. Only a gateway diverts the request for the version, too.
+        if options.is_set("api")? {
+            reject_diversion(&response)?;
+        } else if response.diversion().is_some() {
+            reject_diversion(&exchange(run, "GET", "/_api/version", &Dynamic::UNIT, &options)?)?;
+        }
         Ok(to_map(response, |parsed| Dynamic::from(OrderedJson(parsed.into()))))
     }
 
