@@ -254,7 +254,7 @@ fn toString() {
 /// Sends a request for `GET` and the like, and returns the body. A lost response becomes a result with `error`.
 private fn send_for_body(method, path, body, headers) {
     try {
-        return requests::body_of(requests::raw(method, path, body, headers));
+        return requests::body(method, path, body, headers);
     } catch (error) {
         return js::assign(lost_response(error), #{ code: errors::HTTP_SERVER_ERROR, errorNum: error.error_num });
     }

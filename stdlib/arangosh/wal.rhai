@@ -27,10 +27,10 @@ fn flush(waitForSync, waitForCollector) {
 fn properties() { properties(()) }
 fn properties(changes) {
     let method = if changes == () { "GET" } else { "PUT" };
-    requests::body_of(requests::raw(method, "/_admin/wal/properties", changes, ()))
+    requests::body(method, "/_admin/wal/properties", changes, ())
 }
 
 /// Returns the number of running transactions as `runningTransactions`, or the server's refusal.
 ///
 /// `wal::transactions() -> Object`
-fn transactions() { requests::body_of(requests::raw("GET", "/_admin/wal/transactions", (), ())) }
+fn transactions() { requests::body("GET", "/_admin/wal/transactions", (), ()) }

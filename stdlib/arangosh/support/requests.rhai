@@ -30,10 +30,22 @@ const KNOWN_MEDIA_TYPES = [
 /// A body that is neither a string nor a buffer is sent as JSON, unless `content-type` says VelocyPack. The response is
 /// VelocyPack unless JSON is forced. A status of 400 or more is also the `errorNum`.
 /// Errors: `arango.unreachable`, `arango.timeout` and other transport errors.
-fn raw(method, path, body, headers) {
-    // arangosh sends any value as its text, even null.
-    let headers = values::headers(js::map_values(values::given_or(headers, #{}), |value| js::text(value)));
-    result_of(exchange(method, path, body, #{ headers: headers }))
+fn raw(method, path, body, headers) { result_of(exchange(method, path, body, with_headers(headers))) }
+
+/// Returns `body_of(raw(…))`, but builds the rest of the response only if the body cannot be parsed.
+///
+/// `requests::body(method: string, path: string, body: any, headers: any) -> any`
+fn body(method, path, body, headers) {
+    let response = exchange(method, path, take(body), with_headers(headers));
+    if "parsed_body" in response { js::value(response.parsed_body) } else { body_of(result_of(take(response))) }
+}
+
+/// Returns the options of `exchange` for optional headers. arangosh sends any value as its text, even null.
+private fn with_headers(headers) {
+    if js::is_nil(headers) {
+        return #{};
+    }
+    #{ headers: values::headers(js::map_values(headers, |value| js::text(value))) }
 }
 
 /// Encodes a body as `raw` does, and calls `arango::request_raw` with the options in `parts`.
