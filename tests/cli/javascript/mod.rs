@@ -5,6 +5,7 @@ mod half_ported;
 mod limits;
 mod loading;
 mod natives;
+mod own_manager;
 mod port;
 mod port_cases;
 mod suites;
