@@ -20,6 +20,30 @@ fn port_a_suite_works_as_shown() {
     run_page(page, &Folder::new(), &[]);
 }
 
+/// The page is written for a checkout of ArangoDB, for which a small framework with the same layout stands in.
+#[test]
+#[ignore = "run by .ci/run: replays a page"]
+fn port_agency_js_works_as_shown() {
+    let folder = Folder::new();
+    folder.file("framework.js", include_str!("framework/framework.js"));
+    folder.file(
+        "js/client/modules/@arangodb/testutils/agency.js",
+        include_str!("framework/agency.js"),
+    );
+    folder.file("tests/js/client/agency/values.js", include_str!("framework/values.js"));
+    folder.file(
+        "scripts/unittest",
+        "#!/bin/sh\nexec build/bin/arangosh --embedded=1 --javascript.startup-directory js run framework.js -- \"$@\"",
+    );
+
+    let page = include_str!("../../../docs/tutorials/port_agency_js.md");
+    run_page(
+        &format!("```sh\nchmod +x scripts/unittest\n```\n\n{page}"),
+        &folder,
+        &[],
+    );
+}
+
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn find_an_outage_works_as_shown() {

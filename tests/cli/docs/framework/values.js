@@ -1,0 +1,6 @@
+jsunity.run(() => ({
+  testRoot() {
+    assertEqual("team", instanceManager.agencyMgr.getStructure().root);
+  },
+}));
+return jsunity.done();
