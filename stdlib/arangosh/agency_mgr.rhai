@@ -310,6 +310,7 @@ fn waitFor(check, tries, onError) {
         throw result;
     }
     js::invoke(onError, result);
+    ()
 }
 
 /// Returns a collection's log ids, keyed by shard.

@@ -254,7 +254,7 @@ fn test_wait_for_takes_only_errors_as_not_yet() {
     assert(agencyMgr::waitFor(|manager| manager.serverHealthy(manager.getDbServers()[0])));
 
     same(error_of(|| agencyMgr::waitFor(|| js::error("never"), 2)).message, "never");
-    agencyMgr::waitFor(|| js::error("taken"), 1, |error| results.push(error.message));
+    same(agencyMgr::waitFor(|| js::error("taken"), 1, |error| results.push(error.message)), ());
     same(results, ["taken"]);
     assert("not false" in error_of(|| agencyMgr::waitFor(|| false)).message);
 }
