@@ -23,7 +23,16 @@ fn agency() { cluster::agency(cluster::current()) }
 /// Returns `global.instanceManager`: that of the test framework, or else ours.
 ///
 /// `servers::manager() -> Object`
-fn manager() { js::globals().instanceManager }
+fn manager() {
+    // In a child shell of the framework, its own helper creates the manager.
+    if !js::globals().hasOwnProperty("instanceManager") {
+        let helper = js::require("@arangodb/test-helper");
+        if "getInstanceInfo" in js::keys(helper) {
+            return helper.getInstanceInfo();
+        }
+    }
+    js::globals().instanceManager
+}
 
 /// Lists the servers with a role, or all: agents, DB-servers, coordinators.
 ///

@@ -25,6 +25,10 @@ fn port_a_suite_works_as_shown() {
 #[ignore = "run by .ci/run: replays a page"]
 fn port_agency_js_works_as_shown() {
     let folder = Folder::new();
+    folder.file(
+        "js/client/modules/@arangodb/test-helper.js",
+        include_str!("framework/test-helper.js"),
+    );
     folder.file("framework.js", include_str!("framework/framework.js"));
     folder.file(
         "js/client/modules/@arangodb/testutils/agency.js",
@@ -37,11 +41,7 @@ fn port_agency_js_works_as_shown() {
     );
 
     let page = include_str!("../../../docs/tutorials/port_agency_js.md");
-    run_page(
-        &format!("```sh\nchmod +x scripts/unittest\n```\n\n{page}"),
-        &folder,
-        &[],
-    );
+    run_page(page, &folder, &[]);
 }
 
 #[test]

@@ -196,3 +196,24 @@ fn invalid_instance_info_is_logged() {
     let output = output_of(program().env("INSTANCEINFO", "{").args(arguments));
     assert_contains(&output.stderr, "INSTANCEINFO is ignored");
 }
+
+#[test]
+fn a_child_shell_lets_the_helper_of_the_harness_create_its_manager() {
+    let folder = Folder::new();
+    folder.file(
+        "a.js",
+        "jsunity.run(() => ({ testId() { assertEqual('team', require('@arangodb/test-helper').uniqid()); } }));
+        return jsunity.done();",
+    );
+    folder.file(
+        "modules/@arangodb/test-helper.js",
+        "const own = { agencyMgr: { uniqId: () => 'team' } };
+        exports.getInstanceInfo = () => global.hasOwnProperty('instanceManager') ? global.instanceManager : own;",
+    );
+    result_of(
+        &folder,
+        json!({}),
+        &["--module-path=modules", "--javascript.unit-tests=a.js"],
+        0,
+    );
+}

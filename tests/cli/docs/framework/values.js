@@ -1,6 +1,6 @@
 jsunity.run(() => ({
   testRoot() {
-    assertEqual("team", instanceManager.agencyMgr.getStructure().root);
+    assertEqual("team", require("@arangodb/test-helper").getInstanceInfo().agencyMgr.getStructure().root);
   },
 }));
 return jsunity.done();

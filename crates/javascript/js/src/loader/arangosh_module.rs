@@ -16,6 +16,7 @@ use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::builtins::gaps::may_have_member;
+use crate::builtins::replacement::ObjectOwner;
 use crate::functions::function::{Function, call};
 use crate::loader::lookup::{installation_advice, installed_names};
 use crate::loader::modules::plain_property;
@@ -239,9 +240,17 @@ pub(crate) fn assigned_value(ctx: &Call, object: &JsObject, value: Dynamic) -> R
     }
 }
 
+fn has_undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> Result<bool> {
+    let is_global = object.with(|content| matches!(content.owner, Some(ObjectOwner::Global)));
+    if is_global && globals::is_only_fallback(ctx, name)? {
+        return Ok(false);
+    }
+    Ok(!undeclared_property(ctx, object, name)?.is_unit())
+}
+
 /// `name in object`
 pub(crate) fn has_property(ctx: &Call, object: &JsObject, name: &str) -> Result<bool> {
-    Ok(object.property(name).is_some() || !undeclared_property(ctx, object, name)?.is_unit())
+    Ok(object.property(name).is_some() || has_undeclared_property(ctx, object, name)?)
 }
 
 /// `object.hasOwnProperty(name)`
@@ -249,5 +258,5 @@ pub(crate) fn has_own_property(ctx: &Call, object: &JsObject, name: &str) -> Res
     if has_own(object, name) {
         return Ok(true);
     }
-    Ok(object.property(name).is_none() && !undeclared_property(ctx, object, name)?.is_unit())
+    Ok(object.property(name).is_none() && has_undeclared_property(ctx, object, name)?)
 }

@@ -66,6 +66,18 @@ pub fn withhold_manager(run: &NativeContext) {
     run.extension::<ManagerElsewhere>().0.store(true, Ordering::Relaxed);
 }
 
+/// Returns whether a predefined name has a value, but must not seem to exist.
+///
+/// A framework's child shell gets no manager, only the variable `INSTANCEINFO`. Its helpers create their own manager
+/// from that, unless `global.hasOwnProperty("instanceManager")`.
+pub(crate) fn is_only_fallback(ctx: &Call, name: &str) -> Result<bool> {
+    const VARIABLE: &str = "INSTANCEINFO";
+    if !MANAGER_NAMES.contains(&name) || !run_of(ctx)?.can_read_variable(VARIABLE) {
+        return Ok(false);
+    }
+    Ok(std::env::var_os(VARIABLE).is_some_and(|servers| !servers.is_empty()))
+}
+
 /// Returns our instance manager, for a run that has assigned none.
 fn default_manager(ctx: &Call) -> Result {
     if run_of(ctx)?.extension::<ManagerElsewhere>().0.load(Ordering::Relaxed) {
