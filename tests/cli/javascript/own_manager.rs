@@ -36,7 +36,7 @@ fn port(folder: &Folder, files: &[&str]) {
 fn forward(folder: &Folder, name: &str) {
     folder.file(
         &format!("{name}.js"),
-        &format!("module.exports = require('./{name}.rhai');"),
+        format!("module.exports = require('./{name}.rhai');"),
     );
 }
 
@@ -189,5 +189,19 @@ fn wrong_uses_of_a_ported_class_lead_to_the_right_one() {
     ] {
         let code = format!("import \"./a\" as a; import \"./b\" as b; {attempt}");
         assert_contains(&agencysh_in(&folder, &["eval", &code]).stderr, advice);
+    }
+}
+
+#[test]
+fn port_does_not_replace_a_script_by_a_file_that_leads_to_it() {
+    for (options, path) in [(&["--output=out"][..], "./out/a.rhai"), (&[], "./a")] {
+        let folder = Folder::new();
+        folder.file("a.js", "exports.a = 1;");
+        port(&folder, &[options, &["a.js"]].concat());
+        folder.file("a.js", format!("module.exports = require('{path}');"));
+        assert_contains(
+            &agencysh_in(&folder, &[&["port", "a.js"], options].concat()).stdout,
+            "would overwrite",
+        );
     }
 }

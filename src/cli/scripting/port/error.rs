@@ -22,10 +22,11 @@ pub(super) enum PortError {
     #[error("'{}' exists, and was not ported from this file; --force overwrites it", .0.display())]
     Exists(PathBuf),
     #[error(
-        "it uses '{0}', which its translation would overwrite; rename one of them, or reduce this file to \
-         module.exports = require(\"./{0}\");"
+        "it uses '{}', which its translation would overwrite; rename one of them, or put them side by side and \
+         reduce this file to module.exports = require(\"./NAME.rhai\");",
+        .0.display()
     )]
-    UsesOwnScript(String),
+    UsesOwnScript(PathBuf),
     #[error(
         "it has changed, and '{}' has been edited; make the same change there and write `source {source_hash}` \
          into the comment at its top, or discard the edits with --force",

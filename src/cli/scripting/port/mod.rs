@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::js::loader::lookup::{CheckedFiles, script_path};
+use agencysh_natives::js::loader::lookup::CheckedFiles;
 use agencysh_natives::js::loader::{PortHeader, forwarded_port};
 use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
@@ -205,14 +205,15 @@ impl SourceFile {
         if forwarded_port(path, &text).is_some() {
             return Ok(None);
         }
-        if let Some(name) = named_port(path, &text) {
-            return Err(PortError::UsesOwnScript(name));
+        let script = layout.script_path(path, module_path)?;
+        if script.exists() && uses_script(&text, &script) {
+            return Err(PortError::UsesOwnScript(shortest_path(&script)));
         }
 
         Ok(Some(Self {
             path: path.to_owned(),
             hash: PortHeader::hash(&contents),
-            script: layout.script_path(path, module_path)?,
+            script,
         }))
     }
 
@@ -332,17 +333,17 @@ impl SourceFile {
     }
 }
 
-/// Returns the name of the script beside a source, if a string in the source names it, as in a call of `runRhai`.
-fn named_port(source: &Path, text: &str) -> Option<String> {
-    let script = script_path(source);
-    let name = script.file_name()?.to_str()?;
-    if !text.contains(name) || !script.exists() {
-        return None;
-    }
+/// Returns whether JavaScript names a script, as in a call of `runRhai`, or forwards to it without the extension.
+fn uses_script(source: &str, script: &Path) -> bool {
+    let name = script.file_name().unwrap_or_default();
+    let module = format!("./{}", script.file_stem().unwrap_or_default().display());
 
-    let mut tokens = agencysh_port::tokens(text).into_iter();
-    let is_named = tokens.any(|token| Path::new(token.trim_matches(['"', '\'', '`'])).ends_with(name));
-    is_named.then(|| name.to_owned())
+    let tokens = agencysh_port::tokens(source);
+    let words = Vec::from_iter(tokens.iter().map(|token| token.trim_matches(['"', '\'', '`'])));
+    words.iter().any(|word| Path::new(word).ends_with(name))
+        || words
+            .windows(5)
+            .any(|part| part == ["exports", "=", "require", "(", &module])
 }
 
 /// The result of porting one file.

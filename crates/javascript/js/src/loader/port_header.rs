@@ -107,6 +107,10 @@ impl PortHeader {
             return None;
         }
 
+        let forwards_to_script = |contents: &[u8]| {
+            let port = forwarded_port(&self.source, &String::from_utf8_lossy(contents));
+            port.is_some_and(|port| port.canonicalize().ok() == script.canonicalize().ok())
+        };
         let source = shortest_path(&self.source);
         let source = source.display();
         #[expect(
@@ -115,7 +119,7 @@ impl PortHeader {
         )]
         let problem = match read_script_bytes(&self.source) {
             Ok(contents) if Self::hash(&contents) == self.source_hash => return None,
-            Ok(contents) if forwarded_port(&self.source, &String::from_utf8_lossy(&contents)).is_some() => return None,
+            Ok(contents) if forwards_to_script(&contents) => return None,
             Ok(_) => format!("'{source}' has changed since it was ported to '{}'", script.display()),
             Err(error) => format!("'{}' may be outdated: {}", script.display(), with_causes(&error)),
         };
