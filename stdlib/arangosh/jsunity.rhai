@@ -269,7 +269,8 @@ private fn run_and_record(tests, hooks) {
 
 private fn is_selected(suite, test) {
     let patterns = results::current().filters;
-    js::is_empty(patterns) || js::some(patterns, |pattern| {
+    // mocha has selected its tests already, by their titles.
+    js::is_empty(patterns) || test.starts_with("test: ") || js::some(patterns, |pattern| {
         matches_glob(pattern, if "::" in pattern { `${suite}::${test}` } else { test })
     })
 }

@@ -131,7 +131,12 @@ fn afterEach(description, hook) { add_hook("afterEach", hook); }
 /// Runs the declared tests like `jsunity::run`, and returns the result of `jsunity::done`.
 ///
 /// `mocha::run() -> Object`
+///
+/// Errors: an Error within `describe`, where the remaining tests would be lost.
 fn run() {
+    if js::size(global::OPEN_GROUPS) > 1 {
+        throw js::error("a spec is loaded within describe; give a file with shared tests a name without 'spec'");
+    }
     results::begin_suite();
     let file = innermost_group();
 
@@ -149,7 +154,7 @@ fn run() {
 /// The selected tests that no round has taken yet.
 private fn pending_names() {
     let file = file_group();
-    let words = results::filters(results::current().title_filter);
+    let words = results::current().filters;
     let tests = global::TESTS;
     let is_selected = |name| js::is_empty(words) || js::some(words, |word| word in name.sub_string("test: ".len));
     js::filter(js::filter(names_in_order(file), |name| tests[name].is_taken != true), is_selected)

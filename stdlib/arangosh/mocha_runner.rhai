@@ -24,8 +24,7 @@ fn mocha_runner(files, details) { mocha_runner(files, details, ()) }
 fn mocha_runner(files, details, filter) {
     let paths = js::concat([], files);
 
-    let result = results::of_file(js::join(paths, ", "), (), || {
-        js::set_member(results::current(), "title_filter", filter);
+    let result = results::of_file(js::join(paths, ", "), filter, || {
         let scripts = js::map(paths, |path| results::rhai_file(path));
         let sources = js::filter(paths, |path, index| scripts[index] == ());
         if !js::is_empty(sources) {

@@ -19,7 +19,7 @@ const RESERVED_NAMES = [
 /// `results::current() -> Object`
 ///
 /// It has the `path`, if a harness runs the file; the list `filters`; the number of tests that have `passed`; and the
-/// `result` so far. `is_done` says whether that result has been reported. mocha's runner adds its `title_filter`.
+/// `result` so far. `is_done` says whether that result has been reported.
 fn current() {
     if global::CURRENT_FILE.get() == () {
         global::CURRENT_FILE.set(new_file((), ()));

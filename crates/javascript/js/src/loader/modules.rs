@@ -267,7 +267,7 @@ pub mod natives {
         Ok(port.map_or(Dynamic::UNIT, |port| port.display().to_string().into()))
     }
 
-    /// Returns whether a file has the name of a spec for mocha: the word `spec` follows a hyphen or a dot.
+    /// Returns whether a file has the name of a spec for mocha: `spec` or `specs` follows a hyphen or a dot.
     ///
     /// `js::has_spec_name(path: string) -> boolean`
     ///

@@ -20,5 +20,6 @@ pub const ADVICE: &str = "only a spec has the functions of mocha; name the file 
 /// Returns whether a file has the name of a spec, such as `shards-spec.js`, `shards-spec-cluster.js` or `a.spec.js`.
 pub fn has_spec_name(file: &Path) -> bool {
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
-    stem.split(['-', '.']).skip(1).any(|word| word == "spec")
+    let mut words = stem.split(['-', '.']).skip(1);
+    words.any(|word| matches!(word.split('_').next(), Some("spec" | "specs")))
 }
