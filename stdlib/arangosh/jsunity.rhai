@@ -134,7 +134,7 @@ fn runTest(path, details, filter) {
 
     let result = results::of_file(path, filter, || {
         let script = results::rhai_file(path);
-        if script != () { run_rhai_file(script) } else { run_javascript_file(path) }
+        if script != () && !is_test_module(path) { run_rhai_file(script) } else { run_javascript_file(path) }
     });
     if details == true { result } else { result?.status ?? false }
 }
@@ -143,7 +143,7 @@ fn runTest(path, details, filter) {
 ///
 /// `jsunity::runRhai(path: string) -> Object`
 ///
-/// `path` is relative to the running test file. A file that calls `run_tests` or `run` itself, as a ported one does,
+/// `path` is relative to the running test file. A ported file, or one that calls `run_tests` or `run` itself,
 /// runs in this shell, and so shares its `instanceManager`. Any other file runs as with `test::run_file`, and sees the
 /// servers as `cluster::current()`; of the filter's special characters, it accepts only `*` and `?`. `agencysh test`
 /// skips the calling file, because it runs Rhai files itself. arangosh lacks this function.
@@ -164,11 +164,13 @@ fn runRhai(path) {
     result
 }
 
+private fn is_test_module(path) { "test-module-" in path.split("/")[-1] }
+
 /// Runs a test file as the body of a function, since it ends with `return jsunity.done()`, and returns its value.
 ///
 /// The file sees the variables `getOptions` and `runSetup`. Both are false, which tells it to run its tests.
 private fn run_javascript_file(path) {
-    let body = if "test-module-" in path.split("/")[-1] {
+    let body = if is_test_module(path) {
         `return require(${js::stringify(fs::absolute(path))}).run({ getOptions, runSetup });`
     } else {
         fs::read(path, #{ lossy: true })
@@ -188,7 +190,10 @@ private fn run_rhai_file(path) {
         js::require("arangosh/mocha").reset();
     }
     // A ported suite needs the globals and modules of the harness, as its source did.
-    js::load(fs::absolute(path));
+    let result = js::load(fs::absolute(path));
+    if js::is_object(result) && "status" in result {
+        return result;
+    }
     let file = results::current();
     if file.is_done { file.result } else { done() }
 }

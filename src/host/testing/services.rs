@@ -71,7 +71,8 @@ impl TestServices for HostTestServices {
         };
 
         let mut builder = self.builder.clone();
-        builder.withholds_manager = globals::assigned(run).contains_key("instanceManager");
+        let assigned = globals::assigned(run);
+        builder.withholds_manager = globals::MANAGER_NAMES.iter().any(|name| assigned.contains_key(*name));
         let runner = TestRunner::new(builder, target, settings);
         let results = runner.run_while(&files, &selection, &OutputForwarder(run), || {
             run.control.run_wait_hook();

@@ -225,3 +225,18 @@ fn the_name_of_a_spec_does_not_change_a_helper_or_a_suite_of_jsunity() {
     assert_contains(&output, "a spec is loaded within describe");
     assert_contains(&framework(&folder, "testOwn", &["suite.spec.js"]), "1 run, 0 failed");
 }
+
+#[test]
+fn a_ported_suite_may_run_through_a_helper_and_return_its_own_result() {
+    let folder = Folder::new();
+    folder.file(
+        "helper.js",
+        "exports.go = (test) => { jsunity.run(() => ({ test })); return jsunity.done(); };",
+    );
+    folder.file(
+        "a.js",
+        "return { ...require('./helper').go(() => instanceManager.agencyMgr.owner()), total: 7 };",
+    );
+    port(&folder, &["a.js"]);
+    assert_contains(&framework(&folder, "undefined", &["a.rhai"]), "7 run, 0 failed");
+}

@@ -47,6 +47,11 @@ pub(crate) fn type_error_message(_: &str) -> Option<String> {
     None
 }
 
+/// Finds none, since a ported file could not run.
+pub(crate) fn has_port_header(_: &str) -> bool {
+    false
+}
+
 /// Gives no hint, since the hints are about translated scripts.
 pub(crate) fn exact_form(_: &str) -> Option<String> {
     None

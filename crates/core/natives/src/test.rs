@@ -592,7 +592,9 @@ pub(super) mod natives {
     /// ```
     fn is_suite(text: &str) -> bool {
         let index = ScriptIndex::new(text.to_owned());
-        runs_suite(&index) && (index.runs_own_tests() || !index.has_test_functions())
+        // A ported file may leave the call of jsunity to a helper.
+        let runs_tests = runs_suite(&index) || crate::js::has_port_header(text);
+        runs_tests && (index.runs_own_tests() || !index.has_test_functions())
     }
 
     /// Returns the tests and hooks of the running script, which `agencysh test` calls, in the order of the file.

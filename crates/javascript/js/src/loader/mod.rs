@@ -41,7 +41,7 @@ use translation::{Form, TranslatedScript};
 
 pub use cache::FoundModules;
 pub use forwarding::forwarded_port;
-pub use port_header::PortHeader;
+pub use port_header::{PortHeader, has_port_header};
 pub use require::read_required;
 pub(crate) use require::{INSTALLED_PREFIX, RequiredModule, is_installed, require};
 

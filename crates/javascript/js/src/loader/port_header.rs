@@ -25,6 +25,11 @@ const BETWEEN_HASHES: &str = ", translation ";
 /// A hash has to notice edits, not attacks, so the beginning of SHA-256 is enough.
 const HASH_BYTES: usize = 8;
 
+/// Returns whether `port` has written a script.
+pub fn has_port_header(text: &str) -> bool {
+    text.lines().any(|line| line.starts_with(HASHES_LINE))
+}
+
 /// The header of a ported file.
 #[derive(Debug)]
 pub struct PortHeader {
