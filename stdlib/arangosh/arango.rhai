@@ -254,7 +254,7 @@ fn toString() {
 /// Sends a request for `GET` and the like, and returns the body. A lost response becomes a result with `error`.
 private fn send_for_body(method, path, body, headers) {
     try {
-        return requests::body(method, path, body, headers);
+        return requests::body(method, path, body, with_headers(headers));
     } catch (error) {
         return js::assign(lost_response(error), #{ code: errors::HTTP_SERVER_ERROR, errorNum: error.error_num });
     }
@@ -263,10 +263,18 @@ private fn send_for_body(method, path, body, headers) {
 /// Like `send_for_body`, but returns the whole response, for `GET_RAW` and the like.
 private fn send_for_response(method, path, body, headers) {
     try {
-        return requests::raw(method, path, body, headers);
+        return requests::raw(method, path, body, with_headers(headers));
     } catch (error) {
         return lost_response(error);
     }
+}
+
+/// Returns the options of a request with optional headers. arangosh sends any value as its text, even null.
+private fn with_headers(headers) {
+    if js::is_nil(headers) {
+        return #{};
+    }
+    #{ headers: values::headers(js::map_values(headers, |value| js::text(value))) }
 }
 
 /// Returns the result for a timeout or a closed connection, and throws any other error again.

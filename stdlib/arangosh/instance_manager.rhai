@@ -182,7 +182,7 @@ fn resignLeaderShip(server) { jobs::resign_leadership(servers::instance_of(serve
 /// Returns whether the current server has failure points.
 ///
 /// `instance_manager::debugCanUseFailAt() -> boolean`
-fn debugCanUseFailAt() { requests::raw("GET", "/_admin/debug/failat", (), ()).parsedBody == true }
+fn debugCanUseFailAt() { requests::raw("GET", "/_admin/debug/failat", (), #{ api: true }).parsedBody == true }
 
 /// Sets a failure point on all running servers, or those that match.
 ///

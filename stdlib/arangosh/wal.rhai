@@ -15,7 +15,7 @@ fn flush() { flush((), ()) }
 fn flush(waitForSync) { flush(waitForSync, ()) }
 fn flush(waitForSync, waitForCollector) {
     let flags = #{ waitForSync: js::truthy(waitForSync), waitForCollector: js::truthy(waitForCollector) };
-    requests::raw("PUT", "/_admin/wal/flush" + values::query(flags), (), ());
+    requests::raw("PUT", "/_admin/wal/flush" + values::query(flags), (), #{ api: true });
     ()
 }
 
@@ -27,10 +27,10 @@ fn flush(waitForSync, waitForCollector) {
 fn properties() { properties(()) }
 fn properties(changes) {
     let method = if changes == () { "GET" } else { "PUT" };
-    requests::body(method, "/_admin/wal/properties", changes, ())
+    requests::body(method, "/_admin/wal/properties", changes, #{ api: true })
 }
 
 /// Returns the number of running transactions as `runningTransactions`, or the server's refusal.
 ///
 /// `wal::transactions() -> Object`
-fn transactions() { requests::body("GET", "/_admin/wal/transactions", (), ()) }
+fn transactions() { requests::body("GET", "/_admin/wal/transactions", (), #{ api: true }) }

@@ -36,6 +36,7 @@ fn a_redirect_fails_a_call_unless_it_is_the_servers_own() {
         for request in [
             || users::update("root", "secret"),
             || internal::isCluster(),
+            || internal::debugCanUseFailAt(),
             || connection::PUT("/expire"),
             || connection::GET_RAW("/"),
         ] {

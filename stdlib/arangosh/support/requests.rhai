@@ -25,27 +25,20 @@ const KNOWN_MEDIA_TYPES = [
 
 /// Sends a request and returns `code`, `error`, `headers`, `body` and `parsedBody`, whatever the status.
 ///
-/// `requests::raw(method: string, path: string, body: any, headers: any) -> Object`
+/// `requests::raw(method: string, path: string, body: any, parts: map) -> Object`
 ///
 /// A body that is neither a string nor a buffer is sent as JSON, unless `content-type` says VelocyPack. The response is
 /// VelocyPack unless JSON is forced. A status of 400 or more is also the `errorNum`.
+/// `parts` has the options of `arango::request_raw`.
 /// Errors: `arango.unreachable`, `arango.timeout` and other transport errors.
-fn raw(method, path, body, headers) { result_of(exchange(method, path, body, with_headers(headers))) }
+fn raw(method, path, body, parts) { result_of(exchange(method, path, body, parts)) }
 
 /// Returns `body_of(raw(…))`, but builds the rest of the response only if the body cannot be parsed.
 ///
-/// `requests::body(method: string, path: string, body: any, headers: any) -> any`
-fn body(method, path, body, headers) {
-    let response = exchange(method, path, take(body), with_headers(headers));
+/// `requests::body(method: string, path: string, body: any, parts: map) -> any`
+fn body(method, path, body, parts) {
+    let response = exchange(method, path, take(body), parts);
     if "parsed_body" in response { js::value(response.parsed_body) } else { body_of(result_of(take(response))) }
-}
-
-/// Returns the options of `exchange` for optional headers. arangosh sends any value as its text, even null.
-private fn with_headers(headers) {
-    if js::is_nil(headers) {
-        return #{};
-    }
-    #{ headers: values::headers(js::map_values(headers, |value| js::text(value))) }
 }
 
 /// Encodes a body as `raw` does, and calls `arango::request_raw` with the options in `parts`.
@@ -133,7 +126,7 @@ fn error_of(result) {
 ///
 /// Errors: an ArangoError with the server's `errorNum`; those of `raw`.
 fn send(method, path) { send(method, path, ()) }
-fn send(method, path, body) { successful_body(result_of(exchange(method, path, body, #{ api: true }))) }
+fn send(method, path, body) { successful_body(raw(method, path, body, #{ api: true })) }
 
 /// Returns the prefix of paths in a database.
 ///

@@ -162,7 +162,7 @@ private fn all_instances() {
 ///
 /// `servers::privileged_request(method: string, path: string, body: any) -> Object`
 fn privileged_request(method, path, body) {
-    let response = requests::raw(method, path, body, ());
+    let response = requests::raw(method, path, body, #{ api: true });
     if response.code != 403 {
         return response;
     }
