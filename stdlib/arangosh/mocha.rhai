@@ -132,11 +132,13 @@ fn afterEach(description, hook) { add_hook("afterEach", hook); }
 ///
 /// `mocha::run() -> Object`
 ///
-/// Errors: an Error within `describe`, where the remaining tests would be lost.
+/// It only returns the results so far if nothing is declared yet, or within `describe`. There a spec may require a
+/// helper that is named like one, and the tests run at the end of that spec.
 fn run() {
-    if js::size(global::OPEN_GROUPS) > 1 {
-        throw js::error("a spec is loaded within describe; give a file with shared tests a name without 'spec'");
+    if js::size(global::OPEN_GROUPS) != 1 {
+        return results::current().result;
     }
+
     results::begin_suite();
     let file = innermost_group();
 

@@ -217,12 +217,12 @@ fn the_name_of_a_spec_does_not_change_a_helper_or_a_suite_of_jsunity() {
         "a-specs.js",
         "describe('a', () => { require('./shared-spec-helper').add(); it('own', fail); });",
     );
-    folder.file("b-spec.js", "describe('b', () => require('./a-specs'));");
+    folder.file("b-spec.js", "describe('b', () => require('./a-specs')); exports.b = 1;");
     folder.file("suite.spec.js", SUITE);
 
     let output = framework(&folder, "undefined", &["a-specs.js", "b-spec.js"]);
     assert_contains(&output, "a-specs.js: 2 run, 1 failed");
-    assert_contains(&output, "a spec is loaded within describe");
+    assert_contains(&output, "b-spec.js: 2 run, 1 failed");
     assert_contains(&framework(&folder, "testOwn", &["suite.spec.js"]), "1 run, 0 failed");
 }
 

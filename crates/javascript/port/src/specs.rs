@@ -10,7 +10,7 @@ use crate::source::JsSource;
 use crate::syntax::{Span, has_return};
 use crate::{TranslateError, tokens};
 
-/// Returns whether a file is a spec. Despite its name, it may be a helper of one, or a suite of jsunity.
+/// Returns whether a file is a spec. Despite its name, it may be a module with data, or a suite of jsunity.
 ///
 /// This looks at the tokens only, so that a spec with a syntax error is found and fails.
 pub fn is_spec(file: &Path, source: &str) -> bool {
@@ -19,22 +19,13 @@ pub fn is_spec(file: &Path, source: &str) -> bool {
     }
 
     let tokens = tokens(source);
-    let has_exports = tokens.contains(&"exports");
-    let mut runs_jsunity = false;
-    let mut depth = 0;
-    for at in 0..tokens.len() {
-        // The functions of a helper declare tests for others.
-        let is_for_others = has_exports && (depth > 0 || tokens[..at].ends_with(&["=>"]));
-        let is_member = tokens[..at].ends_with(&["."]);
-        match tokens[at..] {
-            [name, "(" | ".", ..] if GLOBALS.contains(&name) && !is_member && !is_for_others => return true,
-            ["jsunity", ".", "run" | "done", ..] => runs_jsunity = true,
-            ["{", ..] => depth += 1,
-            ["}", ..] => depth -= 1,
-            _ => {}
-        }
-    }
-    !has_exports && !runs_jsunity
+    let calls_mocha = tokens
+        .windows(2)
+        .any(|pair| GLOBALS.contains(&pair[0]) && matches!(pair[1], "(" | "."));
+    let runs_jsunity = tokens
+        .windows(3)
+        .any(|part| matches!(part, ["jsunity", ".", "run" | "done"]));
+    calls_mocha || !(runs_jsunity || tokens.contains(&"exports"))
 }
 
 /// Adds the call that runs the tests of a spec.

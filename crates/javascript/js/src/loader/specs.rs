@@ -21,5 +21,10 @@ pub const ADVICE: &str = "only a spec has the functions of mocha; name the file 
 pub fn has_spec_name(file: &Path) -> bool {
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
     let mut words = stem.split(['-', '.']).skip(1);
-    words.any(|word| matches!(word.split('_').next(), Some("spec" | "specs")))
+    words.any(|word| {
+        matches!(
+            word.split(|letter: char| !letter.is_alphabetic()).next(),
+            Some("spec" | "specs")
+        )
+    })
 }
