@@ -134,9 +134,11 @@ fn runTest(path, details, filter) {
 
     let result = results::of_file(path, filter, || {
         let script = results::rhai_file(path);
-        if script != () && !is_test_module(path) { run_rhai_file(script) } else { run_javascript_file(path) }
+        // A test module is required, which follows the forwarding by itself.
+        let is_rhai = script == path || (script != () && !is_test_module(path));
+        if is_rhai { run_rhai_file(script) } else { run_javascript_file(path) }
     });
-    if details == true { result } else { result?.status ?? false }
+    if details == true { result } else { js::get(result, "status", false) }
 }
 
 /// Runs a Rhai test file on the servers of `instanceManager`, and returns the result of `done`.
@@ -158,7 +160,7 @@ fn runRhai(path) {
     let result = run_rhai_file(if path.starts_with("/") { path } else { fs::join([folder, path]) });
 
     // Without a harness, the exit code has to show the failure.
-    if caller == () && !result.status {
+    if caller == () && js::get(result, "status") != true {
         throw js::error(`tests of ${path} have failed`);
     }
     result
@@ -190,11 +192,13 @@ private fn run_rhai_file(path) {
         js::require("arangosh/mocha").reset();
     }
     // A ported suite needs the globals and modules of the harness, as its source did.
-    let result = js::load(fs::absolute(path));
-    if js::is_object(result) && "status" in result {
-        return result;
-    }
+    let value = js::load(fs::absolute(path));
+
+    // Unlike JavaScript, a file in Rhai need not return its result. One that has run no suite has none.
     let file = results::current();
+    if value != () || !file.has_begun {
+        return value;
+    }
     if file.is_done { file.result } else { done() }
 }
 

@@ -27,26 +27,29 @@ fn mocha_runner(files, details, filter) {
     let result = results::of_file(js::join(paths, ", "), filter, || {
         let scripts = js::map(paths, |path| results::rhai_file(path));
         let sources = js::filter(paths, |path, index| scripts[index] == ());
-        if !js::is_empty(sources) {
-            run_javascript(sources);
-        }
+        let values = run_javascript(sources);
         for script in js::compact(scripts) {
-            jsunity::runRhai(fs::absolute(script));
+            values.push(jsunity::runRhai(fs::absolute(script)));
         }
-        results::current().result
+
+        // A file for jsunity may have the name of a spec, and return a failure of its own.
+        values.find(|value| js::get(value, "status") == false) ?? results::current().result
     });
 
     if js::truthy(details) { result } else { result.status }
 }
 
-/// Runs specs together, so that the hooks outside of their groups apply to all of them.
+/// Runs specs together, so that the hooks outside of their groups apply to all of them. Returns the files' values.
 private fn run_javascript(paths) {
     mocha::reset();
+    let values = [];
     for path in paths {
         // Unlike a suite of jsunity, a spec is a module in arangosh.
         let own = js::object(#{ id: path, filename: path, exports: js::object() });
         let text = fs::read(path, #{ lossy: true });
-        js::invoke(js::execute_script("(function (module, exports) {" + text + "\n})", path), own, own.exports);
+        let spec = js::execute_script("(function (module, exports) {" + text + "\n})", path);
+        values.push(js::invoke(spec, own, own.exports));
     }
-    mocha::run()
+    mocha::run();
+    values
 }

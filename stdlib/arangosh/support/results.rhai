@@ -19,7 +19,7 @@ const RESERVED_NAMES = [
 /// `results::current() -> Object`
 ///
 /// It has the `path`, if a harness runs the file; the list `filters`; the number of tests that have `passed`; and the
-/// `result` so far. `is_done` says whether that result has been reported.
+/// `result` so far. `has_begun` says whether a suite has run, and `is_done` whether that result has been reported.
 fn current() {
     if global::CURRENT_FILE.get() == () {
         global::CURRENT_FILE.set(new_file((), ()));
@@ -35,6 +35,7 @@ fn begin_suite() {
     if file.is_done && file.path == () {
         js::assign(file, new_file((), file.filters));
     }
+    file.has_begun = true;
 }
 
 /// Converts a filter of the framework, which is a string or a list, to a list. "undefined" means no filter.
@@ -130,7 +131,7 @@ fn add_counts(passed, failed) {
 
 private fn new_file(path, filter) {
     let result = #{ status: true, failed: 0, total: 0, duration: 0, totalSetUp: 0, totalTearDown: 0 };
-    js::object(#{ path: path, filters: filters(filter), passed: 0, is_done: false, result: result })
+    js::object(#{ path: path, filters: filters(filter), passed: 0, has_begun: false, is_done: false, result: result })
 }
 
 /// Returns the key for a test in the result, without the prefix that our mocha adds.

@@ -240,3 +240,22 @@ fn a_ported_suite_may_run_through_a_helper_and_return_its_own_result() {
     port(&folder, &["a.js"]);
     assert_contains(&framework(&folder, "undefined", &["a.rhai"]), "7 run, 0 failed");
 }
+
+#[test]
+fn a_file_without_a_good_result_fails_before_and_after_port() {
+    let folder = Folder::new();
+    folder.file("none.js", "function suite() { return { testA() {} }; }");
+    folder.file(
+        "false.js",
+        "jsunity.run(() => ({ testA() {} })); jsunity.done(); return false;",
+    );
+    folder.file("own.spec.js", "jsunity.done(); return { status: false };");
+    port(&folder, &["."]);
+
+    let code = "print(fs.list('.').sort().map((file) => jsunity.runTest(file)).join());";
+    let output = agencysh_in(
+        &folder,
+        &["--server.endpoint=none", "--javascript.execute-string", code],
+    );
+    assert_contains(&output.stdout, &["false"; 6].join(","));
+}
