@@ -194,7 +194,11 @@ fn wrong_uses_of_a_ported_class_lead_to_the_right_one() {
 
 #[test]
 fn port_does_not_replace_a_script_by_a_file_that_leads_to_it() {
-    for (options, path) in [(&["--output=out"][..], "./out/a.rhai"), (&[], "./a")] {
+    for (options, path) in [
+        (&["--output=out"][..], "./out/a.rhai"),
+        (&["--output=out"], "./out/a"),
+        (&[], "./a"),
+    ] {
         let folder = Folder::new();
         folder.file("a.js", "exports.a = 1;");
         port(&folder, &[options, &["a.js"]].concat());

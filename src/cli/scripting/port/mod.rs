@@ -17,11 +17,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::js::loader::lookup::CheckedFiles;
+use agencysh_natives::js::loader::lookup::{CheckedFiles, script_path};
 use agencysh_natives::js::loader::{PortHeader, forwarded_port};
 use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
-use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
+use agencysh_runtime::script::paths::{Search, absolute_file, is_file_path, shortest_path};
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
@@ -206,7 +206,7 @@ impl SourceFile {
             return Ok(None);
         }
         let script = layout.script_path(path, module_path)?;
-        if script.exists() && uses_script(&text, &script) {
+        if script.exists() && uses_script(path, &text, &script) {
             return Err(PortError::UsesOwnScript(shortest_path(&script)));
         }
 
@@ -333,17 +333,20 @@ impl SourceFile {
     }
 }
 
-/// Returns whether JavaScript names a script, as in a call of `runRhai`, or forwards to it without the extension.
-fn uses_script(source: &str, script: &Path) -> bool {
+/// Returns whether the `text` of a source names a script, as in a call of `runRhai`, or requires it.
+fn uses_script(source: &Path, text: &str, script: &Path) -> bool {
     let name = script.file_name().unwrap_or_default();
-    let module = format!("./{}", script.file_stem().unwrap_or_default().display());
+    let leads_to_script = |module: &str| {
+        let file = script_path(&atomic_file::parent_folder(source).join(module));
+        is_file_path(module) && file.canonicalize().ok() == script.canonicalize().ok()
+    };
 
-    let tokens = agencysh_port::tokens(source);
+    let tokens = agencysh_port::tokens(text);
     let words = Vec::from_iter(tokens.iter().map(|token| token.trim_matches(['"', '\'', '`'])));
     words.iter().any(|word| Path::new(word).ends_with(name))
         || words
-            .windows(5)
-            .any(|part| part == ["exports", "=", "require", "(", &module])
+            .windows(3)
+            .any(|call| matches!(call, ["require", "(", module] if leads_to_script(module)))
 }
 
 /// The result of porting one file.
