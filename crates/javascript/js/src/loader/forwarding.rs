@@ -21,7 +21,10 @@ pub fn forwarded_port(file: &Path, text: &str) -> Option<PathBuf> {
         rest = after_blanks(rest).strip_prefix(token)?;
     }
     rest = after_blanks(after_string(rest, &name)?).strip_prefix(')')?;
-    after_semicolon(rest).is_empty().then_some(port)
+    if !after_semicolon(rest).is_empty() {
+        return None;
+    }
+    Some(port)
 }
 
 /// Skips white space and comments.

@@ -167,13 +167,14 @@ pub(super) fn construct_hint(index: &ScriptIndex, offset: usize) -> Option<Hint>
 
 /// Returns the hint for a missing `module::item`, if that module has been ported with its object `exports`.
 pub(super) fn exports_hint(module: &str, item: &str, names: &KnownNames<'_>) -> Option<Hint> {
+    if !names.has_module_object(module) {
+        return None;
+    }
     let path = names.source.index.import_path(module).unwrap_or(module);
-    names.has_module_object(module).then(|| {
-        Hint::new(format!(
-            "an import does not see what this module assigns to `exports`: write js::require({path:?}).{item}\n\
-             js::construct(class, …) creates an object of a class"
-        ))
-    })
+    Some(Hint::new(format!(
+        "an import does not see what this module assigns to `exports`: write js::require({path:?}).{item}\n\
+         js::construct(class, …) creates an object of a class"
+    )))
 }
 
 /// Returns whether a pattern of [`CONSTRUCTS`] matches around the token with the index `error`.
