@@ -10,8 +10,8 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use agencysh_emulator::agent::SupervisionConfig;
-use agencysh_emulator::{initial_tree, temporary_folder};
-use agencysh_os::atomic_file;
+use agencysh_emulator::initial_tree;
+use agencysh_os::{atomic_file, temporary_folder};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 

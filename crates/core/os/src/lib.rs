@@ -1,15 +1,19 @@
-//! Files, threads, processes and memory: what agencysh needs from the operating system beyond `std`.
+//! Files, ports, threads, processes and memory: what agencysh needs from the operating system beyond `std`.
 //!
-//! The modules are independent of each other, except that those about processes read [`proc_stat`].
+//! The modules are independent of each other, except that several need to know which process owns something, or
+//! whether it still runs.
 
 pub mod atomic_file;
 mod causes;
 pub mod detached;
+pub mod directory_lock;
 pub mod foreign_process;
 pub mod memory;
 mod owner;
+pub mod port_reservation;
 pub mod proc_stat;
 pub mod process_identity;
+pub mod temporary_folder;
 pub mod termination;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

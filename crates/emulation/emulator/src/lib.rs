@@ -20,17 +20,14 @@ use tokio::runtime::{Builder, Runtime};
 pub mod agent;
 mod coordinator;
 mod dbserver;
-pub mod directory_lock;
 mod documents;
 pub mod environment;
 pub mod in_process;
 mod initial_tree;
 mod member;
-pub mod port_reservation;
 pub mod process;
 mod supervision;
 mod tasks;
-pub mod temporary_folder;
 mod wal;
 pub mod web;
 

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use agencysh_client::JwtSecret;
 use agencysh_control::RunControl;
-use agencysh_emulator::temporary_folder;
-use agencysh_os::lock;
+use agencysh_os::{lock, temporary_folder};
 use serde_json::{Map, Value};
 
 use super::{ProcessClusterError, UnexpectedExit, WatchedCluster};

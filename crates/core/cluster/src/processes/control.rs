@@ -15,9 +15,8 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use agencysh_control::RunControl;
-use agencysh_emulator::temporary_folder;
 use agencysh_os::detached::spawn_detached;
-use agencysh_os::lock;
+use agencysh_os::{lock, temporary_folder};
 use serde::{Deserialize, Serialize};
 
 use super::options::ClusterOptions;

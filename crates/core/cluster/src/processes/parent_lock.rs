@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_emulator::directory_lock::LOCK_FILE;
+use agencysh_os::directory_lock::LOCK_FILE;
 use agencysh_os::process_identity::has_ended;
 
 /// Time between two checks of the parent process.
@@ -49,7 +49,7 @@ pub fn lock_after_parent_exit(lock: &Path) -> io::Result<File> {
 
 #[cfg(test)]
 mod tests {
-    use agencysh_emulator::directory_lock::DirectoryLock;
+    use agencysh_os::directory_lock::DirectoryLock;
 
     use super::*;
 

@@ -3,8 +3,8 @@
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use agencysh_emulator::port_reservation::{PortReservation, loopback};
 use agencysh_os::atomic_file;
+use agencysh_os::port_reservation::{PortReservation, loopback};
 
 use super::options::server_name;
 use super::{ClusterOptions, ProcessClusterError, Result, Role, file_error};

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_emulator::directory_lock::DirectoryLock;
+use agencysh_os::directory_lock::DirectoryLock;
 use nix::sys::signal::Signal;
 
 use super::control::{ControlRequest, ControlResponse, ControlSocket, PendingRequest, ServerStatus};

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus};
 use std::time::{Duration, Instant};
 
-use agencysh_emulator::port_reservation::PortReservation;
+use agencysh_os::port_reservation::PortReservation;
 use nix::sys::signal::{Signal, kill};
 #[cfg(target_os = "linux")]
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};

@@ -12,9 +12,9 @@ use std::time::{Duration, Instant};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientError, ClientOptions, JwtSecret};
 use agencysh_control::RunControl;
-use agencysh_emulator::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
-use agencysh_emulator::port_reservation::PortReservation;
 use agencysh_model::paths;
+use agencysh_os::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
+use agencysh_os::port_reservation::PortReservation;
 use serde_json::Value;
 
 use super::certificates::{self, CA_FILE};

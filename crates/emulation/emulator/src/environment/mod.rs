@@ -36,13 +36,13 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_model::Candidacy;
 use agencysh_os::POLL_INTERVAL;
 use agencysh_os::detached::spawn_detached;
+use agencysh_os::port_reservation::{PortReservation, loopback};
 use nix::sys::signal::{Signal, raise};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use tokio::runtime::{Handle, Runtime};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
-use crate::port_reservation::{PortReservation, loopback};
 use crate::web::Listener;
 use simulation::World;
 

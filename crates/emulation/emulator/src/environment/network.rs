@@ -9,13 +9,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::{LostResponse, recorded_path};
+use agencysh_os::port_reservation::PortReservation;
 use axum::body::Bytes;
 use axum::http::{Method, Request, Response, Uri, header};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{ServerNode, latency, random, system_now};
 use crate::lock;
-use crate::port_reservation::PortReservation;
 
 /// Host of all simulated servers. No name server knows it, so that another program cannot reach a real server by
 /// mistake.

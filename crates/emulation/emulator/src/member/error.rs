@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use agencysh_client::ClientError;
+use agencysh_os::directory_lock::LockError;
 
 use super::MemberRole;
-use crate::directory_lock::LockError;
 
 /// Errors of a member.
 #[derive(Debug, thiserror::Error)]

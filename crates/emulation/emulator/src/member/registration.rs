@@ -12,6 +12,7 @@ use agencysh_model::paths::{self, CURRENT_VERSION, PLAN_VERSION, reboot_id};
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{ServerId, Transaction, Tree};
 use agencysh_os::atomic_file;
+use agencysh_os::directory_lock::{DirectoryLock, LOCK_FILE};
 use agencysh_os::proc_stat::physical_memory;
 use agencysh_store::Value;
 use serde::Serialize;
@@ -20,7 +21,6 @@ use serde_json::{Value as Json, json};
 use super::{MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;
 use crate::agent::raft::disk;
-use crate::directory_lock::{DirectoryLock, LOCK_FILE};
 use crate::environment;
 use crate::web::server_info::version_number;
 
@@ -448,8 +448,9 @@ mod tests {
 
 #[cfg(test)]
 mod identity_tests {
+    use agencysh_os::directory_lock::LockError;
+
     use super::*;
-    use crate::directory_lock::LockError;
 
     /// Spec: cluster-model.md §2.1
     #[test]

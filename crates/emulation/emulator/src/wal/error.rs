@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::directory_lock::LockError;
+use agencysh_os::directory_lock::LockError;
 
 /// Reason why a server cannot use its data directory. The messages name the file and a remedy.
 #[derive(Debug, thiserror::Error)]

@@ -5,11 +5,11 @@
 
 use std::path::Path;
 
+use agencysh_os::directory_lock::DirectoryLock;
 use agencysh_store::{from_value, json};
 use serde::Serialize;
 
 use super::{StoreContents, Stored};
-use crate::directory_lock::DirectoryLock;
 use crate::wal::{self, FileFormat, FileSize, LogFile, RecordError, Result, WalFrame, io_error};
 
 const FORMAT: FileFormat = FileFormat {

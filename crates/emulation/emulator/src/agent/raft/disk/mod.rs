@@ -29,12 +29,12 @@ mod writer;
 use std::path::Path;
 use std::sync::Arc;
 
+use agencysh_os::directory_lock::{DirectoryLock, LOCK_FILE};
 use serde::{Deserialize, Serialize};
 
 use super::state_machine::SnapshotTarget;
 use super::storage::OpenedStorage;
 use super::{CompactionRule, LogId, RaftLog, StateMachine, Vote, node_id};
-use crate::directory_lock::{DirectoryLock, LOCK_FILE};
 use crate::environment;
 use crate::wal::{self, DataDirectoryError, FORMAT_VERSION, Result};
 

@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex};
 use std::{fs, io};
 
 use agencysh_os::atomic_file;
+use agencysh_os::directory_lock::DirectoryLock;
 use serde::{Deserialize, Serialize};
 
 use super::files::{REMEDY, clean_and_list_files};
 use crate::agent::raft::{CommittedState, CompactionPosition, LogId, SnapshotMeta, decode_state, encode_state};
-use crate::directory_lock::DirectoryLock;
 use crate::lock;
 use crate::wal::{DataDirectoryError, FileFormat, Result, create_directory, io_error, read_u32, read_u64};
 

@@ -12,6 +12,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::{io, thread};
 
+use agencysh_os::directory_lock::DirectoryLock;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
@@ -19,7 +20,6 @@ use super::record::RaftLogRecord;
 use super::{SegmentFiles, files};
 use crate::STACK_BYTES;
 use crate::agent::raft::{Entry, LogId, Vote};
-use crate::directory_lock::DirectoryLock;
 use crate::wal::{Result, WalFrame};
 
 /// Once a frame reaches this size, it is written before more jobs are added.

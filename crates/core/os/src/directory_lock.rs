@@ -4,7 +4,7 @@ use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use agencysh_os::OwnerProcess;
+use crate::OwnerProcess;
 
 /// Name of the lock file for a whole data directory.
 pub const LOCK_FILE: &str = "LOCK";

@@ -8,13 +8,13 @@
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
-use tokio::net::TcpSocket;
+use socket2::{Domain, Socket, Type};
 
 /// A loopback port that is reserved until this is dropped.
 #[derive(Debug)]
 pub struct PortReservation {
     port: u16,
-    _socket: Option<TcpSocket>,
+    _socket: Option<Socket>,
 }
 
 impl PortReservation {
@@ -34,15 +34,18 @@ impl PortReservation {
     }
 
     fn bind(port: u16, reuse_address: bool) -> io::Result<Self> {
-        let socket = TcpSocket::new_v4()?;
-        socket.set_reuseaddr(reuse_address)?;
-        socket.bind(loopback(port))?;
+        let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+        socket.set_reuse_address(reuse_address)?;
+        socket.bind(&loopback(port).into())?;
         // This is needed even after an exclusive bind, so that the server can listen.
-        socket.set_reuseaddr(true)?;
+        socket.set_reuse_address(true)?;
 
-        let port = socket.local_addr()?.port();
+        let address = socket
+            .local_addr()?
+            .as_socket()
+            .ok_or(io::ErrorKind::AddrNotAvailable)?;
         Ok(Self {
-            port,
+            port: address.port(),
             _socket: if cfg!(target_os = "linux") { Some(socket) } else { None },
         })
     }

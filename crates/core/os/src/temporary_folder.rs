@@ -4,8 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 use std::{fs, io};
 
-use agencysh_os::process_identity::{has_ended, own_identity};
 use tempfile::TempDir;
+
+use crate::process_identity::{has_ended, own_identity};
 
 /// The name prefix of all temporary directories.
 const FOLDER_PREFIX: &str = "agencysh-";
