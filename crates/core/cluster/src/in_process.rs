@@ -11,14 +11,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Once, Weak};
 use std::time::Duration;
 
-use agencysh_client::http::{Endpoint, LostResponse};
+use agencysh_client::http::{Endpoint, LostResponse, to_url};
 use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientOptions, Discovery};
 use agencysh_control::{RunControl, Stop};
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, EmulatedDisk, Environment, EnvironmentDriver, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
-use agencysh_emulator::web::{UnsupportedRecorder, to_url};
+use agencysh_emulator::web::UnsupportedRecorder;
 use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
 use agencysh_logging::queue::LogQueue;
 use agencysh_model::Candidacy;

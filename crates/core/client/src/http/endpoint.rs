@@ -294,6 +294,19 @@ pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
     Some((host.to_owned(), url.port()))
 }
 
+/// Converts an endpoint to a URL: `tcp://h:p` to `http://h:p` and `ssl://h:p` to `https://h:p`, with
+/// or without the prefix `http+`. Anything else stays as it is.
+pub fn to_url(endpoint: &str) -> String {
+    let plain = endpoint.strip_prefix("http+").unwrap_or(endpoint);
+    if let Some(rest) = plain.strip_prefix("tcp://") {
+        format!("http://{rest}")
+    } else if let Some(rest) = plain.strip_prefix("ssl://") {
+        format!("https://{rest}")
+    } else {
+        plain.to_owned()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -376,5 +389,14 @@ mod tests {
         let (endpoint, rest) = Endpoint::split_url("http://h/_api/agency/read?x=1").unwrap();
         assert_eq!(endpoint.url(), "http://h:80");
         assert_eq!(rest, "/_api/agency/read?x=1");
+    }
+
+    #[test]
+    fn endpoints_become_urls() {
+        assert_eq!(to_url("tcp://10.0.0.7:8531"), "http://10.0.0.7:8531");
+        assert_eq!(to_url("ssl://[::1]:8531"), "https://[::1]:8531");
+        assert_eq!(to_url("http+tcp://h:1"), "http://h:1");
+        assert_eq!(to_url("http+ssl://h:1"), "https://h:1");
+        assert_eq!(to_url("http://h:1"), "http://h:1");
     }
 }

@@ -31,7 +31,7 @@ use transport::{PollingTransport, to_ureq_error};
 
 pub use client::HttpClient;
 pub(crate) use current_request::{check_silence, remaining};
-pub use endpoint::{Endpoint, EndpointError, HttpVersion};
+pub use endpoint::{Endpoint, EndpointError, HttpVersion, to_url};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use identity::{Identity, KnownServers, Recipient};

@@ -8,9 +8,9 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use agencysh_client::http::to_url;
 use agencysh_emulator::agent::SupervisionConfig;
 use agencysh_emulator::system_replication_factor;
-use agencysh_emulator::web::to_url;
 use agencysh_os::process_identity::own_identity;
 
 use super::certificates::KEY_FILE;

@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_client::http::to_url;
 use axum::body::{self, Body};
 use axum::http::request::Parts;
 use axum::http::{Method, Request, StatusCode};
@@ -24,7 +25,7 @@ use tokio::time::Instant;
 use super::AgentConfig;
 use crate::tasks::BackgroundTasks;
 use crate::web::peer_client::{PeerClient, PeerError};
-use crate::web::{ApiError, ApiResult, ListenerConfig, ServerLimits, auth, listener, response, to_url};
+use crate::web::{ApiError, ApiResult, ListenerConfig, ServerLimits, auth, listener, response};
 use crate::{ARANGODB_VERSION, environment, lock};
 
 const GOSSIP_ROUTE: &str = "/_api/agency_priv/gossip";

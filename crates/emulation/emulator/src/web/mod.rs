@@ -50,7 +50,6 @@ pub use log::{LogControl, LogLevel, LogLevelError, LogMessages, TopicLevels};
 pub(crate) use response::ApiResult;
 pub(crate) use routes::Routes;
 pub(crate) use service::ApiRequest;
-pub use service::to_url;
 pub use tls::ServerCertificate;
 pub use unsupported::UnsupportedRecorder;
 

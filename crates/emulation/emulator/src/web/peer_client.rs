@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::TokenSource;
-use agencysh_client::http::MAX_BODY_BYTES;
+use agencysh_client::http::{MAX_BODY_BYTES, to_url};
 use agencysh_store::{from_value, json};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderName, Method, Request, Response, StatusCode, header};
@@ -15,7 +15,7 @@ use hyper_util::rt::TokioTimer;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{JwtSecrets, PeerConnector, tls, to_url};
+use super::{JwtSecrets, PeerConnector, tls};
 use crate::environment::{self, Executor, Ports, SimulatedError};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use agencysh_client::http::to_url;
 use agencysh_store::path::{segments, with_single_slashes};
 use agencysh_store::{ErrorCode, Value};
 use axum::body::{Body, Bytes};
@@ -199,19 +200,6 @@ pub(crate) fn query_parameter(query: Option<&str>, name: &str) -> Option<String>
     pairs.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
 }
 
-/// Converts an endpoint to a URL: `tcp://h:p` to `http://h:p` and `ssl://h:p` to `https://h:p`, with
-/// or without the prefix `http+`. Anything else stays as it is.
-pub fn to_url(endpoint: &str) -> String {
-    let plain = endpoint.strip_prefix("http+").unwrap_or(endpoint);
-    if let Some(rest) = plain.strip_prefix("tcp://") {
-        format!("http://{rest}")
-    } else if let Some(rest) = plain.strip_prefix("ssl://") {
-        format!("https://{rest}")
-    } else {
-        plain.to_owned()
-    }
-}
-
 /// Returns whether a string is an endpoint of an agent: `tcp://` or `ssl://`, host and port.
 pub(crate) fn is_agent_endpoint(endpoint: &str) -> bool {
     let plain = endpoint.strip_prefix("http+").unwrap_or(endpoint);
@@ -272,14 +260,5 @@ mod tests {
         for endpoint in ["tcp://h:80", "ssl://h:443", "http+ssl://[::1]:443/"] {
             assert!(is_agent_endpoint(endpoint), "{endpoint}");
         }
-    }
-
-    #[test]
-    fn endpoints_become_urls() {
-        assert_eq!(to_url("tcp://10.0.0.7:8531"), "http://10.0.0.7:8531");
-        assert_eq!(to_url("ssl://[::1]:8531"), "https://[::1]:8531");
-        assert_eq!(to_url("http+tcp://h:1"), "http://h:1");
-        assert_eq!(to_url("http+ssl://h:1"), "https://h:1");
-        assert_eq!(to_url("http://h:1"), "http://h:1");
     }
 }

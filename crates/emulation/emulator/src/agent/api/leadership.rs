@@ -1,7 +1,9 @@
 //! Decides whether this agent may serve a request: only the leader does, and for most requests it needs the lease.
 
+use agencysh_client::http::to_url;
+
 use crate::agent::{Agent, RaftRole};
-use crate::web::{ApiError, ApiRequest, ApiResult, to_url};
+use crate::web::{ApiError, ApiRequest, ApiResult};
 
 /// The term of a leader. Other agents redirect the request for `path` to the leader, if they know it.
 fn term_or_redirect(role: &RaftRole, path: &str) -> ApiResult<u64> {

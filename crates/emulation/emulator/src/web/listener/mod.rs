@@ -14,6 +14,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::http::to_url;
 use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request, Version, header};
@@ -29,7 +30,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::service::ASYNC_HEADER;
 use super::statistics::ServerStatistics;
-use super::{ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response, to_url};
+use super::{ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response};
 use crate::environment::{Delivery, Executor, deliver};
 use crate::tasks::BackgroundTasks;
 use connection_limits::ConnectionLimiter;

@@ -15,6 +15,7 @@ mod outbox;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::http::to_url;
 use axum::body::Bytes;
 use axum::http::{HeaderName, Method, StatusCode};
 use openraft::error::{Fatal, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
@@ -34,7 +35,6 @@ use crate::agent::{AgentConfig, AgentPool};
 use crate::environment;
 use crate::tasks::run_blocking;
 use crate::web::peer_client::{PeerClient, PeerError, PeerRequest};
-use crate::web::to_url;
 use outbox::Outbox;
 
 pub use outbox::Outboxes;

@@ -426,6 +426,7 @@ impl Outboxes {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_client::http::to_url;
     use axum::http::Response;
     use openraft::{CommittedLeaderId, Entry, EntryPayload};
     use tokio::sync::mpsc;
@@ -434,8 +435,8 @@ mod tests {
     use crate::agent::pool::AgentPool;
     use crate::agent::raft::types::TypeConfig;
     use crate::environment::{Environment, simulate};
+    use crate::web::Listener;
     use crate::web::peer_client::PeerClient;
-    use crate::web::{Listener, to_url};
 
     type Received = mpsc::UnboundedReceiver<AppendRequest>;
 
