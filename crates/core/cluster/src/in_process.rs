@@ -19,9 +19,10 @@ use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, EmulatedDisk, Environment, EnvironmentDriver, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
 use agencysh_emulator::web::UnsupportedRecorder;
-use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
+use agencysh_emulator::{MemberConfig, MemberTiming};
 use agencysh_logging::queue::LogQueue;
 use agencysh_model::Candidacy;
+use agencysh_model::bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_replication_factor};
 use agencysh_os::lock;
 use serde_json::{Map, Value};
 

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
-use agencysh_emulator::agent::SupervisionConfig;
-use agencysh_emulator::initial_tree;
+use agencysh_model::SupervisionConfig;
+use agencysh_model::bootstrap::initial_tree;
 use agencysh_os::{atomic_file, temporary_folder};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -384,7 +384,8 @@ impl LaunchOptions {
         let has_data = has_files(&root.join("agent1").join("data"));
         let needs_initial_tree = has_no_members && !has_data && !self.empty_agency;
         let contents = if needs_initial_tree {
-            Some(Map::from_iter([("arango".to_owned(), initial_tree())]))
+            let tree = initial_tree(&uuid::Uuid::new_v4().to_string());
+            Some(Map::from_iter([("arango".to_owned(), tree)]))
         } else {
             None
         };

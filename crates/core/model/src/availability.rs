@@ -9,10 +9,8 @@
 use std::collections::HashMap;
 use std::time::{Duration, SystemTime};
 
-use crate::{
-    BOOTSTRAP_DONE_SUFFIX, Job, JobKind, JobState, Log, Role, STATUS_SERVING, STATUS_SHUTDOWN, Server, Shard, Snapshot,
-    Tree, paths,
-};
+use crate::bootstrap::is_bootstrapped;
+use crate::{Job, JobKind, JobState, Log, Role, STATUS_SERVING, STATUS_SHUTDOWN, Server, Shard, Snapshot, Tree, paths};
 
 /// The time that healthy servers get to carry out a step of the supervision. They normally need about a second.
 const MAX_TRANSITION_DURATION: Duration = Duration::from_secs(60);
@@ -300,10 +298,9 @@ impl Snapshot {
     /// collections. A start that takes too long does not count, so that its obstacles are reported.
     pub fn is_starting(&self) -> bool {
         let tree = &self.tree;
-        let bootstrap = tree.string(paths::BOOTSTRAP);
         let has_only_initial_data = !tree.is_excerpt()
             && !tree.has(paths::UPGRADE_VERSION)
-            && !bootstrap.is_some_and(|state| state.ends_with(BOOTSTRAP_DONE_SUFFIX))
+            && !is_bootstrapped(tree)
             && tree.node("Plan/Databases").keys() == ["_system"]
             && tree.node("Plan/Singles").is_empty()
             && tree.collections().all(|collection| collection.is_system());

@@ -18,6 +18,7 @@
 //! are strict: they represent the entries themselves, for code that writes them.
 
 mod availability;
+pub mod bootstrap;
 mod change;
 pub mod collection;
 mod comparison;
@@ -39,6 +40,7 @@ mod scope;
 mod server;
 mod shard;
 mod snapshot;
+mod supervision_config;
 pub mod timestamp;
 mod transaction;
 pub mod tree;
@@ -72,6 +74,7 @@ pub use server::{
 };
 pub use shard::{Collection, Shard, ShardGroup, server_id};
 pub use snapshot::{AgentState, Agents, Snapshot};
+pub use supervision_config::SupervisionConfig;
 pub use transaction::Transaction;
 pub use tree::{Read, Reads, Tree, UnreadableValue, child_str, is_valid_key};
 

@@ -31,7 +31,6 @@ mod tasks;
 mod wal;
 pub mod web;
 
-pub use coordinator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
 pub use initial_tree::initial_tree;
 pub use member::{CreationPolicy, MemberConfig, MemberError, MemberRole, MemberTiming, UnknownMemberRole};
 

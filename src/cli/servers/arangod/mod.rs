@@ -17,12 +17,11 @@ use std::time::Duration;
 
 use agencysh_client::{JwtSecret, JwtSecretError};
 use agencysh_cluster::processes::parent_lock;
-use agencysh_emulator::agent::{
-    AgentConfig, CompactionRule, JwtSecrets, LogControl, ServerCertificate, Storage, SupervisionConfig,
-};
+use agencysh_emulator::agent::{AgentConfig, CompactionRule, JwtSecrets, LogControl, ServerCertificate, Storage};
 use agencysh_emulator::process::{AgentProcess, MemberProcess, ServerProcessError};
 use agencysh_emulator::web::UnsupportedRecorder;
 use agencysh_emulator::{ARANGODB_VERSION, CreationPolicy, MemberConfig, MemberRole};
+use agencysh_model::SupervisionConfig;
 use agencysh_natives::with_causes;
 use agencysh_os::atomic_file;
 use clap::ColorChoice;

@@ -11,7 +11,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, LivenessReport, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, paths};
+use agencysh_model::bootstrap::is_bootstrapped;
+use agencysh_model::{LivenessReport, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, paths};
 use serde_json::{Value as Json, json};
 
 use super::error::bad_argument;
@@ -230,8 +231,7 @@ impl AgencyClient {
 
     /// Probes all servers from this machine, and stores each result next to its server.
     fn probe_servers(&self, tree: &Tree, servers: &mut [(Server<'_>, Liveness)]) -> Result<()> {
-        let bootstrap = tree.string(paths::BOOTSTRAP);
-        let has_started = bootstrap.is_some_and(|state| state.ends_with(BOOTSTRAP_DONE_SUFFIX));
+        let has_started = is_bootstrapped(tree);
 
         for chunk in servers.chunks_mut(MAX_PARALLEL_PROBES) {
             let environment = self.control().environment();

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use agencysh_client::http::to_url;
-use agencysh_emulator::agent::SupervisionConfig;
-use agencysh_emulator::system_replication_factor;
+use agencysh_model::SupervisionConfig;
+use agencysh_model::bootstrap::system_replication_factor;
 use agencysh_os::process_identity::own_identity;
 
 use super::certificates::KEY_FILE;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response};
 use agencysh_client::{AgencyClient, ClientAuth};
 use agencysh_control::RunControl;
-use agencysh_emulator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
+use agencysh_model::bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
 use agencysh_model::{Tree, paths};
 use serde_json::Value;
 
@@ -73,7 +73,7 @@ impl ReadinessProbe {
 
         // A dump may have planned them on a server that is not running and so will never report them.
         let is_leader_missing = system_collections_leader(&tree)
-            .is_some_and(|leader| processes.iter().all(|process| process.status.server.id != *leader));
+            .is_some_and(|leader| processes.iter().all(|process| process.status.server.id != leader));
         if is_bootstrapped(&tree) || is_leader_missing {
             return None;
         }

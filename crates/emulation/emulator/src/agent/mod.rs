@@ -24,6 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, UNIX_EPOCH};
 
+use agencysh_model::SupervisionConfig;
 use agencysh_store::{LogEntry, Value};
 use serde_json::json;
 use store::Store;
@@ -52,7 +53,7 @@ pub use super::web::{
     JwtSecrets, LogControl, LogLevel, LogLevelError, LogMessages, ServerCertificate, ServerLimits, TopicLevels,
 };
 pub use crate::wal::DataDirectoryError;
-pub use config::{AgentConfig, SupervisionConfig};
+pub use config::AgentConfig;
 pub use election::RaftRole;
 pub use gossip::{DiscoveredPool, GossipError, announce_endpoint, discover};
 pub use pool::{AgentPool, PoolMembers, PoolState};

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_model::{Transaction, Tree};
+use agencysh_model::{SupervisionConfig, Transaction, Tree};
 use agencysh_store::Value;
 use agencysh_store::store::transaction::{self, TransactionOutcome};
 use serde_json::Value as Json;
 use tokio::sync::watch;
 
 use super::raft::AgencyLogPosition;
-use super::{Agent, AgentGuard, RaftRole, SupervisionConfig, TransactionResult};
+use super::{Agent, AgentGuard, RaftRole, TransactionResult};
 use crate::lock;
 use crate::supervision::{AgencyAccess, RoundResult};
 use crate::web::ApiError;

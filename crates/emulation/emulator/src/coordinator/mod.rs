@@ -60,7 +60,6 @@ use super::web::routes::Segments;
 use super::web::{ApiError, ApiRequest, ApiResult, Routes};
 use crate::environment;
 
-pub use bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
 pub(crate) use users::AgencyUsers;
 
 /// Maximum number of attempts to write a change while others are changing the same part of the tree.

@@ -2,14 +2,13 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_model::{Transaction, Tree};
+use agencysh_model::{SupervisionConfig, Transaction, Tree};
 use agencysh_store::Store;
 use agencysh_store::store::transaction::{TransactionOutcome, apply};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 
 use super::{AgencyAccess, LogSupervisor, Round, RoundResult};
-use crate::agent::SupervisionConfig;
 
 /// The persisted and the transient tree, without Raft.
 #[derive(Debug, Default)]

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use agencysh_model::timestamp::timestamp;
-use agencysh_model::{LATEST_ID, ServerId, Transaction, Tree, paths};
+use agencysh_model::{LATEST_ID, ServerId, SupervisionConfig, Transaction, Tree, paths};
 use rand::rngs::StdRng;
 use serde_json::json;
 
-use crate::agent::{LeadershipLost, SupervisionConfig};
+use crate::agent::LeadershipLost;
 
 /// One pass of the supervision.
 pub(super) struct Round<'a> {

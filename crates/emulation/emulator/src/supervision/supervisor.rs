@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use agencysh_model::{Transaction, Tree, paths};
+use agencysh_model::{SupervisionConfig, Transaction, Tree, paths};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -15,7 +15,7 @@ use super::jobs::{self, JobRunner, ReplicationFactorCheck};
 use super::orphaned_builds::clean_up_orphaned_builds;
 use super::servers::{self, ClusterMaintenance, HealthMonitor};
 use super::{AgencyAccess, GroupSupervisor, IdPool, LogSupervisor, Round, RoundResult, Worklist};
-use crate::agent::{Leadership, LeadershipLost, SupervisionConfig, SupervisionHandle};
+use crate::agent::{Leadership, LeadershipLost, SupervisionHandle};
 use crate::environment;
 use crate::tasks::run_blocking;
 

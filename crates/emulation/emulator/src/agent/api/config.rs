@@ -6,12 +6,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_model::SupervisionConfig;
 use agencysh_store::{LogEntry, Value};
 use axum::http::Method;
 use serde_json::{Map, Value as Json, json};
 use tokio::time::Instant;
 
-use crate::agent::{Agent, RaftRole, SupervisionConfig, node_id, now_millis};
+use crate::agent::{Agent, RaftRole, node_id, now_millis};
 use crate::web::service::{ApiRequest, is_agent_endpoint};
 use crate::web::{ApiError, ApiResult, response};
 use crate::{ARANGODB_VERSION, lock};

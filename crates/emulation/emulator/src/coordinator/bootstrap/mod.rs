@@ -8,42 +8,22 @@
 
 use std::time::Duration;
 
+use agencysh_model::bootstrap::{
+    GRAPHS_COLLECTION, SYSTEM_REPLICATION_FACTOR, is_bootstrapped, system_collections_leader, system_replication_factor,
+};
 use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, STATUS_SERVING, ServerId, Transaction, Tree, paths};
 use rand::seq::SliceRandom;
 use tokio::time::Instant;
 
 use super::Coordinator;
-use super::collections::{
-    Creation, GRAPHS_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, creation_state, find_collection,
-    is_name_taken, system_database_collections,
-};
+use super::collections::{Creation, all_collections, creation_state, is_name_taken, system_database_collections};
 use super::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::environment;
 use crate::web::ApiResult;
 use crate::web::server_info::version_number;
 
-/// The paths that [`is_bootstrapped`] and [`system_collections_leader`] read.
-pub const BOOTSTRAP_PATHS: [&str; 2] = [paths::BOOTSTRAP, paths::PLAN_SYSTEM_COLLECTIONS];
-
 /// If no replication factor is configured, how long to wait for a second DB-server before using just one.
 const SECOND_DB_SERVER_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Returns whether a coordinator has finished the bootstrap.
-pub fn is_bootstrapped(tree: &Tree) -> bool {
-    tree.string(paths::BOOTSTRAP)
-        .is_some_and(|state| state.ends_with(BOOTSTRAP_DONE_SUFFIX))
-}
-
-/// The DB-server that has to report the system collections of `_system`, once they are planned.
-pub fn system_collections_leader(tree: &Tree) -> Option<ServerId> {
-    let first = find_collection(tree, SYSTEM_DATABASE, GRAPHS_COLLECTION).ok()?;
-    first.shards().first()?.servers.first().cloned()
-}
-
-/// The replication factor of `_system`'s collections in a cluster that is started with this many DB-servers.
-pub fn system_replication_factor(db_servers: usize) -> usize {
-    db_servers.clamp(1, SYSTEM_REPLICATION_FACTOR)
-}
 
 impl Coordinator {
     /// Returns when this coordinator or another one has bootstrapped the cluster. The bootstrap needs as many

@@ -4,6 +4,7 @@ use agencysh_model::paths::{BOOTSTRAP, SYSTEM_COLLECTIONS_CREATED, UPGRADE_VERSI
 use serde_json::{Value as Json, json};
 
 use super::*;
+use crate::coordinator::collections::find_collection;
 use crate::coordinator::tests::TestCluster;
 use crate::coordinator::tests::simulated_servers::db_servers;
 

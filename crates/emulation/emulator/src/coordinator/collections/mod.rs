@@ -18,7 +18,7 @@ mod replication1;
 mod replication2;
 mod update;
 
-pub(super) use create::system::{GRAPHS_COLLECTION, SYSTEM_REPLICATION_FACTOR, system_database_collections};
+pub(super) use create::system::system_database_collections;
 pub(super) use create_request::{DOCUMENT_COLLECTION, DatabaseDefaults, ReplicationFactor, invalid_definition};
 pub(super) use find::{
     Creation, PlannedCollection, all_collections, creation_state, find_collection, is_name_taken, properties,

@@ -7,11 +7,10 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_model::timestamp::{EPOCH, timestamp};
 use agencysh_model::tree::child_str;
-use agencysh_model::{HealthStatus, Tree, paths};
+use agencysh_model::{HealthStatus, SupervisionConfig, Tree, paths};
 use agencysh_store::Value;
 use serde_json::{Value as Json, json};
 
-use crate::agent::SupervisionConfig;
 use crate::member::MemberRole;
 
 /// Pairs each copied attribute of a health record with its source in `Current/ServersRegistered/<id>`.

@@ -2,13 +2,12 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_model::{Transaction, Tree};
+use agencysh_model::{SupervisionConfig, Transaction, Tree};
 use agencysh_store::Store;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::Value as Json;
 
-use crate::agent::SupervisionConfig;
 use crate::initial_tree;
 use crate::supervision::in_memory::{InMemoryAgency, apply_transaction};
 use crate::supervision::round::{AgencyAccess, Round};

@@ -12,11 +12,11 @@ pub(super) mod system;
 
 use std::sync::Arc;
 
+use agencysh_model::bootstrap::GRAPHS_COLLECTION;
 use agencysh_model::{ServerId, Tree, paths};
 use agencysh_store::ErrorCode;
 use rand::seq::SliceRandom;
 
-use self::system::GRAPHS_COLLECTION;
 use super::create_request::{
     CreateCollection, DatabaseDefaults, NewCollection, ReplicationFactor, inherit, invalid_definition,
 };

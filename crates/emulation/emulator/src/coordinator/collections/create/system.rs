@@ -1,5 +1,6 @@
 //! The system collections of a database.
 
+use agencysh_model::bootstrap::{GRAPHS_COLLECTION, SYSTEM_REPLICATION_FACTOR};
 use agencysh_model::collection::system_collection_names;
 use agencysh_model::{ServerId, Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
@@ -14,12 +15,8 @@ use crate::coordinator::http_json::{JsonBody, object};
 use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::web::ApiResult;
 
-/// Every database has this collection, and it is on the same servers as the other system collections.
-pub(crate) const GRAPHS_COLLECTION: &str = "_graphs";
 /// The first collections of `_system`. All others are distributed like the first of them.
 const SYSTEM_DATABASE_COLLECTIONS: [&str; 4] = ["_users", "_statistics", "_statistics15", "_statisticsRaw"];
-/// The replication factor of system collections, if there are enough DB-servers.
-pub(crate) const SYSTEM_REPLICATION_FACTOR: usize = 2;
 
 /// The names of the system collections of `_system`, in the order of their creation.
 pub(crate) fn system_database_collections() -> impl Iterator<Item = &'static str> {

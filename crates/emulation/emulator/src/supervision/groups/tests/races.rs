@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
-use agencysh_model::{Transaction, Tree};
+use agencysh_model::{SupervisionConfig, Transaction, Tree};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, mutable};
-use crate::agent::SupervisionConfig;
 use crate::supervision::in_memory::InMemoryAgency;
 use crate::supervision::round::{AgencyAccess, Round, RoundResult};
 
