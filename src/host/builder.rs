@@ -113,8 +113,8 @@ impl HostBuilder {
         self
     }
 
-    /// The binary for server processes that scripts launch, called as `PROGRAM arangod …`. Needed if the running binary
-    /// is not agencysh. The option `program` of a cluster and `AGENCYSH_PROGRAM` take precedence.
+    /// The `agencysh` binary, which runs emulated servers as processes, and the scripts that a script starts. The
+    /// option `program` of a cluster and `AGENCYSH_PROGRAM` take precedence.
     #[cfg(feature = "emulator")]
     pub fn server_program(mut self, program: impl Into<PathBuf>) -> Self {
         self.target_settings.server_program = Some(program.into());

@@ -10,7 +10,6 @@ use agencysh_client::ClientOptions;
 use agencysh_client::http::Endpoint;
 use agencysh_cluster::{
     Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, EmulatorSettings, LaunchOptions,
-    program_from_environment,
 };
 use agencysh_control::RunControl;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
@@ -34,10 +33,7 @@ impl SharedTargetSettings {
         emulator: EmulatorSettings,
         control: &RunControl,
     ) -> Result<Cluster, ClusterError> {
-        if options.program.is_none() && program_from_environment().is_none() {
-            options.program.clone_from(&self.server_program);
-        }
-
+        options.default_program.clone_from(&self.server_program);
         let cluster = Cluster::prepare(options, emulator, control.clone())?;
         cluster.backend().add_host_log(self.log_queue.clone());
         Ok(cluster.with_operation_timeout(self.operation_timeout))
@@ -191,6 +187,7 @@ pub(super) fn restrict_launch(
         root,
         output_directory,
         hidden_variables,
+        default_program: _,
         jwt_secret: _,
         seed: _,
         agents: _,

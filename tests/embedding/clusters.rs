@@ -201,3 +201,19 @@ fn invalid_clusters_are_rejected() {
     let error = HostError::from(Cluster::launch(options).unwrap_err());
     assert!(error.report().contains("/no/such/program"), "{}", error.report());
 }
+
+#[test]
+fn an_embedding_program_is_never_started_in_place_of_agencysh() {
+    let options = agencysh::LaunchOptions::from_json(&serde_json::json!({})).unwrap();
+    let builder = Host::builder().permissions(agencysh::Permissions::all());
+    let host = builder.target(options.clone()).build().unwrap();
+
+    for error in [
+        agencysh::Cluster::launch(options).unwrap_err(),
+        host.eval("agency::current()").unwrap_err(),
+        host.eval("cluster::launch(#{})").unwrap_err(),
+        host.eval(r#"process::start_script("worker.rhai")"#).unwrap_err(),
+    ] {
+        assert!(error.report().contains("AGENCYSH_PROGRAM"), "{}", error.report());
+    }
+}

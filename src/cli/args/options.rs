@@ -282,6 +282,9 @@ impl GlobalOptions {
         builder.context.is_arangosh = self.profile.is_arangosh();
         builder.context.has_startup_directory = self.arangosh_settings.contains_key(argv::STARTUP_DIRECTORY);
         builder.debugging.clone_from(&self.debugging);
+        if let Ok(program) = std::env::current_exe() {
+            builder = builder.server_program(program);
+        }
         if let Some(seed) = self.connection.seed {
             builder = builder.seed(seed);
         }

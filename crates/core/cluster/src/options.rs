@@ -83,6 +83,9 @@ pub struct LaunchOptions {
     pub arangod: Option<PathBuf>,
     /// The `agencysh` binary that runs the emulator, if this process is a different binary.
     pub program: Option<PathBuf>,
+    /// The `agencysh` binary of the host, which applies unless `program` or `AGENCYSH_PROGRAM` names another.
+    #[serde(skip)]
+    pub default_program: Option<PathBuf>,
     /// True if the agency starts without the tree of a new cluster, as a real one does until a member registers.
     pub empty_agency: bool,
     /// True if the agents supervise the cluster.
@@ -143,6 +146,7 @@ impl Default for LaunchOptions {
             seed: None,
             arangod: None,
             program: None,
+            default_program: None,
             empty_agency: false,
             supervision: true,
             supervision_grace_period: None,
@@ -375,9 +379,9 @@ impl LaunchOptions {
     /// Options for a cluster of processes with all files below `root`.
     ///
     /// # Errors
-    /// Fails if the path of this binary cannot be determined, or the secret cannot be written.
+    /// Fails if the options name no program, or the secret cannot be written.
     pub fn cluster_options(&self, root: &Path) -> Result<ClusterOptions, ProcessClusterError> {
-        let program = self.server_program().map_err(file_error("agencysh".as_ref()))?;
+        let program = self.server_program()?;
 
         // Without members nobody initializes the agency, but scripts expect the initial tree with every backend.
         let has_no_members = self.dbservers + self.coordinators == 0;
@@ -410,16 +414,13 @@ impl LaunchOptions {
     }
 
     /// The server binary, and the arguments that precede its options.
-    ///
-    /// # Errors
-    /// The path of this binary cannot be determined.
-    pub fn server_program(&self) -> std::io::Result<Vec<OsString>> {
+    fn server_program(&self) -> Result<Vec<OsString>, ProcessClusterError> {
         if let Some(arangod) = &self.arangod {
             return Ok(vec![arangod.into()]);
         }
         let program = match self.program.clone().or_else(program_from_environment) {
             Some(program) => program,
-            None => std::env::current_exe()?,
+            None => self.default_program.clone().ok_or(ProcessClusterError::NoProgram)?,
         };
         Ok(vec![program.into(), "arangod".into()])
     }

@@ -103,6 +103,12 @@ pub enum ProcessClusterError {
     /// The start was interrupted.
     #[error("interrupted while the cluster was starting")]
     Interrupted,
+    /// The options name no binary for the servers.
+    #[error(
+        "no program is named for the servers: set the option 'arangod' to the path of an arangod, or the option \
+         'program' or the variable AGENCYSH_PROGRAM to the path of agencysh"
+    )]
+    NoProgram,
     /// The binary of the servers cannot be started.
     #[error("cannot start '{program}'")]
     Start { program: String, source: std::io::Error },
@@ -177,7 +183,9 @@ impl ProcessClusterError {
             Self::AgentsMismatch { .. } => "cluster.other_agents",
             Self::TlsMismatch { .. } => "cluster.other_tls",
             Self::Interrupted => "cluster.interrupted",
-            Self::Start { .. } | Self::NoVersion { .. } | Self::NoJavaScript { .. } => "cluster.start",
+            Self::NoProgram | Self::Start { .. } | Self::NoVersion { .. } | Self::NoJavaScript { .. } => {
+                "cluster.start"
+            }
             Self::Thread(_) => "cluster.no_thread",
             Self::Port(_) => "cluster.port",
             Self::EndedAtStart { .. } => "cluster.ended_at_start",

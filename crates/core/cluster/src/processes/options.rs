@@ -369,7 +369,8 @@ pub(crate) fn replace_options<T: AsRef<OsStr> + Clone>(old: &[T], new: &[T]) -> 
 mod tests {
     use super::*;
 
-    fn options(launch: LaunchOptions) -> ClusterOptions {
+    fn options(mut launch: LaunchOptions) -> ClusterOptions {
+        launch.default_program = Some("agencysh".into());
         launch.cluster_options(Path::new("/root-of-it")).unwrap()
     }
 

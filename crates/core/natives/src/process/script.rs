@@ -91,7 +91,7 @@ impl ParentTarget {
 /// The settings of `process::start_script`, which the host adds to the context.
 #[derive(Debug, Default)]
 pub struct ChildShell {
-    /// The `agencysh` binary, if the host is embedded in another program.
+    /// The `agencysh` binary, if the host has named one.
     pub program: Option<PathBuf>,
     /// The directories in which the host looks for modules.
     pub module_folders: Vec<PathBuf>,
@@ -99,9 +99,7 @@ pub struct ChildShell {
 
 /// Returns the path of the `agencysh` binary.
 pub(super) fn program(run: &Run) -> Result<String> {
-    let program = program_from_environment()
-        .or_else(|| run.extension::<ChildShell>().program.clone())
-        .or_else(|| std::env::current_exe().ok());
+    let program = program_from_environment().or_else(|| run.extension::<ChildShell>().program.clone());
     let Some(program) = program else {
         bail!("the path of agencysh is unknown: set AGENCYSH_PROGRAM");
     };
