@@ -20,6 +20,7 @@ pub use {
     agencysh_store::path::{absolute_path, segments},
 };
 
+pub use crate::host::backends::launch_cluster;
 pub use crate::host::{
     Frontend, Target, call_function, cluster_of_scripts, eval_with, on_caller_stack, rebind_handle, script_error,
     set_variable, spare_builder, target_choice, variable,
@@ -63,7 +64,6 @@ impl From<Cluster> for crate::Target {
     }
 }
 
-#[cfg(feature = "emulator")]
 impl From<agencysh_cluster::LaunchOptions> for crate::Target {
     fn from(options: agencysh_cluster::LaunchOptions) -> Self {
         Self(options.into())

@@ -11,14 +11,12 @@ use serde_json::Value;
 use crate::{AgencyClient, HostError};
 
 /// The backend and the servers of a cluster to start.
-#[cfg(feature = "emulator")]
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct LaunchOptions(pub(crate) agencysh_cluster::LaunchOptions);
 
-#[cfg(feature = "emulator")]
 impl LaunchOptions {
-    /// Emulated servers in this process, on loopback ports.
+    /// Emulated servers in this process, on loopback ports. Starting them needs the feature `emulator`.
     pub fn embedded(agents: usize, dbservers: usize, coordinators: usize) -> Self {
         Self(agencysh_cluster::LaunchOptions::embedded(
             agents,
@@ -28,6 +26,7 @@ impl LaunchOptions {
     }
 
     /// Emulated servers in virtual time, on a network in memory. Scripts on such a cluster share its clock.
+    /// Starting them needs the feature `emulator`.
     pub fn simulated(agents: usize, dbservers: usize, coordinators: usize) -> Self {
         Self(agencysh_cluster::LaunchOptions::simulated(
             agents,
@@ -37,7 +36,8 @@ impl LaunchOptions {
     }
 
     /// Reads an object with any of the options that `cluster::launch` takes in scripts. By default, the servers are
-    /// processes of the `agencysh` binary, which the option `program` or the variable `AGENCYSH_PROGRAM` names.
+    /// processes, which need no feature. The option `arangod` names a real server. For emulated ones, the option
+    /// `program` or the variable `AGENCYSH_PROGRAM` names the `agencysh` binary.
     ///
     /// ```
     /// let options = serde_json::json!({ "backend": "simulated", "dbservers": 2, "supervision_grace_period": 5 });
@@ -83,10 +83,10 @@ impl Cluster {
     /// servers are registered and GOOD.
     ///
     /// # Errors
-    /// The options are invalid, or the cluster does not start.
-    #[cfg(feature = "emulator")]
+    /// The options are invalid or name no program, their backend needs the feature `emulator`, or the cluster does not
+    /// start.
     pub fn launch(options: LaunchOptions) -> Result<Self, HostError> {
-        Ok(Self::new(agencysh_cluster::Cluster::launch(options.0)?))
+        Ok(Self::new(crate::host::backends::launch_cluster(options.0)?))
     }
 
     /// Controls servers that the program has started, by calling `harness`. Pass `()` if there are no actions.

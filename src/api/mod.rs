@@ -11,9 +11,7 @@ mod target;
 pub(crate) mod testing;
 
 pub use client::AgencyClient;
-#[cfg(feature = "emulator")]
-pub use cluster::LaunchOptions;
-pub use cluster::{Cluster, Server};
+pub use cluster::{Cluster, LaunchOptions, Server};
 pub use function::{NativeContext, native_call, to_json};
 pub use permissions::Permissions;
 pub use target::{RunningServers, Target};

@@ -30,7 +30,6 @@ use crate::{Cluster, HostError};
 #[derive(Debug, Clone, Default)]
 pub struct Target(pub(crate) host::Target);
 
-#[cfg(feature = "emulator")]
 impl From<crate::LaunchOptions> for Target {
     fn from(options: crate::LaunchOptions) -> Self {
         Self(options.0.into())

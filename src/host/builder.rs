@@ -106,8 +106,8 @@ impl HostBuilder {
         self
     }
 
-    /// Called on first use of the target: when its servers are started, or the agency client is created.
-    #[cfg(feature = "emulator")]
+    /// Called on first use of the target: before servers are started inside this process, or the client of running
+    /// ones is created.
     pub fn on_start(mut self, hook: impl Fn() + Send + Sync + 'static) -> Self {
         self.target_settings.on_start = Some(Arc::new(hook));
         self
@@ -115,7 +115,6 @@ impl HostBuilder {
 
     /// The `agencysh` binary, which runs emulated servers as processes, and the scripts that a script starts. The
     /// option `program` of a cluster and `AGENCYSH_PROGRAM` take precedence.
-    #[cfg(feature = "emulator")]
     pub fn server_program(mut self, program: impl Into<PathBuf>) -> Self {
         self.target_settings.server_program = Some(program.into());
         self

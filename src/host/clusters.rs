@@ -8,9 +8,7 @@ use std::path::Path;
 
 use agencysh_client::ClientOptions;
 use agencysh_client::http::Endpoint;
-use agencysh_cluster::{
-    Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, EmulatorSettings, LaunchOptions,
-};
+use agencysh_cluster::{Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
 use agencysh_natives::target::TargetAccess;
@@ -20,6 +18,7 @@ use agencysh_natives::{
 use agencysh_runtime::log::{LogLevel, log};
 use serde_json::{Map as JsonMap, Value};
 
+use crate::host::backends::{self, StartHook};
 use crate::host::target_settings::SharedTargetSettings;
 
 /// The variable in which a harness describes its servers.
@@ -30,11 +29,11 @@ impl SharedTargetSettings {
     pub(super) fn create_cluster(
         &self,
         mut options: LaunchOptions,
-        emulator: EmulatorSettings,
+        on_start: Option<StartHook>,
         control: &RunControl,
     ) -> Result<Cluster, ClusterError> {
         options.default_program.clone_from(&self.server_program);
-        let cluster = Cluster::prepare(options, emulator, control.clone())?;
+        let cluster = backends::prepare(options, on_start, control.clone())?;
         cluster.backend().add_host_log(self.log_queue.clone());
         Ok(cluster.with_operation_timeout(self.operation_timeout))
     }
@@ -52,7 +51,7 @@ impl ClusterLauncher for SharedTargetSettings {
         restrict_launch(run, &mut options, has_chosen_backend)?;
         #[expect(clippy::disallowed_methods, reason = "`restrict_launch` comes first")]
         let cluster = self
-            .create_cluster(options, EmulatorSettings::default(), &run.control)
+            .create_cluster(options, None, &run.control)
             .map_err(cluster_error)?;
         Ok(cluster)
     }

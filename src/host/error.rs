@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 use agencysh_client::http::EndpointError;
 use agencysh_client::{ClientError, JwtSecretError};
-#[cfg(feature = "emulator")]
 use agencysh_cluster::LaunchError;
 use agencysh_control::Stop;
 use agencysh_natives::{NativeError, PermissionError, causes, cluster_error};
@@ -262,7 +261,6 @@ impl std::error::Error for HostError {
     }
 }
 
-#[cfg(feature = "emulator")]
 impl From<LaunchError> for HostError {
     fn from(error: LaunchError) -> Self {
         Self::describing(error.kind(), &error)
@@ -349,7 +347,6 @@ pub(crate) enum SettingsError {
     #[error("cannot use the JWT secret")]
     JwtSecret(#[from] JwtSecretError),
     /// The cluster options are invalid.
-    #[cfg(feature = "emulator")]
     #[error("invalid cluster options in 'launch'")]
     Launch(#[from] LaunchError),
     /// The certificates in `ca_file` cannot be read.
@@ -374,7 +371,6 @@ impl SettingsError {
     fn kind(&self) -> &'static str {
         match self {
             Self::Topology { .. } => "cluster.topology",
-            #[cfg(feature = "emulator")]
             Self::Launch(error) => error.kind(),
             _ => "host.settings",
         }

@@ -8,7 +8,7 @@
 //!
 //! * `builder`, `settings`: configuration of a host, in Rust and as JSON
 //! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
-//! * `clusters`: creates the clusters of a run, within its permissions
+//! * `clusters`: creates the clusters of a run, within its permissions; `backends`: chooses where their servers run
 //! * `script`: the description of a run; `run`: runs of scripts; `script_stack`: their stack
 //! * `javascript`: JavaScript, translated in memory; `checks`: the linter
 //! * `variables`: the variables that a program shares with its scripts
@@ -18,10 +18,10 @@
 //! * `error`: errors of all of these
 //! * `testing`: the test runner
 
+pub(crate) mod backends;
 mod builder;
 #[cfg(feature = "lint")]
 mod checks;
-#[cfg(feature = "emulator")]
 mod clusters;
 #[cfg(feature = "cli")]
 pub(crate) mod debugging;

@@ -293,15 +293,8 @@ impl<'a> ProjectFile<'a> {
 }
 
 /// The message with which `cluster::launch` would reject these options.
-#[cfg(feature = "emulator")]
 fn problem_of(options: &Map<String, Value>) -> Option<String> {
     agencysh_cluster::LaunchOptions::from_map(options)
         .err()
         .map(|error| with_causes(&error))
-}
-
-/// This build starts no clusters, so their options do not matter.
-#[cfg(not(feature = "emulator"))]
-fn problem_of(_options: &Map<String, Value>) -> Option<String> {
-    None
 }

@@ -6,9 +6,7 @@ use std::sync::Arc;
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
 use agencysh_client::http::{Endpoint, Routing};
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions};
-use agencysh_cluster::{BackendKind, Cluster, ClusterError};
-#[cfg(feature = "emulator")]
-use agencysh_cluster::{EmulatorSettings, LaunchOptions};
+use agencysh_cluster::{BackendKind, Cluster, ClusterError, LaunchOptions};
 use agencysh_control::{Environment, RunControl};
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
@@ -16,10 +14,8 @@ use agencysh_natives::target::TargetSettings;
 use agencysh_natives::{NativeContextBuilder, NativeError, cluster_error};
 use agencysh_store::ErrorCode;
 
-use super::HostError;
-#[cfg(feature = "emulator")]
-use super::clusters;
 use super::target_settings::SharedTargetSettings;
+use super::{HostError, backends, clusters};
 
 /// The agency that `agency::current()` returns in scripts.
 #[derive(Debug, Clone, Default)]
@@ -30,7 +26,6 @@ pub enum Target {
     /// No agency, although one seems to be meant. Its first use is an error with this message.
     Missing(String),
     /// A cluster with any backend, started on first use and stopped with the host.
-    #[cfg(feature = "emulator")]
     Launched(Box<LaunchOptions>),
     /// Running agents.
     Running {
@@ -45,7 +40,6 @@ pub enum Target {
     Shared(Cluster),
 }
 
-#[cfg(feature = "emulator")]
 impl From<LaunchOptions> for Target {
     fn from(options: LaunchOptions) -> Self {
         Self::Launched(Box::new(options))
@@ -70,7 +64,6 @@ impl Target {
     /// Rejects a target that cannot work, without starting or contacting a server.
     pub(super) fn check(&self) -> Result<(), HostError> {
         match self {
-            #[cfg(feature = "emulator")]
             Self::Launched(options) => options.check().map_err(HostError::from),
             Self::Shared(cluster) => Ok(cluster.check_owner()?),
             Self::Running { agency, .. } if agency.endpoints.is_empty() => {
@@ -81,19 +74,14 @@ impl Target {
     }
 
     /// The environment of a host with this target; `seed` is used for a new simulation, unless the target has one.
-    #[cfg_attr(
-        not(feature = "emulator"),
-        expect(unused_variables, reason = "there are no simulations")
-    )]
     pub(super) fn environment(&self, seed: Option<u64>) -> Result<Environment, HostError> {
         match self {
-            #[cfg(feature = "emulator")]
             Self::Launched(options) => {
                 let seeded = LaunchOptions {
                     seed: options.seed.or(seed),
                     ..(**options).clone()
                 };
-                Ok(seeded.environment()?)
+                Ok(backends::environment(&seeded)?)
             }
             Self::Shared(cluster) => Ok(cluster.control().environment().clone()),
             _ => Ok(Environment::default()),
@@ -104,7 +92,6 @@ impl Target {
     pub(super) fn register_secrets(&self) {
         match self {
             Self::None | Self::Missing(_) => {}
-            #[cfg(feature = "emulator")]
             Self::Launched(options) => {
                 agencysh_logging::secrets::register(options.jwt_secret.as_deref().unwrap_or_default())
             }
@@ -136,7 +123,6 @@ impl Target {
             }
         }
         let context = context.extension(Arc::new(self.client_settings(&settings)?));
-        #[cfg(feature = "emulator")]
         let context = self.register_attached_clusters(context, &settings);
 
         Ok(match self {
@@ -158,14 +144,9 @@ impl Target {
                     .extension(Arc::new(AgencyTarget::lazy(Arc::new(fail))))
             }
             Self::Running { agency, frontend, .. } => register_running(context, &settings, *agency, frontend),
-            #[cfg(feature = "emulator")]
             Self::Launched(options) => {
-                let emulator = EmulatorSettings {
-                    on_start: settings.on_start.clone(),
-                    ..EmulatorSettings::default()
-                };
                 #[expect(clippy::disallowed_methods, reason = "the options are those of the host")]
-                let cluster = settings.create_cluster(*options, emulator, &context.control)?;
+                let cluster = settings.create_cluster(*options, settings.on_start.clone(), &context.control)?;
                 register_cluster(context, settings, cluster)
             }
             Self::Shared(cluster) => {
@@ -212,7 +193,6 @@ impl Target {
     }
 
     /// Adds `Clusters` for a target that is not a cluster itself. For the others, `register_cluster` does that.
-    #[cfg(feature = "emulator")]
     fn register_attached_clusters(
         &self,
         context: NativeContextBuilder,

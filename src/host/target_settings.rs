@@ -10,6 +10,8 @@ use agencysh_cluster::Cluster;
 use agencysh_logging::queue::LogQueue;
 use agencysh_natives::cluster::Clusters;
 
+use super::backends::StartHook;
+
 /// Settings of the host that apply to every target.
 #[derive(Clone, Default)]
 pub(super) struct SharedTargetSettings {
@@ -18,7 +20,7 @@ pub(super) struct SharedTargetSettings {
     /// Program of server processes, unless their options name one.
     pub(super) server_program: Option<PathBuf>,
     /// Called when servers in this process are started, or the client of running agents is created.
-    pub(super) on_start: Option<Arc<dyn Fn() + Send + Sync>>,
+    pub(super) on_start: Option<StartHook>,
     /// Initial database of `arango`.
     pub(super) database: Option<String>,
     /// Initial settings of `arango`, except for the timeout.
@@ -44,10 +46,7 @@ impl SharedTargetSettings {
     /// The clusters of a run: the target and those that scripts launch.
     pub(super) fn clusters_of_run(&self, current: Option<Cluster>) -> Clusters {
         let current = current.map(|cluster| cluster.restrict_hosts(self.hosts.clone()));
-        #[cfg(feature = "emulator")]
-        return Clusters::new(current, Some(Arc::new(self.clone())));
-        #[cfg(not(feature = "emulator"))]
-        return Clusters::new(current, None);
+        Clusters::new(current, Arc::new(self.clone()))
     }
 
     pub(super) fn with_database(&self, connection: ConnectionOptions) -> ConnectionOptions {

@@ -7,7 +7,7 @@ pub(crate) use agencysh_test_support::program::*;
 /// Starts servers in this process, on ports that agencysh can reach.
 pub(crate) fn embedded(agents: usize, dbservers: usize, coordinators: usize) -> agencysh_cluster::Cluster {
     let options = agencysh_cluster::LaunchOptions::embedded(agents, dbservers, coordinators);
-    agencysh_cluster::Cluster::launch(options).unwrap()
+    agencysh::unstable::launch_cluster(options).unwrap()
 }
 
 /// A process that is killed at the end of the test.

@@ -3,6 +3,7 @@
 use std::error::Error;
 use std::time::Duration;
 
+use agencysh::unstable::launch_cluster;
 use agencysh::{Action, Host, Permissions, ServerControl, State};
 use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::json;
@@ -45,7 +46,7 @@ impl ServerControl for Harness {
 
 impl Harness {
     fn new(supported: &'static [&'static str]) -> Self {
-        let servers = Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
+        let servers = launch_cluster(LaunchOptions::embedded(1, 1, 1)).unwrap();
         Self {
             servers,
             supported,
@@ -274,7 +275,7 @@ impl ServerControl for RestartingOwner {
 
 #[test]
 fn a_failover_and_a_rolling_restart_pass_if_the_owner_restarts_servers_by_itself() {
-    let servers = Cluster::launch(LaunchOptions::embedded(1, 3, 1)).unwrap();
+    let servers = launch_cluster(LaunchOptions::embedded(1, 3, 1)).unwrap();
     let urls: Vec<_> = servers
         .servers()
         .unwrap()
@@ -328,7 +329,7 @@ fn an_owner_may_restart_a_killed_server_at_once() {
     }
 
     // As in a container, the new server has the same pid.
-    let own = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let own = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let servers = json!({ "agents": [own.find("agent1").unwrap().url] });
     let cluster = agencysh::Cluster::attach(&servers, Supervisor(own), TIMEOUT).unwrap();
     Cluster::from(cluster).kill("agent1").unwrap();

@@ -4,12 +4,14 @@
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
+use agencysh::unstable::launch_cluster;
 use agencysh::{Fault, Role, State};
 use agencysh_client::AgencyClient;
 use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response};
-use agencysh_cluster::{BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions};
+use agencysh_cluster::{BackendKind, Cluster, ClusterError, LaunchOptions};
 use agencysh_emulator::agent::{AgentConfig, CompactionRule};
 use agencysh_emulator::environment::Simulation;
+use agencysh_in_process::EmulatorSettings;
 use serde_json::{Value, json};
 
 use crate::wait::TIMEOUT;
@@ -65,7 +67,7 @@ impl TestCluster {
             BackendKind::Simulated => Some(SEED),
             _ => None,
         };
-        let cluster = Cluster::launch_with(LaunchOptions { seed, ..options }, settings).unwrap();
+        let cluster = agencysh_in_process::launch(LaunchOptions { seed, ..options }, settings).unwrap();
         Self {
             agency: cluster.agency().unwrap(),
             cluster,
@@ -909,7 +911,7 @@ fn a_write_whose_response_is_lost_is_applied_exactly_once(backend: BackendKind) 
 
 #[test]
 fn an_interrupted_restart_leaves_no_server_behind() {
-    let cluster = Cluster::launch(LaunchOptions::simulated(1, 1, 0).with_seed(SEED)).unwrap();
+    let cluster = launch_cluster(LaunchOptions::simulated(1, 1, 0).with_seed(SEED)).unwrap();
     let url = cluster.find("dbserver1").unwrap().url;
     cluster.kill("dbserver1").unwrap();
     cluster.suspend("agent1").unwrap();

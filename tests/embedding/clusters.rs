@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::SystemTime;
 
+use agencysh::unstable::launch_cluster;
 use agencysh::{Host, HostError, State};
 use agencysh_client::http::Request;
 use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
@@ -28,7 +29,7 @@ fn state_of(cluster: &Cluster, name: &str) -> State {
 
 #[test]
 fn an_embedded_cluster_has_no_files_and_no_seed() {
-    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let cluster = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let backend = cluster.backend();
     assert_eq!(
         (backend.kind(), backend.root(), cluster.seed()),
@@ -38,7 +39,7 @@ fn an_embedded_cluster_has_no_files_and_no_seed() {
 
 #[test]
 fn the_record_and_the_responses_name_what_is_unsupported() {
-    let cluster = Cluster::launch(LaunchOptions::simulated(1, 1, 1).with_seed(1)).unwrap();
+    let cluster = launch_cluster(LaunchOptions::simulated(1, 1, 1).with_seed(1)).unwrap();
     let dbserver = cluster.find("dbserver1").unwrap().id.unwrap();
     let forwarded = format!("/_admin/debug/failat/%C3%A4%25?serverId={dbserver}");
     let query = Request::new("POST", "/_api/cursor").body(r#"{"query": "RETURN SUM([])"}"#);
@@ -90,7 +91,7 @@ fn what_is_unsupported_outlasts_a_server_process() {
     options
         .arguments
         .insert("agent".into(), vec!["--query.tracking=false".into()]);
-    let cluster = Cluster::launch(options).unwrap();
+    let cluster = launch_cluster(options).unwrap();
     let option = "the server option --query.tracking";
 
     cluster
@@ -107,7 +108,7 @@ fn what_is_unsupported_outlasts_a_server_process() {
 
 #[test]
 fn servers_that_are_stopped_on_purpose_have_not_crashed() {
-    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
+    let cluster = launch_cluster(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     cluster.stop("agent2").unwrap();
     assert_eq!(state_of(&cluster, "agent2"), State::Stopped);
     cluster.restart("agent2").unwrap();
@@ -127,7 +128,7 @@ fn servers_that_are_stopped_on_purpose_have_not_crashed() {
 #[test]
 fn agents_in_processes_are_killed_restarted_and_stopped() {
     let folder = tempfile::tempdir().unwrap();
-    let cluster = Cluster::launch(processes(folder.path(), 3)).unwrap();
+    let cluster = launch_cluster(processes(folder.path(), 3)).unwrap();
     assert_eq!(cluster.backend().kind(), BackendKind::Processes);
     assert_eq!(cluster.backend().root(), Some(folder.path().join("cluster")));
 
@@ -165,7 +166,7 @@ fn agents_in_processes_are_killed_restarted_and_stopped() {
 #[test]
 fn an_attached_cluster_outlives_its_handle() {
     let folder = tempfile::tempdir().unwrap();
-    let owner = Cluster::launch(processes(folder.path(), 1)).unwrap();
+    let owner = launch_cluster(processes(folder.path(), 1)).unwrap();
     let topology = folder.path().join("cluster/topology.json");
     let adopted = Cluster::adopt(&topology).unwrap();
     assert_eq!(adopted.backend().kind(), BackendKind::Attached);
@@ -198,7 +199,7 @@ fn invalid_clusters_are_rejected() {
         program,
         ..processes(folder.path(), 1)
     };
-    let error = HostError::from(Cluster::launch(options).unwrap_err());
+    let error = HostError::from(launch_cluster(options).unwrap_err());
     assert!(error.report().contains("/no/such/program"), "{}", error.report());
 }
 

@@ -10,6 +10,7 @@
 
 use std::ops::ControlFlow;
 
+use agencysh::unstable::launch_cluster;
 use agencysh::{Host, Permissions};
 use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, LaunchOptions};
@@ -105,7 +106,7 @@ fn launch() -> Cluster {
         supervision: false,
         ..LaunchOptions::embedded(1, 0, 0)
     };
-    Cluster::launch(options).unwrap()
+    launch_cluster(options).unwrap()
 }
 
 #[test]

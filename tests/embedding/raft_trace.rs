@@ -124,9 +124,9 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
 
 #[test]
 fn debug_shows_compactions_and_snapshots() {
-    use agencysh_cluster::EmulatorSettings;
     use agencysh_control::RunControl;
     use agencysh_emulator::agent::{AgentConfig, CompactionRule};
+    use agencysh_in_process::EmulatorSettings;
 
     let configure_agent = Arc::new(|config: &mut AgentConfig| config.compaction = CompactionRule { step: 10, keep: 5 });
     let settings = EmulatorSettings {
@@ -137,8 +137,8 @@ fn debug_shows_compactions_and_snapshots() {
         seed: Some(43),
         ..LaunchOptions::simulated(3, 0, 0)
     };
-    let control = RunControl::in_environment(options.environment().unwrap());
-    let cluster = agencysh_cluster::Cluster::prepare(options, settings, control).unwrap();
+    let control = RunControl::in_environment(agencysh_in_process::environment(&options).unwrap());
+    let cluster = agencysh_in_process::prepare(options, settings, control).unwrap();
 
     let test = LoggingHost::new(Target::Shared(cluster), "agency=debug");
     let script = r#"

@@ -2,8 +2,9 @@
 
 use std::time::{Duration, Instant};
 
+use agencysh::unstable::launch_cluster;
 use agencysh::{Host, HostBuilder, HostError};
-use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_cluster::LaunchOptions;
 use serde_json::{Value, json};
 
 use crate::{CapturedLines, eval_json};
@@ -53,7 +54,7 @@ fn all_kinds_of_targets_are_supported() {
 
 #[test]
 fn a_coordinator_is_the_server_of_the_arango_namespace() {
-    let cluster = Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
+    let cluster = launch_cluster(LaunchOptions::embedded(1, 1, 1)).unwrap();
     let coordinator = cluster.find("coordinator1").unwrap();
     let agents = cluster.agency().unwrap().endpoints();
     let host = host(json!({"endpoints": agents, "coordinator": coordinator.endpoint}));

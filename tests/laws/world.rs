@@ -8,9 +8,10 @@ use agencysh::rhai::{Dynamic, Map, Scope};
 use agencysh::{Host, HostError, Permissions};
 use agencysh_client::simulation;
 use agencysh_cluster::{
-    Action, Backend, Capabilities, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Role, Server, ServerAccess,
+    Action, Backend, Capabilities, Cluster, ClusterError, LaunchOptions, Role, Server, ServerAccess,
 };
 use agencysh_control::RunControl;
+use agencysh_in_process::EmulatorSettings;
 use serde_json::Value;
 
 use crate::gate::{Gate, Interception, ListedRequest};
@@ -107,7 +108,7 @@ impl World {
             ..EmulatorSettings::default()
         };
         configure(&mut settings);
-        let cluster = Cluster::launch_with(options.with_seed(seed), settings).unwrap();
+        let cluster = agencysh_in_process::launch(options.with_seed(seed), settings).unwrap();
 
         let gate = Arc::new(Gate::new(Arc::clone(simulation::network(cluster.control()).unwrap())));
         let control = RunControl::in_environment(simulation::environment(gate.clone()));

@@ -659,7 +659,7 @@ fn all_functions_match_the_table_of_permissions() {
         coordinators: 1,
         ..LaunchOptions::default()
     };
-    let cluster = Cluster::launch(options).unwrap();
+    let cluster = agencysh::unstable::launch_cluster(options).unwrap();
     let before = cluster.servers().unwrap();
 
     let mismatches: Vec<String> = std::thread::scope(|scope| {

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use agencysh_client::http::{AllowedHosts, Endpoint};
 use agencysh_client::{AgencyClient, ClientError, ClientOptions, Discovery};
-use agencysh_cluster::{Cluster, EmulatorSettings};
+use agencysh_cluster::Cluster;
+use agencysh_in_process::EmulatorSettings;
 use serde_json::json as value;
 
 use crate::agents::leader_response;

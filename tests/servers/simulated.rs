@@ -7,9 +7,10 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use agencysh_client::AsyncTransport;
-use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_emulator::environment::Simulation;
+use agencysh_in_process::EmulatorSettings;
 
 /// Virtual time after which a wait fails.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -42,7 +43,7 @@ pub(crate) fn launch(options: LaunchOptions, settings: EmulatorSettings) -> Clus
     let simulation = current().unwrap_or_else(|| Simulation::start(options.seed.unwrap()).unwrap());
     CURRENT.set(Arc::downgrade(&simulation));
 
-    let cluster = Cluster::prepare(options, settings, control()).unwrap();
+    let cluster = agencysh_in_process::prepare(options, settings, control()).unwrap();
     // A prepared cluster starts on its first use.
     cluster.servers().unwrap();
     cluster

@@ -1,6 +1,7 @@
 //! Runs the examples in `docs/guides/keys.md`.
 
-use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh::unstable::launch_cluster;
+use agencysh_cluster::LaunchOptions;
 
 use crate::machine::JQ;
 use crate::program::Folder;
@@ -12,7 +13,7 @@ pub(crate) const TESTS: &[Test] = tests! {
 };
 
 fn examples_in_the_documentation_have_the_shown_output() {
-    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let folder = Folder::new();
     let page = include_str!("../../docs/guides/keys.md");
     let endpoint = &agency.agent_urls().unwrap()[0];

@@ -1,6 +1,7 @@
 //! `ui`: the page in a headless browser.
 
-use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh::unstable::launch_cluster;
+use agencysh_cluster::LaunchOptions;
 use serde_json::json;
 
 use crate::browser::Browser;
@@ -250,7 +251,7 @@ fn what_cannot_be_read_is_shown() {
 }
 
 fn the_page_updates_with_a_running_agency_and_its_slider_goes_back() {
-    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let endpoint = agency.agent_urls().unwrap().remove(0);
     let mut browser = Browser::start();
     let page = RunningPage::start(&["--endpoint", &endpoint]);
@@ -272,7 +273,7 @@ fn the_page_updates_with_a_running_agency_and_its_slider_goes_back() {
 }
 
 fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
-    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let endpoint = agency.agent_urls().unwrap().remove(0);
     let set = |path: &str, value: &str| {
         let result = agencysh(&["set", path, value, "--endpoint", &endpoint]);

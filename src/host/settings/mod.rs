@@ -9,9 +9,7 @@ use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, HttpError, Routing, TlsOptions};
 use agencysh_client::{ClientAuth, ClientOptions, JwtSecret, ServerAccess};
-#[cfg(feature = "emulator")]
-use agencysh_cluster::LaunchOptions;
-use agencysh_cluster::{Topology, TopologyEndpoint};
+use agencysh_cluster::{LaunchOptions, Topology, TopologyEndpoint};
 use agencysh_control::Backoff;
 use agencysh_natives::log::LogLevels;
 use agencysh_natives::wait::changed_backoff;
@@ -180,16 +178,8 @@ impl HostSettings {
 
     /// Returns the target that `launch`, `endpoints` or `topology` describes. No server is started or contacted.
     pub(crate) fn target(&self) -> Result<Target, SettingsError> {
-        #[cfg(not(feature = "emulator"))]
-        if self.launch.is_some() {
-            let message = "launch: agencysh was built without the feature emulator";
-            return Err(SettingsError::Invalid(message.to_owned()));
-        }
-
         let mut settings = Vec::new();
-        #[cfg(feature = "emulator")]
         let launch = self.launch.as_ref().map(LaunchOptions::from_map).transpose()?;
-        #[cfg(feature = "emulator")]
         if let Some(launch) = &launch {
             settings.push(TargetSetting::argument("launch", Servers::Started(launch.backend)));
         }
@@ -209,7 +199,6 @@ impl HostSettings {
         match choice.servers {
             Servers::Endpoints(endpoints) => self.target_of_endpoints(&endpoints),
             Servers::Topology(file) => self.target_of_topology(&file),
-            #[cfg(feature = "emulator")]
             Servers::Started(_) => Ok(launch.unwrap_or_default().into()),
             // Unlike a host without a target, this one does not start servers for its tests.
             Servers::None if choice.setting.is_some() => Ok(Target::Missing("the endpoint is `none`".to_owned())),

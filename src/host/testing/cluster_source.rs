@@ -3,7 +3,6 @@
 use agencysh_natives::{NativeContext, NativeResult};
 use agencysh_testing::{ClusterRequirements, RequestedServers};
 
-#[cfg(feature = "emulator")]
 use super::launch_overrides::LaunchOverrides;
 use crate::host::{Host, Target};
 
@@ -11,7 +10,6 @@ use crate::host::{Host, Target};
 #[derive(Debug, Clone)]
 pub(crate) enum TestTarget {
     /// Each file gets its own cluster.
-    #[cfg(feature = "emulator")]
     Launched(LaunchOverrides),
     /// All files use the same running servers.
     Existing(Target),
@@ -20,7 +18,6 @@ pub(crate) enum TestTarget {
 impl TestTarget {
     /// Each file gets its own cluster if the target would start servers. Otherwise, all use the running servers.
     pub(in crate::host) fn from_target(target: &Target) -> Self {
-        #[cfg(feature = "emulator")]
         if let Some(overrides) = LaunchOverrides::from_target(target) {
             return Self::Launched(overrides);
         }
@@ -29,29 +26,25 @@ impl TestTarget {
 
     /// Each file gets a simulation, or no servers in a build without the emulator.
     pub(super) fn simulated() -> Self {
-        #[cfg(feature = "emulator")]
-        return Self::Launched(LaunchOverrides {
+        if !cfg!(feature = "emulator") {
+            return Self::Existing(Target::None);
+        }
+        Self::Launched(LaunchOverrides {
             backend: Some(agencysh_cluster::BackendKind::Simulated),
             ..LaunchOverrides::default()
-        });
-        #[cfg(not(feature = "emulator"))]
-        Self::Existing(Target::None)
+        })
     }
 
     /// Target for a file, or the reason why it cannot run.
-    #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
     pub(super) fn target(&self, request: RequestedServers<'_>, run: &NativeContext) -> NativeResult<Target> {
         match self {
-            #[cfg(feature = "emulator")]
             Self::Launched(overrides) => overrides.test_target(request, run),
             Self::Existing(target) => Ok(target.clone()),
         }
     }
 
     /// Keeps the cluster for other files with the same requirements, if all its servers are running.
-    #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
     pub(super) fn keep_cluster(&self, requirements: &ClusterRequirements, host: &Host) {
-        #[cfg(feature = "emulator")]
         if let Self::Launched(overrides) = self {
             overrides.keep_cluster(requirements, host);
         }

@@ -68,7 +68,7 @@ pub struct Harness {
 
 impl Harness {
     /// Runs the test files below a directory, or one file. Relative paths start at the directory of the
-    /// package. Scripts have all permissions, and each file has its own servers in this process.
+    /// package. Scripts have all permissions. With the feature `emulator`, each file has its own servers.
     pub fn new(folder: impl AsRef<Path>) -> Self {
         let builder = Host::builder().permissions(Permissions::all());
         Self {

@@ -81,7 +81,6 @@ impl HostFactory for TestRunner {
 
     fn launches_single(&self) -> bool {
         match &self.target {
-            #[cfg(feature = "emulator")]
             TestTarget::Launched(overrides) => overrides.single,
             TestTarget::Existing(_) => false,
         }
@@ -101,7 +100,6 @@ impl HostFactory for TestRunner {
 
     fn reuses_clusters(&self) -> bool {
         match &self.target {
-            #[cfg(feature = "emulator")]
             TestTarget::Launched(overrides) => overrides.idle_clusters.is_some(),
             TestTarget::Existing(_) => false,
         }

@@ -40,10 +40,11 @@ pub(crate) struct LaunchOverrides {
 pub(crate) struct IdleClusters(Arc<Mutex<Vec<(LaunchOptions, Cluster)>>>);
 
 impl LaunchOverrides {
-    /// The options of a target that starts servers; `None` for running ones.
+    /// The options of a target that starts servers; `None` for running ones. A host without a target uses the
+    /// emulator, if the build has it.
     pub(super) fn from_target(target: &Target) -> Option<Self> {
         match target {
-            Target::None => Some(Self::default()),
+            Target::None if cfg!(feature = "emulator") => Some(Self::default()),
             Target::Launched(options) => Some(Self {
                 backend: Some(options.backend),
                 arangod: options.arangod.clone(),

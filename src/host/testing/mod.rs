@@ -11,7 +11,6 @@ mod cluster_source;
 mod harness;
 mod harness_options;
 pub(super) mod hosts;
-#[cfg(feature = "emulator")]
 mod launch_overrides;
 mod runner;
 mod runs;
@@ -23,7 +22,6 @@ pub(crate) use agencysh_testing::{
 };
 pub(crate) use cluster_source::TestTarget;
 pub use harness::Harness;
-#[cfg(feature = "emulator")]
 pub(crate) use launch_overrides::{IdleClusters, LaunchOverrides};
 pub(crate) use runner::TestRunner;
 pub use runs::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests};

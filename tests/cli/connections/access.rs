@@ -7,9 +7,10 @@ use std::time::Duration;
 use agencysh::Role;
 use agencysh_client::http::{Endpoint, HttpClient, HttpOptions, Request};
 use agencysh_client::{ClientError, ClientOptions};
-use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_dump::source::{Source, SourceError};
+use agencysh_in_process::EmulatorSettings;
 use agencysh_model::{Revision, Tree};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -68,7 +69,7 @@ fn healthy_cluster() -> (Cluster, String, Vec<String>) {
         }),
         ..EmulatorSettings::default()
     };
-    let cluster = Cluster::launch_with(LaunchOptions::embedded(3, 2, 1), settings).unwrap();
+    let cluster = agencysh_in_process::launch(LaunchOptions::embedded(3, 2, 1), settings).unwrap();
     let client = cluster.agency().unwrap();
     client.set("Note", json!("first")).unwrap();
 

@@ -29,7 +29,7 @@ impl Cluster {
             supervision_frequency: Some(0.1),
             ..LaunchOptions::embedded(1, dbservers, dbservers.min(1))
         };
-        let servers = agencysh_cluster::Cluster::launch(options).unwrap();
+        let servers = agencysh::unstable::launch_cluster(options).unwrap();
         let client = servers.agency().unwrap();
 
         let cluster = Self {
@@ -453,7 +453,7 @@ fn commands_and_scripts_make_the_same_decisions() {
         supervision: false,
         ..LaunchOptions::embedded(1, 0, 0)
     };
-    let servers = agencysh_cluster::Cluster::launch(options).unwrap();
+    let servers = agencysh::unstable::launch_cluster(options).unwrap();
     let client = servers.agency().unwrap();
     let folder = Folder::new();
     let cluster = Cluster {

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use agencysh::unstable::launch_cluster;
 use agencysh::{Host, HostBuilder, Permissions, Script};
-use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_cluster::LaunchOptions;
 
 use crate::dump::support::mock_agent;
 use crate::files::file_names;
@@ -203,7 +204,7 @@ fn dumps_need_the_file_permission() {
 
 #[test]
 fn read_only_runs_may_create_dumps() {
-    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let host = host().permissions(Permissions::all().read_only()).build().unwrap();
     let script = "dump::agency(a, #{ output: dir }).errors.len()";

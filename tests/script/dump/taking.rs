@@ -3,8 +3,9 @@
 use std::time::{Duration, Instant};
 
 use agencysh::Stop;
+use agencysh::unstable::launch_cluster;
 use agencysh_client::{ClientAuth, JwtSecret};
-use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_cluster::LaunchOptions;
 use agencysh_dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget, discover_agents,
     dump_agency,
@@ -32,7 +33,7 @@ fn error_kinds(agent: &Value) -> Vec<&str> {
 /// Spec: MD101
 #[test]
 fn a_dump_has_the_tree_of_each_agent_and_a_manifest() {
-    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
+    let cluster = launch_cluster(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let client = cluster.agency().unwrap();
     client.set("Test/dump", 17.into()).unwrap();
     // Followers apply the write after the next heartbeat.

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh::unstable::launch_cluster;
+use agencysh_cluster::LaunchOptions;
 use serde_json::{Value, json};
 
 use crate::cluster::support::{TestCluster, wait_until};
@@ -117,7 +118,7 @@ fn assert_system_collections(tree: &Value, replication_factor: usize) {
 #[test]
 fn the_system_collections_exist_when_the_cluster_has_started() {
     for (dbservers, coordinators, replication_factor) in [(1, 1, 1), (2, 3, 2), (3, 1, 2)] {
-        let cluster = Cluster::launch(LaunchOptions::simulated(1, dbservers, coordinators).with_seed(1)).unwrap();
+        let cluster = launch_cluster(LaunchOptions::simulated(1, dbservers, coordinators).with_seed(1)).unwrap();
 
         let tree = cluster.agency().unwrap().get("/arango").unwrap().unwrap();
         assert_system_collections(&tree, replication_factor);

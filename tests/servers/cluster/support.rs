@@ -7,7 +7,8 @@ use std::time::Duration;
 use agencysh::Role;
 use agencysh_client::http::{HttpError, Request, Response};
 use agencysh_client::{AgencyClient, Transaction};
-use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_in_process::EmulatorSettings;
 use serde_json::{Value, json};
 
 use crate::simulated::{self, Task, try_wait_for};

@@ -4,7 +4,8 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use agencysh_cluster::{Cluster, ClusterError, LaunchError, LaunchOptions};
+use agencysh::unstable::launch_cluster;
+use agencysh_cluster::{ClusterError, LaunchError, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::protocol::support::Agency;
@@ -12,7 +13,7 @@ use crate::wait::wait_closed;
 
 #[test]
 fn the_agency_starts_with_the_initial_tree() {
-    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let cluster = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let agency = cluster.agency().unwrap();
     let tree = agency.get("/arango").unwrap().unwrap();
     assert_eq!(tree["Plan"]["Version"], json!(1));
@@ -41,7 +42,7 @@ fn the_agency_starts_with_the_initial_tree() {
 #[test]
 fn the_number_of_agents_must_be_odd() {
     for agents in [0, 2, 4] {
-        let rejected = Cluster::launch(LaunchOptions::embedded(agents, 0, 0));
+        let rejected = launch_cluster(LaunchOptions::embedded(agents, 0, 0));
         assert!(
             matches!(rejected, Err(ClusterError::Options(LaunchError::AgencySize { .. }))),
             "{rejected:?}"
@@ -53,12 +54,12 @@ fn the_number_of_agents_must_be_odd() {
 fn it_can_be_used_within_another_runtime() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
-        let agency = Cluster::launch(LaunchOptions::embedded(3, 0, 0)).unwrap();
+        let agency = launch_cluster(LaunchOptions::embedded(3, 0, 0)).unwrap();
         agency.stop("agent2").unwrap();
         let again = agency.stop("agent2");
         assert!(matches!(again, Err(ClusterError::WrongState { .. })));
         drop(agency);
-        Cluster::launch(LaunchOptions::embedded(1, 0, 0))
+        launch_cluster(LaunchOptions::embedded(1, 0, 0))
             .unwrap()
             .shutdown()
             .unwrap();

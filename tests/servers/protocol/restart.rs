@@ -183,12 +183,12 @@ fn another_pool_size_is_rejected() {
     Agency::start_in(directory.path(), |_| {}).cluster.shutdown().unwrap();
     for agents in [1, 5] {
         let error = Agency::try_start_in(directory.path(), agents, |_| {}).err();
+        let Some(ClusterError::Start(error)) = error else {
+            panic!("{error:?}");
+        };
         let rejected = matches!(
-            error,
-            Some(ClusterError::Start(StartError::Agent(AgentError::Pool {
-                before: 3,
-                ..
-            })))
+            error.downcast_ref(),
+            Some(StartError::Agent(AgentError::Pool { before: 3, .. }))
         );
         assert!(rejected, "{error:?}");
     }

@@ -8,8 +8,9 @@ use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use agencysh::State;
-use agencysh_cluster::{Cluster, ClusterError, EmulatorSettings, LaunchOptions};
+use agencysh_cluster::{Cluster, ClusterError, LaunchOptions};
 use agencysh_emulator::agent::{self, AgentConfig, Storage};
+use agencysh_in_process::EmulatorSettings;
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request};
 use ureq::tls::TlsConfig;
@@ -267,7 +268,7 @@ impl Agency {
             ..LaunchOptions::embedded(agents, 0, 0)
         };
 
-        let cluster = Cluster::launch_with(options, settings)?;
+        let cluster = agencysh_in_process::launch(options, settings)?;
         let secure = secure.lock().unwrap().clone();
         Ok(Self { cluster, secure })
     }

@@ -77,8 +77,7 @@ impl Capabilities {
     }
 
     /// The capabilities that follow from the options with which the servers were started.
-    #[cfg(feature = "emulator")]
-    pub(crate) fn of_launch(options: &crate::LaunchOptions) -> Self {
+    pub fn of_launch(options: &crate::LaunchOptions) -> Self {
         Self {
             real_servers: Some(options.arangod.is_some()),
             supervision: Some(options.supervision && !options.single),
@@ -238,7 +237,8 @@ pub trait Backend: Send + Sync {
     fn close(&self) {}
 }
 
-pub(crate) fn agent_urls(servers: &[Server]) -> Vec<String> {
+/// The URLs of the agents among these servers.
+pub fn agent_urls(servers: &[Server]) -> Vec<String> {
     servers
         .iter()
         .filter(|server| server.role == Role::Agent)

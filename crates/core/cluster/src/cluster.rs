@@ -36,16 +36,14 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 /// [`ClusterError::Forked`], and dropping the cluster has no effect.
 ///
 /// ```
-/// # use agencysh_cluster::Cluster;
-/// # #[cfg(feature = "emulator")] {
 /// # use agencysh_cluster::LaunchOptions;
-/// let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(42))?;
+/// let options = LaunchOptions::simulated(3, 0, 0).with_seed(42);
+/// let cluster = agencysh_in_process::launch(options, Default::default())?;
 /// let agency = cluster.agency()?;
 /// agency.set("Plan/Version", 1.into())?;
 ///
 /// cluster.kill(&agency.leader()?.id)?;
 /// assert_eq!(agency.get("Plan/Version")?, Some(1.into()));
-/// # }
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, derive_more::Debug)]
@@ -506,10 +504,9 @@ impl Cluster {
     /// Injects a network fault. Partitions and cuts apply between servers, so this process still reaches all of them.
     ///
     /// ```
-    /// # use agencysh_cluster::{Cluster, Fault};
-    /// # #[cfg(feature = "emulator")] {
-    /// # use agencysh_cluster::LaunchOptions;
-    /// let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(42))?;
+    /// # use agencysh_cluster::{Fault, LaunchOptions};
+    /// let options = LaunchOptions::simulated(3, 0, 0).with_seed(42);
+    /// let cluster = agencysh_in_process::launch(options, Default::default())?;
     /// let agency = cluster.agency()?;
     /// let isolated = agency.leader()?.id;
     ///
@@ -517,7 +514,6 @@ impl Cluster {
     /// cluster.control().sleep(std::time::Duration::from_secs(5))?;
     /// assert_ne!(agency.leader()?.id, isolated);
     /// cluster.heal()?;
-    /// # }
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     ///

@@ -62,15 +62,12 @@ pub enum ClusterError {
     #[error("{server}")]
     Request { server: String, source: HttpError },
     /// The options are invalid.
-    #[cfg(feature = "emulator")]
     #[error(transparent)]
     Options(#[from] crate::LaunchError),
     /// A server inside this process does not start.
-    #[cfg(feature = "emulator")]
     #[error(transparent)]
-    Start(#[from] agencysh_emulator::in_process::StartError),
+    Start(Box<dyn std::error::Error + Send + Sync>),
     /// Server processes cannot be started or controlled.
-    #[cfg(feature = "emulator")]
     #[error(transparent)]
     Processes(#[from] crate::processes::ProcessClusterError),
     /// An endpoint is invalid.
@@ -106,13 +103,9 @@ impl ClusterError {
             Self::Description(_) => "usage.options",
             Self::NotReady { .. } => "cluster.not_ready",
             Self::NotEnded { .. } => "cluster.not_ended",
-            Self::Resources(_) => "cluster.start",
+            Self::Resources(_) | Self::Start(_) => "cluster.start",
             Self::Request { source, .. } => source.kind(),
-            #[cfg(feature = "emulator")]
             Self::Options(error) => error.kind(),
-            #[cfg(feature = "emulator")]
-            Self::Start(_) => "cluster.start",
-            #[cfg(feature = "emulator")]
             Self::Processes(error) => error.kind(),
             Self::Endpoint(error) => error.kind(),
             Self::Secret(error) => error.kind(),
@@ -127,11 +120,8 @@ impl ClusterError {
     pub fn error_code(&self) -> ErrorCode {
         match self {
             Self::Unsupported(_) => ErrorCode::NotImplemented,
-            #[cfg(feature = "emulator")]
             Self::Options(crate::LaunchError::Unsupported { .. }) => ErrorCode::NotImplemented,
-            #[cfg(feature = "emulator")]
             Self::Options(_) => ErrorCode::BadParameter,
-            #[cfg(feature = "emulator")]
             Self::Processes(error) => error.error_code(),
             Self::UnknownServer { .. }
             | Self::AmbiguousServer { .. }

@@ -3,72 +3,49 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use agencysh_control::random_seed;
 use agencysh_control::{Environment, RunControl};
-use agencysh_emulator::environment::Simulation;
 
-use crate::in_process::InProcess;
 use crate::processes::Processes;
-use crate::{Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result};
+use crate::{Attachment, BackendKind, Cluster, ClusterError, LaunchOptions, Result};
 
 impl LaunchOptions {
-    /// Creates the environment of a run with this cluster: a new simulation, or the real environment.
+    /// Checks the values, and that the servers can run in this environment.
     ///
     /// # Errors
-    /// The thread of a simulation cannot be started.
-    pub fn environment(&self) -> Result<Environment> {
-        if self.backend != BackendKind::Simulated {
-            return Ok(Environment::default());
-        }
-        let seed = self.seed.unwrap_or_else(random_seed);
-        let simulation = Simulation::start(seed).map_err(ClusterError::Resources)?;
-        Ok(agencysh_client::simulation::environment(simulation))
+    /// An option has an invalid value, or the backend is simulated and the environment is not, or vice versa.
+    pub fn check_in(&self, environment: &Environment) -> Result<()> {
+        self.check()?;
+        let message = match (self.backend, environment.simulation()) {
+            (BackendKind::Simulated, None) => {
+                "a simulated cluster needs a simulated run: give the run a simulated target"
+            }
+            (BackendKind::Embedded | BackendKind::Processes, Some(_)) => {
+                "a simulated run can have only simulated servers: choose the backend embedded or processes for the \
+                 whole run"
+            }
+            _ => return Ok(()),
+        };
+        Err(ClusterError::Unsupported(message))
     }
 }
 
 impl Cluster {
-    /// Starts a cluster. Returns when the agency has a leader, and all servers are registered and GOOD.
-    ///
-    /// Servers in other processes need the `agencysh` binary. If you call this from another binary, set
-    /// [`LaunchOptions::program`] or the environment variable `AGENCYSH_PROGRAM`.
+    /// Creates a cluster of child processes, which are started on first use.
     ///
     /// # Errors
-    /// The options are invalid, or the cluster does not start.
-    pub fn launch(options: LaunchOptions) -> Result<Self> {
-        Self::launch_with(options, EmulatorSettings::default())
+    /// As [`LaunchOptions::check_in`].
+    pub fn of_processes(options: LaunchOptions, control: RunControl) -> Result<Self> {
+        options.check_in(control.environment())?;
+        Ok(Self::new(Arc::new(Processes::new(options)), control))
     }
 
-    /// As [`Self::launch`], with other settings for servers inside this process.
+    /// Starts the servers now. Returns when the agency has a leader, and all servers are registered and GOOD.
     ///
     /// # Errors
-    /// As [`Self::launch`].
-    pub fn launch_with(options: LaunchOptions, settings: EmulatorSettings) -> Result<Self> {
-        let control = RunControl::in_environment(options.environment()?);
-        let cluster = Self::prepare(options, settings, control)?;
-        // The servers are started on first use.
-        cluster.servers()?;
-        Ok(cluster)
-    }
-
-    /// Creates a cluster in the environment of `control`; its servers are started on first use.
-    ///
-    /// # Errors
-    /// The options are invalid, or the backend is simulated and the environment is not, or vice versa.
-    pub fn prepare(options: LaunchOptions, settings: EmulatorSettings, control: RunControl) -> Result<Self> {
-        options.check()?;
-        let backend: Arc<dyn Backend> = match (options.backend, Simulation::of(&control)) {
-            (BackendKind::Simulated, simulation @ Some(_)) | (BackendKind::Embedded, simulation @ None) => {
-                Arc::new(InProcess::new(options, settings, simulation))
-            }
-            (BackendKind::Simulated, None) => {
-                return Err(ClusterError::Unsupported(
-                    "a simulated cluster needs a simulated run: give the run a simulated target",
-                ));
-            }
-            (_, Some(_)) => return Err(needs_real_time()),
-            (_, None) => Arc::new(Processes::new(options)),
-        };
-        Ok(Self::new(backend, control))
+    /// The cluster does not start.
+    pub fn started(self) -> Result<Self> {
+        self.servers()?;
+        Ok(self)
     }
 
     /// Attaches to the cluster of a topology file from `agencysh cluster up`, without any request to its servers. The
@@ -81,10 +58,4 @@ impl Cluster {
         let access = attachment.access()?;
         Ok(attachment.attach(access, RunControl::default()))
     }
-}
-
-fn needs_real_time() -> ClusterError {
-    ClusterError::Unsupported(
-        "a simulated run can have only simulated servers: choose the backend embedded or processes for the whole run",
-    )
 }

@@ -1,10 +1,10 @@
 //! ArangoDB clusters for tests. Start with [`Cluster`]. It has [`Server`]s, each with a [`Role`] and a [`State`], and
 //! works the same whichever [`Backend`] runs them:
 //!
-//! | Backend | Servers | Clock, network | File |
+//! | Backend | Servers | Clock, network | Code |
 //! |---|---|---|---|
-//! | `simulated` | the emulator, on one thread | virtual, in memory, seeded | `in_process` |
-//! | `embedded` | the emulator, in this process | real, loopback | `in_process` |
+//! | `simulated` | the emulator, on one thread | virtual, in memory, seeded | the crate `agencysh-in-process` |
+//! | `embedded` | the emulator, in this process | real, loopback | the crate `agencysh-in-process` |
 //! | `processes` | the emulator, or arangod | real | `processes/` |
 //! | `attached` | whatever someone else has started | real | `attached/`, `discovered`, `snapshot` |
 //!
@@ -18,20 +18,14 @@ mod crash_analysis;
 mod discovered;
 mod dump;
 mod error;
-#[cfg(feature = "emulator")]
-mod in_process;
-#[cfg(feature = "emulator")]
 mod launch;
 mod layout;
 mod observation;
-#[cfg(feature = "emulator")]
 mod options;
-#[cfg(feature = "emulator")]
 pub mod processes;
 mod readiness;
 mod server;
 mod server_watch;
-#[cfg(feature = "emulator")]
 mod snapshot;
 mod tool;
 mod topology;
@@ -40,17 +34,14 @@ pub mod writer;
 
 pub use agencysh_client::ServerAccess;
 pub use attached::{Attachment, ServerControl, listed_servers};
-pub use backend::{Backend, BackendKind, Capabilities, program_from_environment};
+pub use backend::{Backend, BackendKind, Capabilities, agent_urls, program_from_environment};
 pub use cluster::Cluster;
 pub use crash_analysis::{IncidentKind, IncidentMonitor, ServerIncident};
 pub use error::ClusterError;
-#[cfg(feature = "emulator")]
-pub use in_process::EmulatorSettings;
-#[cfg(feature = "emulator")]
 pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption};
-pub use server::{Action, Crash, Exit, Fault, Role, Server, State, servers_in};
+pub use readiness::member_problem;
+pub use server::{Action, Crash, Exit, FIRST_PSEUDO_PID, Fault, Role, Server, State, servers_in};
 pub use server_watch::ServerWatch;
-#[cfg(feature = "emulator")]
 pub use snapshot::ClusterSnapshot;
 pub use tool::{ToolCall, ToolError, ToolProcess};
 pub use topology::{Topology, TopologyEndpoint, TopologyLaunch, TopologyServer};

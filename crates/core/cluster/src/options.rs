@@ -340,14 +340,14 @@ impl LaunchOptions {
     }
 
     /// Role and number of each member; numbers start at 1.
-    pub(crate) fn members(&self) -> Vec<(Role, usize)> {
+    pub fn members(&self) -> Vec<(Role, usize)> {
         let dbservers = (1..=self.dbservers).map(|number| (Role::DbServer, number));
         let coordinators = (1..=self.coordinators).map(|number| (Role::Coordinator, number));
         dbservers.chain(coordinators).collect()
     }
 
     /// Configuration of the supervision.
-    pub(crate) fn supervision_config(&self) -> SupervisionConfig {
+    pub fn supervision_config(&self) -> SupervisionConfig {
         let defaults = SupervisionConfig::default();
         let grace_period = self.supervision_grace_period.unwrap_or(defaults.grace_period);
         // The default has to stay below a short grace period.

@@ -8,7 +8,7 @@ use crate::Role;
 
 /// Returns why a DB-server or coordinator is not ready, or `None`. It must be registered, and also GOOD if the cluster
 /// is `supervised`.
-pub(crate) fn member_problem(agency: &AgencyClient, role: Role, id: &str, supervised: bool) -> Option<String> {
+pub fn member_problem(agency: &AgencyClient, role: Role, id: &str, supervised: bool) -> Option<String> {
     let list = match role {
         Role::DbServer => MemberRole::DbServer.key(),
         Role::Coordinator => MemberRole::Coordinator.key(),

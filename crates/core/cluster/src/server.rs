@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::{ClusterError, Result};
 
 /// The first pseudo process id for servers inside this process. No real process has an id this high.
-pub(crate) const FIRST_PSEUDO_PID: i64 = 1 << 31;
+pub const FIRST_PSEUDO_PID: i64 = 1 << 31;
 
 /// Role of a server. Its name is also the prefix of the names of servers, as in `dbserver1`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

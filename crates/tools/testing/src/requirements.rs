@@ -1,11 +1,7 @@
 //! The cluster that a test file requires.
 
-#[cfg(feature = "emulator")]
 use agencysh_cluster::LaunchOptions;
-#[cfg(feature = "emulator")]
-use agencysh_natives::with_causes;
-use agencysh_natives::{NativeError, NativeResult, to_json};
-#[cfg(feature = "emulator")]
+use agencysh_natives::{NativeError, NativeResult, to_json, with_causes};
 use agencysh_runtime::ErrorCode;
 use rhai::{Dynamic, Map};
 use serde_json::{Map as JsonMap, Value};
@@ -65,7 +61,6 @@ impl ClusterRequirements {
             ..Self::default()
         };
         // Report invalid options now, rather than when the cluster is launched.
-        #[cfg(feature = "emulator")]
         requirements.options()?;
         Ok(requirements)
     }
@@ -81,7 +76,6 @@ impl ClusterRequirements {
     ///
     /// # Errors
     /// An option is unknown or has an invalid value.
-    #[cfg(feature = "emulator")]
     pub fn options(&self) -> NativeResult<LaunchOptions> {
         LaunchOptions::from_map(&self.options)
             .and_then(|mut options| {
@@ -96,7 +90,6 @@ impl ClusterRequirements {
     }
 
     /// Returns whether the file specifies where the servers run.
-    #[cfg(feature = "emulator")]
     pub fn has_backend(&self) -> bool {
         self.options.get("backend").is_some_and(|value| !value.is_null())
     }

@@ -19,9 +19,11 @@ use std::ops::Range;
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
+use agencysh::unstable::launch_cluster;
 use agencysh::{Host, HostError, Permissions};
-use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_emulator::agent::CompactionRule;
+use agencysh_in_process::EmulatorSettings;
 use agencysh_test_support::parallel::check_all;
 use rand::RngExt;
 use serde_json::Value;
@@ -56,7 +58,7 @@ fn run(seed: u64) -> Result<Value, String> {
         // Agents that were away need a snapshot.
         settings.configure_agent = Arc::new(|agent| agent.compaction = CompactionRule { step: 40, keep: 60 });
     }
-    let cluster = Cluster::launch_with(options, settings).map_err(|error| error.to_string())?;
+    let cluster = agencysh_in_process::launch(options, settings).map_err(|error| error.to_string())?;
 
     let journal = Arc::new(Mutex::new(Vec::new()));
     let logged = Arc::clone(&journal);
@@ -142,7 +144,7 @@ fn a_seed_determines_every_entry_of_the_log() {
 
 /// The names of the first leader of an agency, and of its successor after it is killed.
 fn leader_and_successor(seed: u64) -> (String, String) {
-    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(seed)).unwrap();
+    let cluster = launch_cluster(LaunchOptions::simulated(3, 0, 0).with_seed(seed)).unwrap();
     let agency = cluster.agency().unwrap();
     let first = cluster.find(&agency.leader().unwrap().id).unwrap().name;
 

@@ -5,7 +5,6 @@
 //! caller can check. Then `Attachment::attach` turns it into a cluster. Without an owner, that cluster can still send
 //! requests to its servers, but it refuses all actions.
 
-#[cfg(feature = "emulator")]
 mod cluster_up;
 mod harness;
 mod probe;

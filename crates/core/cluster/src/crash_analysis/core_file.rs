@@ -21,7 +21,6 @@ const SYSTEMD_TIMEOUT: Duration = Duration::from_secs(30);
 const SYSTEMD_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Calls `spawn` while the soft limit for core files is raised to the hard one, so that the child inherits it.
-#[cfg(feature = "emulator")]
 pub(crate) fn with_core_files<T>(spawn: impl FnOnce() -> T) -> T {
     use nix::sys::resource::setrlimit;
 
@@ -231,7 +230,7 @@ fn from_systemd(program: &Path, pid: i64, core: &Path, limit: AnalysisDeadline<'
     }
 }
 
-#[cfg(all(test, feature = "emulator"))]
+#[cfg(test)]
 mod tests {
     use std::os::unix::fs::PermissionsExt;
 

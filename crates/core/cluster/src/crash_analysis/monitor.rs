@@ -74,15 +74,13 @@ struct HangSuspect {
 /// `SERVER_PID_stacks.txt` in the output directory, and the sanitizers' output goes to `SERVER_PID_sanitizer.txt`.
 ///
 /// ```
-/// # use agencysh_cluster::{Cluster, IncidentMonitor};
-/// # #[cfg(feature = "emulator")] {
-/// # use agencysh_cluster::LaunchOptions;
-/// let clusters = [Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(42))?];
+/// # use agencysh_cluster::{IncidentMonitor, LaunchOptions};
+/// let options = LaunchOptions::simulated(3, 0, 0).with_seed(42);
+/// let clusters = [agencysh_in_process::launch(options, Default::default())?];
 /// let mut monitor = IncidentMonitor::new("out".into());
 ///
 /// clusters[0].kill("agent1")?;
 /// assert_eq!(monitor.new_incidents(&clusters, &|| false), [], "an intended kill is no crash");
-/// # }
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Debug)]

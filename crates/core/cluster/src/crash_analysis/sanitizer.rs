@@ -36,7 +36,6 @@ const ERROR_MARKERS: [&str; 7] = [
 ];
 
 /// Variables that make a server's sanitizers write to its directory. They keep the options that this process has.
-#[cfg(feature = "emulator")]
 pub(crate) fn environment(home: &Path) -> [(&'static str, std::ffi::OsString); 4] {
     let variable = |name: &'static str, defaults: &str, log_file: &str| {
         let given = std::env::var(name).unwrap_or_default();
@@ -52,7 +51,6 @@ pub(crate) fn environment(home: &Path) -> [(&'static str, std::ffi::OsString); 4
 
 /// Builds the value of one variable. The last occurrence of an option counts, so the user's `given` options override
 /// our `defaults`, but not the path of the log.
-#[cfg(feature = "emulator")]
 fn options(defaults: &str, given: &str, log: &Path) -> String {
     let suppressions = absolute_suppressions(given);
 
@@ -66,7 +64,6 @@ fn options(defaults: &str, given: &str, log: &Path) -> String {
 }
 
 /// Repeats a relative `suppressions` option with an absolute path, because the server has another working directory.
-#[cfg(feature = "emulator")]
 fn absolute_suppressions(options: &str) -> Option<String> {
     let value = options
         .rsplit([':', ',', ' '])
@@ -191,7 +188,7 @@ pub(super) fn excerpt(report: &str) -> String {
     shown.join("\n")
 }
 
-#[cfg(all(test, feature = "emulator"))]
+#[cfg(test)]
 mod tests {
     use super::*;
     use crate::Role;

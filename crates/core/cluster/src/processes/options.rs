@@ -248,14 +248,11 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
     let installation = &settings.installation;
     let mut line = ServerCommandLine::default();
 
-    if let Some(role) = settings.role.member_role() {
-        line.add("cluster.my-role", role.api_name());
-        line.add("cluster.my-address", &settings.endpoint);
-        for endpoint in &settings.agents {
-            line.add("cluster.agency-endpoint", endpoint);
-        }
-    } else if settings.role == Role::Agent {
-        line.add_agency_options(settings);
+    match settings.role {
+        Role::Agent => line.add_agency_options(settings),
+        Role::DbServer => line.add_member_options("PRIMARY", settings),
+        Role::Coordinator => line.add_member_options("COORDINATOR", settings),
+        Role::Single => {}
     }
 
     line.add("server.endpoint", &settings.endpoint);
@@ -297,6 +294,15 @@ impl ServerCommandLine {
     fn add(&mut self, name: &str, value: impl AsRef<OsStr>) {
         self.arguments.push(format!("--{name}").into());
         self.arguments.push(value.as_ref().to_owned());
+    }
+
+    /// Adds the options of a DB-server or coordinator. `role` is arangod's name for it.
+    fn add_member_options(&mut self, role: &str, settings: &ServerSettings) {
+        self.add("cluster.my-role", role);
+        self.add("cluster.my-address", &settings.endpoint);
+        for endpoint in &settings.agents {
+            self.add("cluster.agency-endpoint", endpoint);
+        }
     }
 
     fn add_agency_options(&mut self, settings: &ServerSettings) {

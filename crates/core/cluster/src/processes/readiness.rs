@@ -11,8 +11,8 @@ use serde_json::Value;
 
 use super::Result;
 use super::server::ServerProcess;
-use crate::ServerAccess;
 use crate::readiness::member_problem;
+use crate::{Role, ServerAccess};
 
 /// Timeout of one request.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -88,8 +88,9 @@ impl ReadinessProbe {
 
     /// Reboot id of a member in the agency.
     pub(super) fn reboot_id(&self, process: &ServerProcess) -> Option<i64> {
-        // Agents have no reboot id.
-        process.status.server.role.member_role()?;
+        if matches!(process.status.server.role, Role::Agent | Role::Single) {
+            return None;
+        }
         let path = paths::reboot_id(&process.status.server.id);
         let reboot_id = self.agency.as_ref()?.get(&path).ok()?;
         reboot_id?.as_i64()

@@ -223,11 +223,12 @@ impl ProcessCluster {
 
     /// Waits until a member has taken its short name, so that the next one, say `dbserver2`, becomes `DBServer0002`.
     fn wait_short_name(&mut self, role: Role, number: usize, interrupted: &dyn Fn() -> bool) -> Result<()> {
-        let Some(member_role) = role.member_role() else {
-            return Ok(());
+        let path = match role {
+            Role::DbServer => paths::latest_short_id("DBServer"),
+            Role::Coordinator => paths::latest_short_id("Coordinator"),
+            Role::Agent | Role::Single => return Ok(()),
         };
 
-        let path = paths::latest_short_id(member_role.short_name());
         let client = self.client(PROBE_TIMEOUT)?;
         self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |_| {
             let taken = client.wait_until(&path, POLL_INTERVAL, |latest| {

@@ -4,7 +4,6 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use agencysh_emulator::MemberRole;
 use agencysh_os::atomic_file;
 use serde_json::{Value, json};
 
@@ -36,17 +35,6 @@ impl Topology {
         let text = serde_json::to_vec_pretty(self).map_err(std::io::Error::from);
         let written = text.and_then(|text| atomic_file::write(path, &text, 0o600));
         written.map_err(file_error(path))
-    }
-}
-
-impl Role {
-    /// `None` for agents and single servers, which are not members of a cluster.
-    pub(crate) fn member_role(self) -> Option<MemberRole> {
-        match self {
-            Self::Agent | Self::Single => None,
-            Self::DbServer => Some(MemberRole::DbServer),
-            Self::Coordinator => Some(MemberRole::Coordinator),
-        }
     }
 }
 

@@ -150,12 +150,12 @@ pub struct Clusters {
 }
 
 impl Clusters {
-    /// The clusters of a run. Its scripts can launch more if there is a `launcher`.
-    pub fn new(current: Option<Cluster>, launcher: Option<Arc<dyn ClusterLauncher>>) -> Self {
+    /// The clusters of a run. Its scripts get more from `launcher`.
+    pub fn new(current: Option<Cluster>, launcher: Arc<dyn ClusterLauncher>) -> Self {
         Self {
             owned: Mutex::new(current.iter().map(Cluster::owning).collect()),
             current: current.as_ref().map(Cluster::borrowed),
-            launcher,
+            launcher: Some(launcher),
             unsupported_taken: Mutex::new(Some(SystemTime::now())),
             ..Self::default()
         }

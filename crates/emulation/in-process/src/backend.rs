@@ -14,25 +14,23 @@ use std::time::Duration;
 use agencysh_client::http::{Endpoint, LostResponse, to_url};
 use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientOptions, Discovery};
+use agencysh_cluster::{
+    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, FIRST_PSEUDO_PID, Fault, LaunchOptions,
+    Role, Server, ServerAccess, State, agent_urls, member_problem,
+};
 use agencysh_control::{RunControl, Stop};
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, EmulatedDisk, Environment, EnvironmentDriver, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
 use agencysh_emulator::web::UnsupportedRecorder;
-use agencysh_emulator::{MemberConfig, MemberTiming};
+use agencysh_emulator::{MemberConfig, MemberRole, MemberTiming};
 use agencysh_logging::queue::LogQueue;
 use agencysh_model::Candidacy;
 use agencysh_model::bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_replication_factor};
 use agencysh_os::lock;
 use serde_json::{Map, Value};
 
-use crate::backend::agent_urls;
-use crate::readiness::member_problem;
-use crate::server::FIRST_PSEUDO_PID;
-use crate::{
-    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions, Result, Role, Server,
-    ServerAccess, State,
-};
+use crate::Result;
 
 /// Election timeouts: short, but long enough to prevent elections on a busy machine.
 const MIN_PING: Duration = Duration::from_millis(400);
@@ -235,7 +233,8 @@ impl Running {
                 started = InProcessServer::start(&environment, &own_address, own_config) => started,
             }
         };
-        let server = self.run_until_deadline(starting, control)??;
+        let started = self.run_until_deadline(starting, control)?;
+        let server = started.map_err(|error| ClusterError::Start(error.into()))?;
 
         let mut slots = lock(&self.slots);
         let next_pid = slots.values().map(|slot| slot.pid + 1).max();
@@ -523,8 +522,10 @@ impl InProcess {
         let agents = agent_urls(&running.servers());
         for &(role, number) in members {
             let address = running.reserve_address()?;
-            let Some(member_role) = role.member_role() else {
-                continue;
+            let member_role = match role {
+                Role::DbServer => MemberRole::DbServer,
+                Role::Coordinator => MemberRole::Coordinator,
+                Role::Agent | Role::Single => continue,
             };
             let config = MemberConfig {
                 storage: Storage::Emulated(EmulatedDisk::default()),
