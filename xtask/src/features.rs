@@ -16,7 +16,7 @@ const CORE_FOLDER: &str = "crates/core";
 /// The last one is what the embedding guide and the C library use, and `testing` is the C library without its defaults.
 const COMBINATIONS: [&str; 3] = ["emulator,doctor,lint", "testing", "emulator,javascript"];
 
-/// Lints the build without features, and checks that it consists of the crates in [`CORE_FOLDER`].
+/// Lints and tests the build without features, and checks that it consists of the crates in [`CORE_FOLDER`].
 pub(crate) fn check_core() -> Result<()> {
     let sh = workspace::shell()?;
     let tree = cmd!(sh, "cargo tree --locked --package agencysh --no-default-features")
@@ -28,7 +28,15 @@ pub(crate) fn check_core() -> Result<()> {
         let is_compiled = tree.contains(&format!("({})", workspace::root().join(&folder).display()));
         check_place(&folder, is_compiled)?;
     }
-    lint(&sh, "")
+    lint(&sh, "")?;
+
+    workspace::build_program(&sh, "dev")?;
+    cmd!(
+        sh,
+        "cargo test --locked --package agencysh --no-default-features --test core"
+    )
+    .run()?;
+    Ok(())
 }
 
 /// Lints the builds with some of the features.
