@@ -5,10 +5,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
-use crate::workspace;
+use crate::workspace::{self, Package};
 
 /// The directory of the crates that a build without features compiles.
 const CORE_FOLDER: &str = "crates/core";
+
+/// The crates outside the core that `natives` may depend on, because its table of built-in functions is static.
+const FUNCTION_LIBRARIES: [&str; 2] = ["agencysh-doctor", "agencysh-js"];
 
 /// Each feature is disabled in one combination. In another, it is enabled without the features that imply it.
 /// The default build covers all features together, and [`check_core`] none.
@@ -19,6 +22,10 @@ const COMBINATIONS: [&str; 3] = ["emulator,doctor,lint", "testing", "emulator,ja
 /// Lints and tests the build without features, and checks that it consists of the crates in [`CORE_FOLDER`].
 pub(crate) fn check_core() -> Result<()> {
     let sh = workspace::shell()?;
+    for package in workspace::packages(&sh)? {
+        check_dependencies(&package)?;
+    }
+
     let tree = cmd!(sh, "cargo tree --locked --package agencysh --no-default-features")
         .args(["--edges", "no-dev", "--prefix", "none"])
         .read()?;
@@ -73,10 +80,72 @@ fn check_place(folder: &Path, is_compiled: bool) -> Result<()> {
     Ok(())
 }
 
+/// Checks that a package does not make the core depend on our other crates, whichever features are enabled.
+fn check_dependencies(package: &Package) -> Result<()> {
+    let core = workspace::root().join(CORE_FOLDER);
+    let name = package.name.as_str();
+    // The core would inherit the dependencies of the function libraries.
+    if !package.manifest_path.starts_with(&core) && !FUNCTION_LIBRARIES.contains(&name) {
+        return Ok(());
+    }
+
+    for dependency in &package.dependencies {
+        if dependency.path.as_ref().is_none_or(|path| path.starts_with(&core)) {
+            continue;
+        }
+        let other = dependency.name.as_str();
+        if dependency.kind.as_deref() == Some("dev") {
+            ensure!(
+                dependency.req == "*",
+                "the tests of {name} need a version of {other}: depend on it by path only"
+            );
+        } else {
+            ensure!(
+                name == "agencysh-natives" && FUNCTION_LIBRARIES.contains(&other),
+                "{name} depends on {other}: move the code that it needs to {CORE_FOLDER}, or supply it from above"
+            );
+        }
+    }
+    Ok(())
+}
+
 fn lint(sh: &Shell, features: &str) -> Result<()> {
     cmd!(sh, "cargo clippy --locked --package agencysh --lib")
         .args(["--no-default-features", "--features", features])
         .args(["--", "-D", "warnings"])
         .run()?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_tests_and_the_function_libraries_lead_out_of_the_core() {
+        let name = |folder: &str| format!("agencysh-{}", folder.split_once('/').unwrap().1);
+        let path = |folder: &str| workspace::root().join("crates").join(folder);
+
+        for (from, to, kind, req, is_allowed) in [
+            ("core/cluster", "core/os", None, "=0.1.0", true),
+            ("core/cluster", "emulation/emulator", None, "*", false),
+            ("core/cluster", "emulation/emulator", Some("build"), "*", false),
+            ("core/cluster", "emulation/emulator", Some("dev"), "*", true),
+            ("core/cluster", "emulation/emulator", Some("dev"), "=0.1.0", false),
+            ("core/cluster", "tools/doctor", None, "=0.1.0", false),
+            ("core/natives", "tools/doctor", None, "=0.1.0", true),
+            ("core/natives", "tools/lint", None, "=0.1.0", false),
+            ("tools/doctor", "emulation/emulator", None, "=0.1.0", false),
+            ("tools/ui", "tools/doctor", None, "=0.1.0", true),
+        ] {
+            let package = json!({
+                "name": name(from), "version": "0.1.0", "manifest_path": path(from).join("Cargo.toml"),
+                "dependencies": [{ "name": name(to), "path": path(to), "kind": kind, "req": req }],
+            });
+            let result = check_dependencies(&serde_json::from_value(package).unwrap());
+            assert_eq!(result.is_ok(), is_allowed, "{from} on {to}: {result:?}");
+        }
+    }
 }

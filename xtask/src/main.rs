@@ -38,7 +38,7 @@ const PACKAGE_VARIABLE_PREFIXES: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask")]
 enum Task {
-    /// Lint the library without features, and check that it needs exactly the crates in crates/core
+    /// Lint and test the library without features, and check the dependencies of crates/core
     Core,
     /// Lint the library with combinations of features
     Features,

@@ -68,6 +68,20 @@ pub(crate) struct Package {
     pub(crate) version: String,
     /// The registries that may have the package; `None` stands for all.
     pub(crate) publish: Option<Vec<String>>,
+    pub(crate) manifest_path: PathBuf,
+    pub(crate) dependencies: Vec<Dependency>,
+}
+
+/// A dependency in a manifest, whether it is enabled or not.
+#[derive(Deserialize)]
+pub(crate) struct Dependency {
+    pub(crate) name: String,
+    /// The version requirement; `*` if there is none.
+    pub(crate) req: String,
+    /// `dev`, `build`, or `None` for a normal dependency.
+    pub(crate) kind: Option<String>,
+    /// The directory of a local package.
+    pub(crate) path: Option<PathBuf>,
 }
 
 /// The members of the workspace.
