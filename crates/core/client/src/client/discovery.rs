@@ -237,7 +237,7 @@ impl AgencyClient {
         let endpoints = &self.inner.endpoints;
         if let Some(known) = endpoints.find(&address) {
             endpoints.promote(known);
-        } else if self.inner.options.discovery != Discovery::Off && !self.is_downgrade(&address) {
+        } else if self.may_use(&address) {
             endpoints.promote(address);
         }
     }

@@ -21,6 +21,7 @@
 //! * `liveness`: finds dead servers before the supervision does
 //! * `replicas`: compares the checksums of the replicas of shards
 //! * `route`: what can be read through a forwarded port or a coordinator
+//! * `members`: lists the servers of the cluster, and decides which of them may be used
 //! * `status`: configuration, state and health of the agents
 //!
 //! Most files add methods to the one type [`AgencyClient`], and so call each other. Start with `operations`.
@@ -33,6 +34,7 @@ mod discovery;
 mod endpoints;
 mod error;
 mod liveness;
+mod members;
 mod mirror;
 mod once;
 mod operations;
@@ -71,6 +73,7 @@ use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 pub use asynchronous::{AsyncAgencyClient, AsyncTransport, BoxFuture};
 pub use changes::ChangeSubscription;
 pub use error::ClientError;
+pub use members::{Member, ServerList};
 pub use mirror::Mirror;
 pub use options::{ClientAuth, ClientOptions, Discovery};
 pub use preview::Preview;

@@ -21,16 +21,12 @@ use super::{AgencyClient, Agent, ClientError, Result, finish};
 use crate::agent_config::{CONFIG_PATH, has_complete_pool, leader_id, own_id, parse_agents};
 use crate::http::{Endpoint, HttpError, Response};
 
-const ROLE_PATH: &str = "/_admin/server/role";
+pub(super) const ROLE_PATH: &str = "/_admin/server/role";
 const COORDINATOR_STATE_PATH: &str = "/_api/cluster/agency-dump";
-const COORDINATOR_HEALTH_PATH: &str = "/_admin/cluster/health";
 
 /// Timeout for probing the pool address of an agent that has just responded at another address. A firewall may
 /// silently drop the packets to the pool address.
 const POOL_PROBE_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// Timeout for a coordinator's report on the agents. The report never arrives while they have no leader.
-const COORDINATOR_HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A coordinator that reports no leader is asked again for this long, in case an election is about to end.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(2);
@@ -328,41 +324,6 @@ impl AgencyClient {
         finish(self.get_json(path, &self.budget()))
     }
 
-    /// The agents in a coordinator's report of the cluster's health; `not_an_agent` is the error for other servers.
-    pub(super) fn agents_of_coordinator(&self, not_an_agent: ClientError) -> Result<Agents> {
-        let call = ApiCall::get_within(COORDINATOR_HEALTH_PATH, COORDINATOR_HEALTH_TIMEOUT);
-        let report = match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
-            Ok(response) => response.json()?,
-            Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
-            // A DB-server or a single server refuses this request.
-            Err(ClientError::Rejected { status: 400 | 403, .. })
-                if self
-                    .server_report(ROLE_PATH)
-                    .is_ok_and(|server| server["role"] != "COORDINATOR") =>
-            {
-                return Err(not_an_agent);
-            }
-            Err(error @ ClientError::Stopped(_)) => return Err(error),
-            // The tree may still be available. If it is not, the request for it will report why.
-            Err(_) => Json::Null,
-        };
-
-        let servers = report["Health"].as_object().into_iter().flatten();
-        let agents: Vec<_> = servers.filter(|(_, server)| server["Role"] == "Agent").collect();
-        let leader = agents
-            .iter()
-            .find(|(_, agent)| agent["Leading"] == true)
-            .map(|(id, _)| (*id).clone());
-        let mut states = Vec::new();
-        // The coordinator got the tree from a leader, so a report that names no leader is incomplete.
-        if let Some(leader) = &leader {
-            for (id, health) in agents {
-                states.push(reported_agent(id, health, leader));
-            }
-        }
-        Ok(Agents::indirect(states, leader))
-    }
-
     /// Tree and log, as `GET /_api/agency/state` returns them. A follower's tree is older than its log.
     pub fn state_by(&self, route: &Route) -> Result<Value> {
         let response = match route {
@@ -447,22 +408,6 @@ impl AgencyClient {
         self.inner.endpoints.set_coordinator(Some(response.endpoint.clone()));
         Response::of_read(response.endpoint, tree, paths)
     }
-}
-
-/// Converts the entry of an agent in a coordinator's health report.
-fn reported_agent(id: &str, health: &Json, leader: &str) -> AgentState {
-    let endpoint = health["Endpoint"].as_str().unwrap_or_default().to_owned();
-    let problem = match health["Status"].as_str().unwrap_or("unknown") {
-        "GOOD" => None,
-        status => Some(format!("the coordinator reports it as {status}")),
-    };
-    // An agent that follows no leader is GOOD too, with an empty `Leader`.
-    let followed = if health["Leader"] == "" {
-        None
-    } else {
-        Some(leader.to_owned())
-    };
-    AgentState::reported(id.to_owned(), endpoint, followed, problem)
 }
 
 /// All members of the pool, if these agents have all responded and the pool has further members.

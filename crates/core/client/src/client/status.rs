@@ -5,11 +5,12 @@
 
 use std::time::Duration;
 
-use agencysh_model::paths;
+use agencysh_model::{AgentState, paths};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::error::bad_argument;
+use super::members::REPORT_PATH;
 use super::retry::{ApiCall, AttemptError, to_json};
 use super::route::{Contact, GivenAgents};
 use super::write::WRITE_PATH;
@@ -122,10 +123,11 @@ impl AgencyClient {
                     },
                     budget.remaining(),
                 )?,
-                Err(error) => {
-                    let reported = self.health_at_coordinator(error)?.agents.into_iter();
-                    reported.map(|member| member.agent).find(|agent| agent.is_leader)
-                }
+                Err(error) => self
+                    .states_at_coordinator(error)?
+                    .iter()
+                    .map(to_agent)
+                    .find(|agent| agent.is_leader),
             };
             if let Some(leader) = leader {
                 return Ok(leader);
@@ -189,12 +191,7 @@ impl AgencyClient {
     pub fn agents(&self) -> Result<Vec<Agent>> {
         match self.first_contact() {
             Ok(first) => self.agents_in(&first.config),
-            Err(error) => {
-                let reported = self.health_at_coordinator(error)?.agents.into_iter();
-                let mut agents = Vec::from_iter(reported.map(|member| member.agent));
-                agents.sort_by(|a, b| a.id.cmp(&b.id));
-                Ok(agents)
-            }
+            Err(error) => Ok(self.states_at_coordinator(error)?.iter().map(to_agent).collect()),
         }
     }
 
@@ -259,8 +256,8 @@ impl AgencyClient {
         Ok(response.json()?["results"][0].as_u64().filter(|index| *index > 0))
     }
 
-    /// Returns a coordinator's report on the agents, if `error` says that the endpoint is not an agent itself.
-    fn health_at_coordinator(&self, error: ClientError) -> Result<Health> {
+    /// Returns the agents behind a coordinator, if `error` says that the endpoint is not an agent itself.
+    fn states_at_coordinator(&self, error: ClientError) -> Result<Vec<AgentState>> {
         if !matches!(error, ClientError::NotAnAgent { .. }) {
             return Err(error);
         }
@@ -268,13 +265,23 @@ impl AgencyClient {
         if reported.is_empty() {
             return Err(self.give_up(AttemptError::NoLeader(None), &self.budget()));
         }
+        Ok(reported)
+    }
+
+    fn health_at_coordinator(&self, error: ClientError) -> Result<Health> {
+        let budget = self.budget();
+        let reported = self.states_at_coordinator(error)?;
+        // Only the report could tell whether such an agent is healthy.
+        if reported.iter().any(AgentState::is_unknown) {
+            return Err(ClientError::Timeout {
+                after: Duration::from_secs(budget.elapsed().as_secs()),
+                endpoints: self.inner.endpoints.current().url() + REPORT_PATH,
+                source: None,
+            });
+        }
 
         let agents = reported.into_iter().map(|state| AgentHealth {
-            agent: Agent {
-                id: state.id,
-                endpoint: state.endpoint,
-                is_leader: state.leading,
-            },
+            agent: to_agent(&state),
             reachable: state.reachable,
             leader_id: state.leader_id,
             term: None,
@@ -381,4 +388,12 @@ fn majority_leader(agents: &[AgentHealth]) -> Option<String> {
         }
     }
     None
+}
+
+fn to_agent(state: &AgentState) -> Agent {
+    Agent {
+        id: state.id.clone(),
+        endpoint: state.endpoint.clone(),
+        is_leader: state.leading,
+    }
 }

@@ -43,7 +43,8 @@ pub(crate) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot
         (read, _) => read?,
     };
 
-    if matches!(route, Route::Coordinator) && agents.agents.is_empty() {
+    let lacks_agents = agents.agents.is_empty() || agents.agents.iter().any(|agent| agent.is_unknown());
+    if matches!(route, Route::Coordinator) && lacks_agents {
         gaps.push(Gap {
             what: "the state of the agents".to_owned(),
             reason: "the coordinator has not reported them with their leader".to_owned(),
