@@ -18,6 +18,9 @@ fn start_agent() -> MockServer {
     let own_url = Arc::clone(&url);
 
     let agent = MockServer::start(move |request| {
+        if request.target == "/_api/agency/read" {
+            return json(200, "[{}]");
+        }
         if request.target != "/_api/agency/config" {
             return json(404, NOT_FOUND);
         }

@@ -86,14 +86,14 @@ class Cluster(BaseCluster):
         ``servers`` has any of ``agents``, ``dbservers`` and ``coordinators``. Each is a list of endpoints, or of dicts
         with ``endpoint`` and ``name``; the default names are ``agent1``, ``dbserver1`` and so on. In their place,
         ``single`` is the endpoint of a single server, whose name is ``single1``. It may also have the keywords of
-        `Shell` that concern a connection, such as ``endpoints``, ``jwt_secret``, ``username`` and ``proxy``. One agent
-        or coordinator is enough: the servers that have registered by now are found, but ``harness`` is called only for
-        the listed ones::
+        `Shell` that concern a connection, such as ``endpoints``, ``jwt_secret``, ``username`` and ``proxy``. The
+        cluster also has the other servers that its agency lists, now or later. But only the listed ones are awaited,
+        and passed to ``harness``::
 
             with agencysh.Cluster.attach({"agents": endpoints}, harness) as cluster:
                 cluster.leader().kill()
 
-        Returns when each server is ready, or has joined the cluster earlier and is down now. ``start_timeout``
+        Returns when each listed server is ready, or has joined the cluster earlier and is down now. ``start_timeout``
         (seconds) limits that wait, and the wait after each restart. The servers keep running when the cluster is
         closed.
 

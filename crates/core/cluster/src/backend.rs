@@ -157,11 +157,6 @@ pub trait Backend: Send + Sync {
         None
     }
 
-    /// The options of the agency client, if the program that has attached to the servers has chosen them.
-    fn client_options(&self) -> Option<agencysh_client::ClientOptions> {
-        None
-    }
-
     /// The client through which the servers were found. Its settings and restrictions apply to all requests.
     fn given_agency(&self) -> Option<&AgencyClient> {
         None

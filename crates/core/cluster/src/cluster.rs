@@ -58,7 +58,7 @@ pub struct Cluster {
     control: RunControl,
     /// Timeout of one operation on the agency; defaults to the client's timeout.
     operation_timeout: Option<Duration>,
-    /// Servers that the agency client may connect to besides the agents; `None` means all.
+    /// Servers that the agency client may connect to besides those of the cluster; `None` means all.
     hosts: Option<Arc<AllowedHosts>>,
     /// Created on first use.
     agency: Arc<Mutex<Option<AgencyClient>>>,
@@ -156,7 +156,7 @@ impl Cluster {
         handle
     }
 
-    /// Lets its agency client connect only to the agents and to `hosts`; `None` means all.
+    /// Lets its agency client connect only to its own servers and to `hosts`; `None` means all.
     #[must_use]
     pub fn restrict_hosts(mut self, hosts: Option<Arc<AllowedHosts>>) -> Self {
         self.hosts = hosts;
@@ -215,25 +215,37 @@ impl Cluster {
                 "a single server has no agency: use a cluster",
             ));
         }
-        if let Some(client) = self.backend.given_agency() {
-            return Ok(client.clone());
-        }
+        self.client()
+    }
 
+    /// As [`Self::agency`], but also for a single server.
+    fn client(&self) -> Result<AgencyClient> {
         let mut agency = lock(&self.agency);
         if let Some(client) = &*agency {
             return Ok(client.clone());
         }
 
-        let client = self.new_agency_client()?;
+        let mut client = match self.backend.given_agency() {
+            Some(given) => {
+                let timeout = self.operation_timeout.unwrap_or(given.timeout());
+                given.lend_to(self.control.clone()).with_timeout(timeout)
+            }
+            None => self.new_agency_client()?,
+        };
+        if let Some(hosts) = &self.hosts {
+            let urls = self.backend.known_urls();
+            let servers: Vec<_> = urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect();
+            client = client.restrict_hosts(&hosts.with_endpoints(&servers));
+        }
         Ok(agency.insert(client).clone())
     }
 
-    /// Creates a client for all agents, with the timeout and the host restrictions of this handle.
+    /// Creates a client for all agents.
     fn new_agency_client(&self) -> Result<AgencyClient> {
         let urls = self.agent_urls()?;
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
         let access = self.backend.access()?;
-        let defaults = self.backend.client_options().unwrap_or_default();
+        let defaults = ClientOptions::default();
         let timeout = self.operation_timeout.unwrap_or(defaults.timeout);
         // In-process agents are all known in advance, so there are none to discover.
         let discovery = if self.backend.kind().is_in_process() {
@@ -249,11 +261,7 @@ impl Cluster {
             ..defaults
         };
 
-        let mut client = AgencyClient::new(options, self.control.clone())?;
-        if let Some(hosts) = &self.hosts {
-            client = client.restrict_hosts(hosts);
-        }
-        Ok(client)
+        Ok(AgencyClient::new(options, self.control.clone())?)
     }
 
     /// The URLs of all agents, whatever their states.
@@ -293,6 +301,11 @@ impl Cluster {
     /// As [`Self::servers`]. Also fails if there are no servers.
     pub fn frontend(&self) -> Result<Server> {
         let mut servers = self.servers()?;
+        if self.backend.given_agency().is_some() {
+            let client = self.client()?;
+            let is_usable = |address| client.may_use(&address) && client.http().check_host(&address).is_ok();
+            servers.retain(|server| server.role == Role::Agent || Endpoint::parse(&server.url).is_ok_and(is_usable));
+        }
         if let Some(index) = servers.iter().position(|server| server.role.is_frontend()) {
             return Ok(servers.swap_remove(index));
         }
@@ -626,13 +639,15 @@ impl Cluster {
         let http = match self.backend.given_agency() {
             Some(agency) => {
                 // A coordinator endpoint that the user has given may be a load balancer, so its id is not checked.
+                // Neither is that of a harness's server, which may not show it to a user.
                 if let Some(identity) = server.identity()
+                    && !server.is_of_harness()
                     && let Ok(endpoint) = Endpoint::parse(&server.url)
                     && (server.role != Role::Coordinator || !access.known.is_given(&endpoint))
                 {
                     request.recipient = agency.recipient(&endpoint, identity);
                 }
-                Ok(agency.http().clone())
+                Ok(self.client()?.http().clone())
             }
             None => HttpClient::new(access.http_options()),
         };

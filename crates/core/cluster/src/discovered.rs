@@ -1,33 +1,29 @@
-//! The backend `attached` when only an endpoint is known: the servers are those that the agency or the coordinator
-//! there lists, or the single server itself.
+//! The backend `attached` for the cluster behind some endpoints: the servers are those that the agency or the
+//! coordinator there lists, or the single server itself. A harness adds its actions and its names for servers.
 //!
-//! An agency is asked anew for each listing, whereas a coordinator is asked only once. Neither knows names such as
-//! `dbserver2`, so these are made up here, if possible with the number in the short name (`DBServer0002`).
+//! The cluster is asked anew for each listing. It knows no names such as `dbserver2`, so these are made up here, if
+//! possible with the number in the short name (`DBServer0002`).
 
-use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, Agent, ClientError};
+use agencysh_client::{AgencyClient, Agent, ClientError, ServerList};
 use agencysh_control::RunControl;
-use agencysh_model::{Role as MemberRole, Tree, paths};
+use agencysh_model::Role as MemberRole;
 use agencysh_os::lock;
 
+use crate::attached::Harness;
 use crate::backend::agent_urls;
 use crate::server::number_in;
 use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, Server, ServerAccess, State};
 
-const SERVER_PATHS: [&str; 5] = [
-    paths::PLAN_DB_SERVERS,
-    paths::PLAN_COORDINATORS,
-    paths::REGISTERED_SERVERS,
-    paths::HEALTH,
-    paths::SHORT_IDS,
-];
-
 /// Time for the agents behind a coordinator to respond. In Docker and Kubernetes their addresses are often unreachable.
 const AGENT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Time for each listing but the first, after which the last one is used.
+const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Cluster {
     /// The deployment behind a client's endpoint, which may belong to an agent, a coordinator or a single server.
@@ -36,17 +32,7 @@ impl Cluster {
     /// # Errors
     /// [`ClusterError::NotOurs`] if the server has another role. Also fails if the server does not respond.
     pub fn discover(client: AgencyClient) -> Result<Self> {
-        let control = client.control().clone();
-        let backend = match client.config(None) {
-            Ok(_) => DiscoveredCluster {
-                agency: client,
-                listed: None,
-                seen: Mutex::default(),
-            },
-            Err(ClientError::NotAnAgent { endpoint, .. }) => DiscoveredCluster::at_frontend(client, &endpoint)?,
-            Err(error) => return Err(error.into()),
-        };
-        Ok(Self::new(Arc::new(backend), control))
+        Ok(DiscoveredCluster::new(client, Vec::new()).connect()?.into())
     }
 
     /// As [`Self::discover`] for the client of an agency, and also returns the agents. This needs no quorum.
@@ -54,216 +40,283 @@ impl Cluster {
     /// # Errors
     /// No agent responds.
     pub fn discover_agents(client: AgencyClient) -> Result<(Self, Vec<Server>)> {
-        let mut seen = ServersByRole::new();
-        for agent in client.agents()? {
-            record_agent(&mut seen, &agent);
-        }
-
-        let agents = seen.values().cloned().collect();
-        let control = client.control().clone();
-        let backend = DiscoveredCluster {
-            agency: client,
-            listed: None,
-            seen: Mutex::new(seen),
-        };
-        Ok((Self::new(Arc::new(backend), control), agents))
+        let backend = DiscoveredCluster::new(client, Vec::new());
+        lock(&backend.seen).record_agents(&backend.agency.agents()?);
+        let agents = backend.last_servers();
+        Ok((backend.into(), agents))
     }
 }
 
-/// Servers by their role and number.
-type ServersByRole = BTreeMap<(Role, usize), Server>;
+pub(crate) struct DiscoveredCluster {
+    /// The client of the agents, or of the given endpoints if the agents cannot be used.
+    pub(crate) agency: AgencyClient,
+    pub(crate) harness: Option<Harness>,
+    seen: Mutex<SeenServers>,
+}
 
-struct DiscoveredCluster {
-    /// The client of the agents, or of the given endpoint if they cannot be used.
-    agency: AgencyClient,
-    /// The servers according to a coordinator or a single server, which is asked only once.
-    listed: Option<Vec<Server>>,
-    /// Every server that the agency has listed so far, so that a name is never reused for another server.
-    seen: Mutex<ServersByRole>,
+impl From<DiscoveredCluster> for Cluster {
+    fn from(backend: DiscoveredCluster) -> Self {
+        let control = backend.agency.control().clone();
+        Self::new(Arc::new(backend), control)
+    }
 }
 
 impl DiscoveredCluster {
-    /// Discovers the servers through the coordinator or single server at `url`. Later requests for the agency go
-    /// directly to the agents if they are usable, and otherwise through `client`.
-    fn at_frontend(client: AgencyClient, url: &str) -> Result<Self> {
-        let servers = match client.server_report("/_admin/server/role")?["role"].as_str() {
-            Some("SINGLE") => vec![Server::new(format!("{}1", Role::Single), Role::Single, url.to_owned())],
-            Some("COORDINATOR") => servers_of_coordinator(&client, url)?,
+    /// Sends no request. The `given` servers keep their names and addresses, and are recognized by their ids.
+    pub(crate) fn new(agency: AgencyClient, given: Vec<Server>) -> Self {
+        Self {
+            agency,
+            harness: None,
+            seen: Mutex::new(SeenServers {
+                given,
+                ..SeenServers::default()
+            }),
+        }
+    }
+
+    /// Finds out which kind of server the endpoints lead to.
+    pub(crate) fn connect(mut self) -> Result<Self> {
+        if self.is_single() {
+            return Ok(self);
+        }
+        let url = match self.agency.config(None) {
+            Ok(_) => return Ok(self),
+            Err(ClientError::NotAnAgent { endpoint, .. }) => endpoint,
+            Err(error) => return Err(error.into()),
+        };
+
+        match self.agency.server_report("/_admin/server/role")?["role"].as_str() {
+            Some("SINGLE") if self.last_servers().is_empty() => {
+                let single = Server::new(format!("{}1", Role::Single), Role::Single, url);
+                lock(&self.seen).given.push(single);
+            }
+            Some("COORDINATOR") => {
+                let own = self.agency.server_report("/_admin/server/id")?;
+                self.servers(self.agency.control())?;
+                lock(&self.seen).keep_address(own["id"].as_str(), url);
+                self.switch_to_agents();
+            }
             _ => {
                 return Err(ClusterError::NotOurs(format!(
                     "{url} does not list the servers: connect to an agent, a coordinator or a single server"
                 )));
             }
-        };
+        }
+        Ok(self)
+    }
 
-        learn_addresses(&client, &servers);
+    /// Sends later requests directly to the agents behind a coordinator, if that is allowed and works. Agents reject
+    /// the credentials of a user, for example. The tree can still be read through the coordinator then.
+    fn switch_to_agents(&mut self) {
+        let urls = agent_urls(&self.last_servers());
+        let mut endpoints: Vec<_> = urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect();
+        endpoints.retain(|endpoint| self.agency.may_use(endpoint) && self.agency.http().check_host(endpoint).is_ok());
 
-        // Agents also reject the credentials of a user. The tree can still be read through the coordinator then.
-        let urls = agent_urls(&servers);
-        let endpoints = urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect();
-        let agency = match client.with_agents(endpoints) {
-            Ok(agents) if agents.probe(AGENT_PROBE_TIMEOUT).config(None).is_ok() => agents,
-            _ => client,
-        };
-        Ok(Self {
-            agency,
-            listed: Some(servers),
-            seen: Mutex::default(),
+        if let Ok(agents) = self.agency.with_agents(endpoints)
+            && agents.probe(AGENT_PROBE_TIMEOUT).config(None).is_ok()
+        {
+            self.agency = agents;
+        }
+    }
+
+    /// The servers of the last listing. Within a role, the given ones come first.
+    pub(crate) fn last_servers(&self) -> Vec<Server> {
+        let mut servers: Vec<_> = lock(&self.seen).all().cloned().collect();
+        servers.sort_by_key(|server| server.role);
+        servers
+    }
+
+    /// Lists the servers again; `None` if the cluster does not respond promptly.
+    ///
+    /// A test that has taken the quorum away still needs the servers, to bring them back. No server can register
+    /// meanwhile.
+    fn refresh(&self, control: &RunControl) -> Result<Option<ServerList>> {
+        let remaining = control.clamp(control.operation_remaining().unwrap_or(Duration::MAX));
+        let agency = self.agency.lend_to(control.clone());
+        match agency.with_timeout(REFRESH_TIMEOUT.min(remaining / 4)).servers() {
+            Err(error) if error.is_temporary() || matches!(error, ClientError::Stopped(_)) => Ok(None),
+            listed => Ok(Some(listed?)),
+        }
+    }
+
+    fn harness(&self) -> Result<&Harness> {
+        self.harness.as_ref().ok_or_else(|| {
+            let message =
+                "these servers cannot be controlled, since only an endpoint is known: use their topology file";
+            ClusterError::NotOurs(message.to_owned())
         })
     }
 }
 
-/// The servers in the health report of the coordinator at `url`. That coordinator keeps `url`, and is listed before the
-/// other coordinators.
-fn servers_of_coordinator(client: &AgencyClient, url: &str) -> Result<Vec<Server>> {
-    let own = client.server_report("/_admin/server/id")?;
-    let report = client.server_report("/_admin/cluster/health")?;
-
-    let mut seen = ServersByRole::new();
-    for (id, health) in report["Health"].as_object().into_iter().flatten() {
-        let role = health["Role"].as_str().unwrap_or_default().to_lowercase();
-        let Ok(role) = role.parse() else { continue };
-        let endpoint = if own["id"] == *id {
-            Some(url)
-        } else {
-            health["Endpoint"].as_str()
-        };
-        record(&mut seen, role, id, endpoint, health["ShortName"].as_str());
-    }
-
-    let mut servers: Vec<Server> = seen.into_values().collect();
-    servers.sort_by_key(|server| (server.role, server.url != url));
-    Ok(servers)
+/// Every server that the cluster has had so far, so that a name is never reused for another server.
+#[derive(Default)]
+struct SeenServers {
+    /// The servers whose addresses the user has given. The cluster may know them at other addresses.
+    given: Vec<Server>,
+    /// The others, in the order of their numbers.
+    found: Vec<Server>,
+    was_listed: bool,
 }
 
-/// Records which server id is expected at each address. All clients of the deployment share this record.
-fn learn_addresses(client: &AgencyClient, servers: &[Server]) {
-    let mut pool = Vec::new();
-    for server in servers {
-        let Some(id) = server.id.clone() else { continue };
-        if server.role == Role::Agent {
-            pool.push(Agent {
-                id,
-                endpoint: server.url.clone(),
-                is_leader: false,
-            });
-        } else {
-            client.known_servers().learn_server(&id, &server.url);
+impl SeenServers {
+    fn all(&self) -> impl Iterator<Item = &Server> {
+        self.given.iter().chain(&self.found)
+    }
+
+    fn update(&mut self, mut list: ServerList) {
+        self.was_listed = true;
+        // Servers that are no longer listed count as stopped. All are marked, and `record` resets the others.
+        for server in &mut self.found {
+            server.state = State::Stopped;
+        }
+
+        self.record_agents(&list.agents);
+        // A server without a short name must not take the number of one that has a short name.
+        list.members.sort_by_key(|member| member.short_name.is_none());
+        for member in list.members {
+            let role = match member.role {
+                MemberRole::Coordinator => Role::Coordinator,
+                _ => Role::DbServer,
+            };
+            let number = member.short_name.as_deref().and_then(number_in).unwrap_or(1);
+            self.record(role, &member.id, member.endpoint.as_deref(), number);
+        }
+        self.found.sort_by_key(|server| number_in(&server.name));
+    }
+
+    fn record_agents(&mut self, agents: &[Agent]) {
+        for agent in agents {
+            self.record(Role::Agent, &agent.id, Some(&agent.endpoint), 1);
         }
     }
-    client.known_servers().learn_pool(&pool);
-}
 
-/// Records a server. A new one gets the first free number, starting at the number in its short name.
-///
-/// This resets its state to unknown. Its URL is empty if no valid endpoint has been seen for it yet.
-fn record(seen: &mut ServersByRole, role: Role, id: &str, endpoint: Option<&str>, short_name: Option<&str>) {
-    let known = seen.iter().find(|(_, server)| server.id.as_deref() == Some(id));
-    let number = match known {
-        Some((&(_, number), _)) => number,
-        None => first_free_number(seen, role, short_name.and_then(number_in).unwrap_or(1)),
-    };
+    /// Records a server, with an unknown state. A new one gets the first free name from `number` on.
+    fn record(&mut self, role: Role, id: &str, endpoint: Option<&str>, number: usize) {
+        if self.given.iter().any(|server| server.id.as_deref() == Some(id)) {
+            return;
+        }
 
-    // A server that has shut down has no endpoint in the agency.
-    let url = endpoint.and_then(|endpoint| Some(Endpoint::parse(endpoint).ok()?.url()));
-    let url = url.or_else(|| known.map(|(_, server)| server.url.clone()));
-    let server = Server {
-        id: Some(id.to_owned()),
-        ..Server::new(format!("{role}{number}"), role, url.unwrap_or_default())
-    };
-    seen.insert((role, number), server);
-}
-
-fn record_agent(seen: &mut ServersByRole, agent: &Agent) {
-    let short_name = None;
-    record(seen, Role::Agent, &agent.id, Some(&agent.endpoint), short_name);
-}
-
-fn first_free_number(seen: &ServersByRole, role: Role, start: usize) -> usize {
-    let mut number = start;
-    while seen.contains_key(&(role, number)) {
-        number += 1;
+        // A server that has shut down has no endpoint in the agency. It keeps its last URL, or has an empty one.
+        let (name, last_url) = match self.take_found(Some(id)) {
+            Some(known) => (known.name, known.url),
+            None => (self.free_name(role, number), String::new()),
+        };
+        let url = endpoint.and_then(|endpoint| Some(Endpoint::parse(endpoint).ok()?.url()));
+        self.found.push(Server {
+            id: Some(id.to_owned()),
+            ..Server::new(name, role, url.unwrap_or(last_url))
+        });
     }
-    number
-}
 
-fn no_control() -> ClusterError {
-    let message = "these servers cannot be controlled, since only an endpoint is known: use their topology file";
-    ClusterError::NotOurs(message.to_owned())
+    /// Makes the server with this id one that was given at `url`.
+    fn keep_address(&mut self, id: Option<&str>, url: String) {
+        if let Some(server) = self.take_found(id) {
+            self.given.push(Server {
+                id: server.id,
+                ..Server::new(server.name, server.role, url)
+            });
+        }
+    }
+
+    fn take_found(&mut self, id: Option<&str>) -> Option<Server> {
+        let index = self.found.iter().position(|server| server.id.as_deref() == id)?;
+        Some(self.found.remove(index))
+    }
+
+    fn free_name(&self, role: Role, mut number: usize) -> String {
+        loop {
+            let name = format!("{role}{number}");
+            if !self.all().any(|server| server.name.eq_ignore_ascii_case(&name)) {
+                return name;
+            }
+            number += 1;
+        }
+    }
 }
 
 impl Backend for DiscoveredCluster {
     fn capabilities(&self) -> Capabilities {
-        match self.servers(self.agency.control()) {
+        let known = match self.servers(self.agency.control()) {
             Ok(servers) => Capabilities::of_roles(|role| servers.iter().any(|server| server.role == role)),
             Err(_) => Capabilities::default(),
+        };
+        Capabilities {
+            control: self.harness.as_ref().is_some_and(Harness::has_actions),
+            ..known
         }
     }
 
     fn is_single(&self) -> bool {
-        self.listed.iter().flatten().any(|server| server.role == Role::Single)
+        lock(&self.seen).given.iter().any(|server| server.role == Role::Single)
     }
 
     fn given_agency(&self) -> Option<&AgencyClient> {
         Some(&self.agency)
     }
 
+    fn has_harness(&self) -> bool {
+        self.harness.is_some()
+    }
+
+    fn jwt_secret_file(&self) -> Option<PathBuf> {
+        self.harness.as_ref()?.jwt_secret_file.clone()
+    }
+
+    fn known_urls(&self) -> Vec<String> {
+        self.harness
+            .as_ref()
+            .map(|harness| harness.initial_urls.clone())
+            .unwrap_or_default()
+    }
+
     fn access(&self) -> Result<ServerAccess> {
         Ok(self.agency.options().access.clone())
     }
 
-    fn servers(&self, _control: &RunControl) -> Result<Vec<Server>> {
-        if let Some(servers) = &self.listed {
-            return Ok(servers.clone());
-        }
+    fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
+        let was_listed = lock(&self.seen).was_listed;
+        let list = if self.is_single() {
+            None
+        } else if was_listed {
+            self.refresh(control)?
+        } else {
+            Some(self.agency.lend_to(control.clone()).servers()?)
+        };
 
-        let agents = self.agency.agents()?;
-        let tree = Tree::new(self.agency.read_value(&SERVER_PATHS)?);
-
-        // Servers that the agency no longer lists count as stopped. All are marked, and `record` resets the others.
-        let mut seen = lock(&self.seen);
-        for server in seen.values_mut() {
-            server.state = State::Stopped;
+        if let Some(list) = list {
+            lock(&self.seen).update(list);
         }
-
-        for agent in agents {
-            record_agent(&mut seen, &agent);
-        }
-        for (role, member_role) in [
-            (Role::DbServer, MemberRole::DbServer),
-            (Role::Coordinator, MemberRole::Coordinator),
-        ] {
-            let mut members: Vec<_> = tree.planned_servers(member_role).collect();
-            // A server without a short name must not take the number of one that has a short name.
-            members.sort_by_key(|member| member.short_name().is_none());
-            for member in members {
-                record(&mut seen, role, member.id, member.endpoint(), member.short_name());
-            }
-        }
-        Ok(seen.values().cloned().collect())
+        Ok(self.last_servers())
     }
 
     fn cached_server(&self, name: &str) -> Option<Server> {
-        lock(&self.seen).values().find(|server| server.name == name).cloned()
+        let seen = lock(&self.seen);
+        let by_name = seen.all().find(|server| server.name == name);
+        // The address of a given server does not change, so a new listing would add nothing.
+        let by_id = seen.given.iter().find(|server| server.id.as_deref() == Some(name));
+        by_name.or(by_id).cloned()
     }
 
     fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
         Ok(self.agency.endpoints())
     }
 
-    fn check_action(&self, _action: &Action) -> Result<()> {
-        Err(no_control())
+    fn check_action(&self, action: &Action) -> Result<()> {
+        self.harness()?.check_action(action)
     }
 
-    fn act(&self, _server: &str, _action: &Action, _control: &RunControl) -> Result<()> {
-        Err(no_control())
+    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
+        self.harness()?.act(server, action, control)
     }
 
     fn check_shutdown_allowed(&self) -> Result<()> {
-        Err(no_control())
+        self.harness()?;
+        Err(ClusterError::NotOurs(
+            "only the harness that started the cluster can shut it down".to_owned(),
+        ))
     }
 
     fn shutdown(&self, _timeout: Duration, _control: &RunControl) -> Result<()> {
-        Err(no_control())
+        self.check_shutdown_allowed()
     }
 }

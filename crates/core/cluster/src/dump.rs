@@ -1,9 +1,11 @@
 //! Dumps of the agents of a cluster.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use agencysh_dump::{
-    AgentProcessState, DumpDestination, DumpOptions, DumpProgress, DumpTarget, cluster_dump_stem, dump_agency,
+    AgentProcessState, DumpDestination, DumpOptions, DumpProgress, DumpTarget, cluster_dump_stem, discover_agents,
+    dump_agency,
 };
 
 use crate::{Cluster, Result, Role, Server, State};
@@ -26,17 +28,29 @@ impl Cluster {
         };
 
         let client = self.agency()?;
-        let agents = self.dump_targets()?;
+        let agents = self.dump_targets(options.total_timeout)?;
         let check_stop = || self.control().check();
         let ignore_progress = &mut |_: DumpProgress<'_>| {};
         Ok(dump_agency(&client, &agents, &options, &check_stop, ignore_progress)?.archive)
     }
 
-    /// The agents, with their states, for [`dump_agency`].
+    /// The servers to ask in [`dump_agency`]. `timeout` limits the search for those of a discovered cluster, which
+    /// needs no leader, and may find only a coordinator.
     ///
     /// # Errors
     /// The servers do not start.
-    pub fn dump_targets(&self) -> Result<Vec<DumpTarget>> {
+    pub fn dump_targets(&self, timeout: Duration) -> Result<Vec<DumpTarget>> {
+        if self.backend().given_agency().is_some() {
+            let mut targets = discover_agents(&self.agency()?, timeout);
+            // A harness's names are used only if all agents have one, so that no name occurs twice.
+            let listed = |target: &DumpTarget| self.backend().cached_server(target.id.as_deref()?);
+            if let Some(servers) = targets.iter().map(listed).collect::<Option<Vec<_>>>() {
+                for (target, server) in targets.iter_mut().zip(servers) {
+                    target.name = server.name;
+                }
+            }
+            return Ok(targets);
+        }
         Ok(self
             .servers_with(Role::Agent)?
             .into_iter()

@@ -28,27 +28,39 @@ impl Cluster {
     /// # Errors
     /// As [`Self::servers`].
     pub fn observed_servers(&self) -> Result<Vec<Server>> {
-        let servers = self.servers()?;
-        if servers.iter().all(|server| server.state != State::Unknown) {
-            return Ok(servers);
-        }
-        let observed = self
-            .control()
-            .environment()
-            .map_concurrently(servers, |server| self.observe(server));
-        observed.into_iter().collect()
+        self.observe_where(|_| true)
     }
 
-    /// As [`Self::observed_servers`], unless the servers were discovered. Their addresses need not work from here, so
-    /// a missing response would say nothing about the cluster.
+    fn observe_where(&self, is_wanted: impl Fn(&Server) -> bool + Sync) -> Result<Vec<Server>> {
+        let servers = self.servers()?;
+        if servers
+            .iter()
+            .all(|server| server.state != State::Unknown || !is_wanted(server))
+        {
+            return Ok(servers);
+        }
+        let observe = |server| {
+            if is_wanted(&server) {
+                self.observe(server)
+            } else {
+                Ok(server)
+            }
+        };
+        self.control()
+            .environment()
+            .map_concurrently(servers, observe)
+            .into_iter()
+            .collect()
+    }
+
+    /// As [`Self::observed_servers`], but discovered servers are not asked. Their addresses need not work from here,
+    /// so a missing response would say nothing about the cluster.
     ///
     /// # Errors
     /// As [`Self::servers`].
     pub fn servers_for_diagnosis(&self) -> Result<Vec<Server>> {
-        if self.backend().given_agency().is_some() {
-            return self.servers();
-        }
-        self.observed_servers()
+        let are_all_given = self.backend().given_agency().is_none();
+        self.observe_where(|server| are_all_given || server.is_of_harness())
     }
 
     /// Asks the coordinators for the id of a collection. Returns `None` unless one of them names it promptly.
@@ -111,8 +123,7 @@ impl Cluster {
             HttpError::Unreachable { source, .. } if source.kind() == ErrorKind::ConnectionRefused => {
                 // A learnt or mapped address may not lead to the machine of the server at all.
                 let access = self.backend().access()?;
-                let finds_servers =
-                    self.backend().given_agency().is_some() || self.backend().client_options().is_some();
+                let finds_servers = self.backend().given_agency().is_some();
                 let is_learnt = finds_servers && !access.known.is_given(&Endpoint::parse(&server.url)?);
                 if is_learnt || access.routing.is_custom() {
                     State::Unreachable

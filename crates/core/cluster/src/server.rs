@@ -13,6 +13,11 @@ use crate::{ClusterError, Result};
 /// The first pseudo process id for servers inside this process. No real process has an id this high.
 pub const FIRST_PSEUDO_PID: i64 = 1 << 31;
 
+/// The servers that a harness lists get pseudo process ids, so that `suspendExternal(server.pid)` reaches the harness.
+///
+/// Their range lies above that of in-process servers, so that the two do not collide.
+pub(crate) const FIRST_HARNESS_PID: i64 = 2 * FIRST_PSEUDO_PID;
+
 /// Role of a server. Its name is also the prefix of the names of servers, as in `dbserver1`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -193,6 +198,11 @@ impl Server {
         } else {
             Identity::Server(vec![id])
         })
+    }
+
+    /// Returns whether a harness has listed it, with an address that works from here.
+    pub(crate) fn is_of_harness(&self) -> bool {
+        self.pid.is_some_and(|pid| pid >= FIRST_HARNESS_PID)
     }
 
     /// The id of its process, unless it runs inside another one.

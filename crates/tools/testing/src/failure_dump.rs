@@ -108,7 +108,7 @@ fn dump(
         }
     };
 
-    let agents = cluster.and_then(|cluster| cluster.dump_targets().ok());
+    let agents = cluster.and_then(|cluster| cluster.dump_targets(PROBE_TIMEOUT).ok());
     let agents = agents.unwrap_or_else(|| discover_agents(client, PROBE_TIMEOUT));
     let dump = dump_agency(client, &agents, &options, &check_cancelled, &mut |_| {}).map_err(dump_error)?;
     Ok(dump.archive)

@@ -266,7 +266,7 @@ fn is_unauthorized(manifest: &Manifest) -> bool {
 /// The agents of a cluster that `cluster up` started, with the states of their processes; empty after shutdown.
 fn topology_agents(file: &Path) -> Vec<DumpTarget> {
     Cluster::adopt(file)
-        .and_then(|cluster| cluster.dump_targets())
+        .and_then(|cluster| cluster.dump_targets(MEMBERS_TIMEOUT))
         .unwrap_or_default()
 }
 

@@ -111,7 +111,7 @@ pub struct AgencyClient {
 /// State that the clones of a client share.
 struct ClientInner {
     options: ClientOptions,
-    endpoints: Endpoints,
+    endpoints: Arc<Endpoints>,
     /// The last known term and log index, which keep a write from applying twice. This is set by the first write.
     fence: Mutex<Option<once::Fence>>,
     control: RunControl,
@@ -138,7 +138,7 @@ impl AgencyClient {
 
         options.access.record_given(&options.endpoints);
 
-        let endpoints = Endpoints::new(options.endpoints.clone());
+        let endpoints = Arc::new(Endpoints::new(options.endpoints.clone()));
         let inner = ClientInner {
             options,
             endpoints,
@@ -187,11 +187,13 @@ impl AgencyClient {
         self
     }
 
-    /// Allows connections only to the client's own endpoints and to `hosts`, even after redirects. Hosts in the
-    /// client's options take precedence.
+    /// Allows connections only to the client's own endpoints, to the other servers that the user has given, and to
+    /// `hosts`, even after redirects. Hosts in the client's options take precedence.
     pub fn restrict_hosts(mut self, hosts: &AllowedHosts) -> Self {
         if self.inner.options.hosts.is_none() {
-            let hosts = hosts.with_endpoints(&self.inner.options.endpoints);
+            let hosts = hosts
+                .with_endpoints(&self.inner.options.endpoints)
+                .with_endpoints(&self.known_servers().given());
             self.http = self.http.restrict_hosts(hosts);
         }
         self
@@ -231,14 +233,24 @@ impl AgencyClient {
         Self {
             read_only: true,
             timeout: None,
-            ..self.with_options(options, self.inner.endpoints.fork(), self.control().independent())
+            ..self.with_options(
+                options,
+                self.inner.endpoints.fork().into(),
+                self.control().independent(),
+            )
         }
     }
 
     /// The same client with another `RunControl`. It shares the connections.
     #[must_use]
     pub fn with_control(&self, control: RunControl) -> Self {
-        self.with_options(self.inner.options.clone(), self.inner.endpoints.fork(), control)
+        self.with_options(self.inner.options.clone(), self.inner.endpoints.fork().into(), control)
+    }
+
+    /// As [`Self::with_control`], but the two clients also share the likely leader.
+    #[must_use]
+    pub fn lend_to(&self, control: RunControl) -> Self {
+        self.with_options(self.inner.options.clone(), Arc::clone(&self.inner.endpoints), control)
     }
 
     /// A client of the same cluster at other endpoints, such as the agents that a coordinator has named.
@@ -249,15 +261,15 @@ impl AgencyClient {
         if agents.is_empty() {
             return Err(ClientError::NoEndpoints);
         }
-        Ok(self.with_options(
-            self.inner.options.clone(),
-            Endpoints::new(agents),
-            self.control().clone(),
-        ))
+        let options = ClientOptions {
+            endpoints: agents.clone(),
+            ..self.inner.options.clone()
+        };
+        Ok(self.with_options(options, Endpoints::new(agents).into(), self.control().clone()))
     }
 
-    /// Creates a client that uses the same connections as this one, but keeps track of the leader on its own.
-    fn with_options(&self, options: ClientOptions, endpoints: Endpoints, control: RunControl) -> Self {
+    /// Creates a client that uses the same connections as this one.
+    fn with_options(&self, options: ClientOptions, endpoints: Arc<Endpoints>, control: RunControl) -> Self {
         Self {
             inner: Arc::new(ClientInner {
                 options,

@@ -330,7 +330,7 @@ impl HttpClient {
     }
 
     /// Checks that the client may connect to this server.
-    pub(crate) fn check_host(&self, endpoint: &Endpoint) -> Result<()> {
+    pub fn check_host(&self, endpoint: &Endpoint) -> Result<()> {
         if let Some(hosts) = &self.options.hosts
             && !hosts.contains_endpoint(endpoint)
         {

@@ -6,9 +6,9 @@ use std::sync::{Arc, OnceLock};
 use agencysh_client::http::TlsOptions;
 use agencysh_control::RunControl;
 
-use super::{Attachment, ServerOwner};
+use super::Attachment;
 use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
-use crate::{Action, Capabilities, ClusterError, Crash, Result, Server, State, Topology};
+use crate::{Action, ClusterError, Crash, Result, Server, State, Topology};
 
 impl Attachment {
     /// Reads a topology file.
@@ -26,7 +26,7 @@ impl Attachment {
             .collect();
 
         // The servers can be controlled only through the control socket.
-        let owner: Option<Arc<dyn ServerOwner>> = if topology.control.is_some() {
+        let owner = if topology.control.is_some() {
             Some(Arc::new(ClusterUp {
                 topology: path.to_owned(),
                 final_statuses: OnceLock::new(),
@@ -50,7 +50,7 @@ impl Attachment {
 }
 
 /// The `cluster up` process as an owner of servers. It is reached through the control socket in its topology file.
-struct ClusterUp {
+pub(super) struct ClusterUp {
     topology: PathBuf,
     /// The response to the shutdown, after which there is no `cluster up` to ask.
     final_statuses: OnceLock<Vec<ServerStatus>>,
@@ -63,22 +63,14 @@ impl ClusterUp {
             None => send_request(&self.topology, &ControlRequest::Status, control),
         }
     }
-}
 
-impl ServerOwner for ClusterUp {
-    fn capabilities(&self, known: Capabilities) -> Capabilities {
-        Capabilities {
-            signals: true,
-            control: true,
-            ..known
-        }
+    pub(super) fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
+        let mut servers: Vec<_> = self.statuses(control)?.into_iter().map(Server::from).collect();
+        servers.sort_by_key(|server| server.role);
+        Ok(servers)
     }
 
-    fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
-        Ok(self.statuses(control)?.into_iter().map(Server::from).collect())
-    }
-
-    fn check_action(&self, action: &Action) -> Result<()> {
+    pub(super) fn check_action(&self, action: &Action) -> Result<()> {
         // `cluster up` would wait forever for a server that survives its signal
         if matches!(action, Action::Kill(_)) && *action != Action::KILL {
             return Err(ClusterError::Unsupported("`cluster up` supports only signal 9"));
@@ -86,7 +78,7 @@ impl ServerOwner for ClusterUp {
         Ok(())
     }
 
-    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
+    pub(super) fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
         let server = server.to_owned();
         // A restart has its own request, which unlike `Act` waits until the server is ready.
         let request = match action.clone() {
@@ -96,7 +88,7 @@ impl ServerOwner for ClusterUp {
         send_request(&self.topology, &request, control).map(drop)
     }
 
-    fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
+    pub(super) fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
         let crashes = self.statuses(control)?.into_iter().filter_map(|status| {
             let log = log_tail(&status.server.log);
             status.into_crash(log)
@@ -104,12 +96,8 @@ impl ServerOwner for ClusterUp {
         Ok(crashes.collect())
     }
 
-    fn check_shutdown_allowed(&self) -> Result<()> {
-        Ok(())
-    }
-
     /// `cluster up` applies its own timeout to the servers.
-    fn shutdown(&self, control: &RunControl) -> Result<()> {
+    pub(super) fn shutdown(&self, control: &RunControl) -> Result<()> {
         let statuses = send_request(&self.topology, &ControlRequest::Down, control)?;
         self.final_statuses.get_or_init(|| statuses);
         Ok(())

@@ -6,23 +6,17 @@
 
 use std::error::Error;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{ClientAuth, ClientOptions, Discovery};
+use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_control::RunControl;
 use serde_json::{Map, Value};
 
+use super::ClusterDescription;
 use super::probe::HarnessProbe;
-use super::{Attached, ClusterDescription, ServerOwner};
-use crate::server::FIRST_PSEUDO_PID;
-use crate::{Action, Capabilities, Cluster, ClusterError, Result, Role, Server, State};
-
-/// The servers get pseudo process ids, so that JavaScript's `suspendExternal(server.pid)` reaches the harness.
-///
-/// Their range lies above that of in-process servers, so that the two do not collide.
-const FIRST_PID: i64 = 2 * FIRST_PSEUDO_PID;
+use crate::server::FIRST_HARNESS_PID;
+use crate::{Action, Cluster, ClusterError, Result, Server, State};
 
 /// How a harness kills, stops, restarts, suspends and resumes its own servers. See [`Cluster::attach`].
 ///
@@ -69,94 +63,66 @@ impl Cluster {
     /// Attaches to servers that a harness has started, and lets `harness` perform all actions on the `listed` ones.
     /// They keep running when the cluster is dropped, and [`Self::shutdown`] is refused.
     ///
-    /// The other servers are found at the endpoints of `client`. Returns when each listed server is ready, or is one
-    /// that the agency knows to be down. `start_timeout` limits that wait, and the wait after each restart.
+    /// Otherwise this is the cluster that [`Self::discover`] finds with `options`. Returns when each listed server is
+    /// ready, or is one that the agency knows to be down. `start_timeout` limits that wait, and the wait after each
+    /// restart.
     ///
     /// # Errors
     /// A server is not ready in time.
     pub fn attach(
-        listed: Vec<Server>,
-        mut client: ClientOptions,
+        mut listed: Vec<Server>,
+        options: ClientOptions,
         jwt_secret_file: Option<PathBuf>,
         harness: impl ServerControl + 'static,
         start_timeout: Duration,
     ) -> Result<Self> {
-        for server in &listed {
-            client.access.record_given(&[Endpoint::parse(&server.url)?]);
+        for (server, pid) in listed.iter_mut().zip(FIRST_HARNESS_PID..) {
+            server.pid = Some(pid);
+            options.access.record_given(&[Endpoint::parse(&server.url)?]);
         }
         let control = RunControl::default();
         control.obey_cancellation(agencysh_control::OnCancel::FailCall);
-        let mut attached = Attached {
-            servers: listed,
-            owner: None,
-            launch: None,
-            jwt_secret_file,
-            access: client.access.clone(),
-            client: Some(client.clone()),
-        };
+        let client = AgencyClient::new(options, control)?;
 
-        // The probe only sends requests, so it gets a cluster without an owner.
-        let probe = HarnessProbe::new(Self::new(Arc::new(attached.clone()), control.clone()), start_timeout);
-        let servers = &mut attached.servers;
-        let has_role = |role| servers.iter().any(|server| server.role == role);
-        let is_single = has_role(Role::Single);
-        // Agents and DB-servers have no users.
-        let can_ask_each =
-            is_single || (has_role(Role::Agent) && !matches!(client.access.auth, ClientAuth::Basic { .. }));
-        let mut down = if can_ask_each {
-            probe.wait_for_start(servers)?
-        } else {
-            Vec::new()
-        };
-        for (server, pid) in servers.iter_mut().zip(FIRST_PID..) {
-            server.pid = Some(pid);
-        }
-
-        if !can_ask_each || (!is_single && client.discovery != Discovery::Off) {
-            let (found, endpoints) = probe.discover()?;
-            if !can_ask_each {
-                client.endpoints = endpoints;
-            }
-            down.extend(probe.add_unlisted(servers, found)?);
-        }
-
-        attached.client = Some(client);
-        attached.owner = Some(Arc::new(HarnessServers {
+        let mut backend = HarnessProbe::new(client, start_timeout).wait_for_start(&mut listed)?;
+        let mut initial_urls: Vec<_> = backend.last_servers().into_iter().map(|server| server.url).collect();
+        initial_urls.retain(|url| Endpoint::parse(url).is_ok_and(|address| backend.agency.may_use(&address)));
+        backend.harness = Some(Harness {
             actions: Action::BASIC
                 .into_iter()
                 .filter(|action| harness.supports(action))
                 .collect(),
-            harness: Box::new(harness),
-            servers: attached.servers.clone(),
-            probe,
-        }));
-        let cluster = Self::new(Arc::new(attached), control);
+            control: Box::new(harness),
+            listed,
+            probe: HarnessProbe::new(backend.agency.clone(), start_timeout),
+            initial_urls,
+            jwt_secret_file,
+        });
+
         // Servers that were down from the beginning must not be reported as missing later.
+        let cluster = Self::from(backend);
+        let down = cluster.missing_servers()?.into_iter().map(|server| server.name);
         agencysh_os::lock(&cluster.taken_down).extend(down);
         Ok(cluster)
     }
 }
 
-/// A harness as an owner of servers.
-struct HarnessServers {
-    harness: Box<dyn ServerControl>,
+/// The additions of a harness to the cluster of its endpoints.
+pub(crate) struct Harness {
+    control: Box<dyn ServerControl>,
     /// The actions that the harness supports.
     actions: Vec<Action>,
-    /// Their states are unknown, because the harness may change them without us.
-    servers: Vec<Server>,
+    /// The servers that it controls.
+    listed: Vec<Server>,
     probe: HarnessProbe,
+    /// The servers that the cluster had when it was attached. Scripts need no permission to reach them. That does not
+    /// hold for later ones, because a script could register any address.
+    pub(crate) initial_urls: Vec<String>,
+    /// ArangoDB's client tools need the secret as a file.
+    pub(crate) jwt_secret_file: Option<PathBuf>,
 }
 
-impl HarnessServers {
-    fn find(&self, name: &str) -> Result<Server> {
-        let servers = &self.servers;
-        let found = servers.iter().find(|server| server.name == name).cloned();
-        found.ok_or_else(|| ClusterError::UnknownServer {
-            name: name.to_owned(),
-            known: servers.iter().map(|server| server.name.clone()).collect(),
-        })
-    }
-
+impl Harness {
     /// Has the harness perform an action, and fails if that visibly had no effect.
     fn perform(&self, server: &Server, action: &Action, probe: &HarnessProbe) -> Result<()> {
         let failed = |source| ClusterError::Harness {
@@ -169,7 +135,7 @@ impl HarnessServers {
             _ => probe.process(server),
         };
 
-        self.harness.act(&server.name, action).map_err(failed)?;
+        self.control.act(&server.name, action).map_err(failed)?;
         if let Some(process) = before
             && !probe.wait_until_gone(server, &process)?
         {
@@ -195,25 +161,12 @@ impl HarnessServers {
         }
         Ok(())
     }
-}
 
-impl ServerOwner for HarnessServers {
-    fn capabilities(&self, known: Capabilities) -> Capabilities {
-        Capabilities {
-            control: !self.actions.is_empty(),
-            ..known
-        }
+    pub(crate) fn has_actions(&self) -> bool {
+        !self.actions.is_empty()
     }
 
-    fn is_harness(&self) -> bool {
-        true
-    }
-
-    fn servers(&self, _control: &RunControl) -> Result<Vec<Server>> {
-        Ok(self.servers.clone())
-    }
-
-    fn check_action(&self, action: &Action) -> Result<()> {
+    pub(crate) fn check_action(&self, action: &Action) -> Result<()> {
         if !Action::BASIC.contains(action) {
             return Err(ClusterError::Unsupported(
                 "the servers of a harness can be killed only with signal 9, and restarted only without arguments",
@@ -228,39 +181,27 @@ impl ServerOwner for HarnessServers {
         Ok(())
     }
 
-    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
+    pub(crate) fn act(&self, name: &str, action: &Action, control: &RunControl) -> Result<()> {
         control.check()?;
-        let server = self.find(server)?;
-        // Only a listed server has a process id. To the harness, a name that we have made up may mean another server.
-        if server.pid.is_none() {
+        // To the harness, a name that we have made up may mean another server.
+        let Some(server) = self.listed.iter().find(|server| server.name == name) else {
             return Err(ClusterError::NotOurs(format!(
-                "the harness has not listed {}: pass its endpoint to `attach`",
-                server.name
+                "the harness has not listed {name}: pass its endpoint to `attach`"
             )));
-        }
+        };
         let probe = self.probe.with_control(control);
         match action {
-            Action::Stop => self.stop(&server, &probe),
+            Action::Stop => self.stop(server, &probe),
             Action::Restart(_) => {
                 // This is read first, because only a higher id proves that the new process has registered.
-                let reboot_id = probe.reboot_id(&server);
+                let reboot_id = probe.reboot_id(server);
                 control.check()?;
 
-                self.stop(&server, &probe)?;
-                self.perform(&server, action, &probe)?;
-                probe.wait_for_restart(&server, reboot_id)
+                self.stop(server, &probe)?;
+                self.perform(server, action, &probe)?;
+                probe.wait_for_restart(server, reboot_id)
             }
-            _ => self.perform(&server, action, &probe),
+            _ => self.perform(server, action, &probe),
         }
-    }
-
-    fn check_shutdown_allowed(&self) -> Result<()> {
-        Err(ClusterError::NotOurs(
-            "only the harness that started the cluster can shut it down".to_owned(),
-        ))
-    }
-
-    fn shutdown(&self, _control: &RunControl) -> Result<()> {
-        self.check_shutdown_allowed()
     }
 }

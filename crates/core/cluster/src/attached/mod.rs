@@ -1,5 +1,5 @@
-//! The backend `attached`: servers with known endpoints. They can be controlled only through their [`ServerOwner`],
-//! which is a `cluster up` or the harness that embeds this library.
+//! The backend `attached` for servers in a topology file or a description. They can be controlled only through the
+//! `cluster up` that owns them. The servers of a `harness` are a discovered cluster instead.
 //!
 //! Attaching takes two steps. First a description or a topology file is parsed into an `Attachment`, whose paths the
 //! caller can check. Then `Attachment::attach` turns it into a cluster. Without an owner, that cluster can still send
@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{ClientAuth, ClientOptions, JwtSecret};
+use agencysh_client::{ClientAuth, JwtSecret};
 use agencysh_control::RunControl;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -25,31 +25,9 @@ use crate::{
     Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, TopologyLaunch,
 };
 
+use cluster_up::ClusterUp;
+pub(crate) use harness::Harness;
 pub use harness::{ServerControl, listed_servers};
-
-/// The owner of the servers, which performs actions on them. See [`Backend`] for the meaning of the methods.
-trait ServerOwner: Send + Sync {
-    /// Adds the owner's capabilities to the ones that are `known` from the roles of the servers.
-    fn capabilities(&self, known: Capabilities) -> Capabilities;
-
-    fn is_harness(&self) -> bool {
-        false
-    }
-
-    fn servers(&self, control: &RunControl) -> Result<Vec<Server>>;
-
-    fn check_action(&self, action: &Action) -> Result<()>;
-
-    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()>;
-
-    fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {
-        Ok(Vec::new())
-    }
-
-    fn check_shutdown_allowed(&self) -> Result<()>;
-
-    fn shutdown(&self, control: &RunControl) -> Result<()>;
-}
 
 /// Argument of `cluster::adopt`.
 #[derive(Deserialize)]
@@ -168,7 +146,7 @@ pub struct Attachment {
     /// Verification of their certificates.
     pub tls: TlsOptions,
     #[debug(skip)]
-    owner: Option<Arc<dyn ServerOwner>>,
+    owner: Option<Arc<ClusterUp>>,
     launch: Option<TopologyLaunch>,
 }
 
@@ -224,26 +202,22 @@ impl Attachment {
             launch: self.launch,
             jwt_secret_file: self.jwt_secret_file,
             access,
-            client: None,
         };
         Cluster::new(Arc::new(attached), control)
     }
 }
 
 /// The backend. It passes actions on to the owner, and falls back to the initial list of servers if there is none.
-#[derive(Clone)]
 struct Attached {
     servers: Vec<Server>,
-    owner: Option<Arc<dyn ServerOwner>>,
+    owner: Option<Arc<ClusterUp>>,
     launch: Option<TopologyLaunch>,
     jwt_secret_file: Option<PathBuf>,
     access: ServerAccess,
-    /// See [`Backend::client_options`]. Its endpoints are those of coordinators if the agents cannot be used.
-    client: Option<ClientOptions>,
 }
 
 impl Attached {
-    fn owner(&self) -> Result<&dyn ServerOwner> {
+    fn owner(&self) -> Result<&ClusterUp> {
         self.owner.as_deref().ok_or_else(|| {
             ClusterError::NotOurs("these servers cannot be controlled: only their endpoints are known".to_owned())
         })
@@ -253,12 +227,13 @@ impl Attached {
 impl Backend for Attached {
     fn capabilities(&self) -> Capabilities {
         let has_role = |role| self.servers.iter().any(|server| server.role == role);
-        let known = Capabilities {
+        Capabilities {
+            signals: self.owner.is_some(),
+            control: self.owner.is_some(),
             real_servers: self.launch.as_ref().map(|launch| launch.arangod.is_some()),
             supervision: self.launch.as_ref().map(|launch| launch.supervision),
             ..Capabilities::of_roles(has_role)
-        };
-        self.owner.as_ref().map_or(known, |owner| owner.capabilities(known))
+        }
     }
 
     fn options(&self) -> Map<String, Value> {
@@ -266,10 +241,6 @@ impl Backend for Attached {
             Ok(Value::Object(options)) => options,
             _ => Map::new(),
         }
-    }
-
-    fn has_harness(&self) -> bool {
-        self.owner.as_ref().is_some_and(|owner| owner.is_harness())
     }
 
     fn unsupported(&self) -> Vec<UnsupportedRecord> {
@@ -306,14 +277,7 @@ impl Backend for Attached {
 
     /// Does not ask the owner, because the agents may have outlived their `cluster up`.
     fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
-        Ok(match &self.client {
-            Some(client) => client.endpoints.iter().map(Endpoint::url).collect(),
-            None => agent_urls(&self.servers),
-        })
-    }
-
-    fn client_options(&self) -> Option<ClientOptions> {
-        self.client.clone()
+        Ok(agent_urls(&self.servers))
     }
 
     fn check_action(&self, action: &Action) -> Result<()> {
@@ -333,7 +297,7 @@ impl Backend for Attached {
     }
 
     fn check_shutdown_allowed(&self) -> Result<()> {
-        self.owner()?.check_shutdown_allowed()
+        self.owner().map(drop)
     }
 
     fn shutdown(&self, _timeout: Duration, control: &RunControl) -> Result<()> {

@@ -5,15 +5,16 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_client::AgencyClient;
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{Endpoint, Request};
+use agencysh_client::{AgencyClient, ClientAuth};
 use agencysh_control::RunControl;
 use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, paths};
 use agencysh_os::with_causes;
 use serde_json::Value;
 
+use crate::discovered::DiscoveredCluster;
 use crate::readiness::member_problem;
-use crate::{Cluster, ClusterError, Result, Role, Server};
+use crate::{Backend, Cluster, ClusterError, Result, Role, Server};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// The time for an action to take effect after the harness has returned. It may only have sent a signal.
@@ -54,44 +55,72 @@ impl SeenProcess {
 
 /// Polls the servers of a harness until they are ready, after their first start or a restart.
 pub(super) struct HarnessProbe {
-    /// The servers as they are known by their endpoints.
+    /// The cluster without its harness.
     pub(super) cluster: Cluster,
     timeout: Duration,
 }
 
 impl HarnessProbe {
-    pub(super) fn new(cluster: Cluster, timeout: Duration) -> Self {
+    pub(super) fn new(client: AgencyClient, timeout: Duration) -> Self {
+        let cluster = DiscoveredCluster::new(client, Vec::new()).into();
         Self { cluster, timeout }
     }
 
     pub(super) fn with_control(&self, control: &RunControl) -> Self {
-        Self::new(self.cluster.with_control(control.clone()), self.timeout)
+        Self {
+            cluster: self.cluster.with_control(control.clone()),
+            timeout: self.timeout,
+        }
     }
 
-    /// Waits until each server is ready or known to be down, and sets their ids. The agents must come first. Returns
-    /// the names of those that are down.
-    pub(super) fn wait_for_start(&self, servers: &mut [Server]) -> Result<Vec<String>> {
+    /// Waits until each listed server is ready or known to be down, and sets their ids. Returns their cluster.
+    pub(super) fn wait_for_start(&self, listed: &mut [Server]) -> Result<DiscoveredCluster> {
         let start = Instant::now();
-        if let [single] = servers
-            && single.role == Role::Single
-        {
-            self.wait(single, start, || self.check_serving(single))?;
-            return Ok(Vec::new());
+        let has_user = matches!(self.cluster.backend().access()?.auth, ClientAuth::Basic { .. });
+        match listed {
+            [single] if single.role == Role::Single => self.wait(single, start, || self.check_serving(single))?,
+            // Agents and DB-servers have no users.
+            [first, ..] if first.role == Role::Agent && !has_user => self.ask_each(listed, start)?,
+            _ => {
+                for server in &mut *listed {
+                    server.id = Some(self.wait(server, start, || self.ask_cluster_about(server))?);
+                }
+            }
         }
 
+        let connect = || -> Result<_> {
+            let backend = DiscoveredCluster::new(self.cluster.agency()?, listed.to_vec()).connect()?;
+            backend.servers(self.cluster.control())?;
+            Ok(backend)
+        };
+        let control = self.cluster.control();
+        loop {
+            let remaining = self.timeout.saturating_sub(start.elapsed());
+            match control.with_timeout(remaining.max(REQUEST_TIMEOUT), connect) {
+                Err(ClusterError::Agency(error)) if error.is_temporary() && start.elapsed() < self.timeout => {
+                    control.sleep(POLL_INTERVAL)?;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    /// Waits for servers that accept our credentials. The agents must come first.
+    fn ask_each(&self, servers: &mut [Server], start: Instant) -> Result<()> {
         let agency = self.agency()?;
         let has_dbservers = servers.iter().any(|server| server.role == Role::DbServer);
 
         // The agents tell us this, which is why they must come before the other servers.
         let mut is_supervised = false;
-        let mut down = Vec::new();
         for server in servers {
             let Identified { id, is_down } =
                 self.wait(server, start, || self.identify(&agency, server, is_supervised))?;
-
+            server.id = Some(id.clone());
             if is_down {
-                down.push(server.name.clone());
-            } else if server.role == Role::Agent {
+                continue;
+            }
+
+            if server.role == Role::Agent {
                 is_supervised = self.wait(server, start, || self.is_supervised(server))?;
             } else {
                 self.wait(server, start, || {
@@ -101,66 +130,27 @@ impl HarnessProbe {
                     self.wait(server, start, || check_bootstrap(&agency))?;
                 }
             }
-            server.id = Some(id);
         }
-        Ok(down)
+        Ok(())
     }
 
-    /// Waits until the deployment lists its servers. Returns them, and the endpoints at which its agency can be read.
-    pub(super) fn discover(&self) -> Result<(Vec<Server>, Vec<Endpoint>)> {
-        let start = Instant::now();
-        let attempt = || -> Result<_> {
-            let cluster = Cluster::discover(self.agency()?)?;
-            let endpoints: Result<_, _> = cluster.agent_urls()?.iter().map(|url| Endpoint::parse(url)).collect();
-            Ok((cluster.servers()?, endpoints?))
+    /// Returns the id of a server that may not tell it to us, but has joined the cluster.
+    fn ask_cluster_about(&self, server: &Server) -> Readiness<String> {
+        let agency = self.agency().map_err(|error| error.to_string())?;
+        let is_supervised = true;
+        let problem = match self.identify(&agency, server, is_supervised) {
+            Ok(identified) => return Ok(identified.id),
+            Err(problem) if server.role == Role::Coordinator => return Err(problem),
+            Err(problem) => problem,
         };
-        loop {
-            match attempt() {
-                Err(ClusterError::Agency(error)) if error.is_temporary() && start.elapsed() < self.timeout => {
-                    self.cluster.control().sleep(POLL_INTERVAL)?;
-                }
-                result => return result,
-            }
-        }
-    }
 
-    /// Adds those of the `found` servers that the harness has not listed. Returns the names of those that are down.
-    pub(super) fn add_unlisted(&self, servers: &mut Vec<Server>, found: Vec<Server>) -> Result<Vec<String>> {
-        let start = Instant::now();
-        for server in servers.iter_mut().filter(|server| server.id.is_none()) {
-            server.id = match found.iter().find(|other| other.url == server.url) {
-                Some(same) => same.id.clone(),
-                None => Some(self.wait(server, start, || self.request_id(server))?),
-            };
-        }
-
-        let mut down = Vec::new();
-        for mut server in found {
-            // A server that has been shut down has no address.
-            if server.url.is_empty() || servers.iter().any(|listed| listed.id == server.id) {
-                continue;
-            }
-            let mut number = 0;
-            while servers
-                .iter()
-                .any(|other| other.name.eq_ignore_ascii_case(&server.name))
-            {
-                number += 1;
-                server.name = format!("{}{number}", server.role);
-            }
-
-            // The credentials of a cluster with TLS must not go to an address without it.
-            let access = self.cluster.backend().access()?;
-            if access.known.given().iter().any(Endpoint::is_tls) && !Endpoint::parse(&server.url)?.is_tls() {
-                continue;
-            }
-            if self.cluster.observe(server.clone())?.state.is_down() {
-                down.push(server.name.clone());
-            }
-            servers.push(server);
-        }
-        servers.sort_by_key(|server| server.role);
-        Ok(down)
+        let listed = self
+            .cluster
+            .with_control(self.cluster.control().independent_after(2 * REQUEST_TIMEOUT))
+            .servers();
+        let mut found = listed.unwrap_or_default().into_iter();
+        let same = found.find(|other| other.url == server.url || other.id == server.id);
+        same.and_then(|same| same.id).ok_or(problem)
     }
 
     /// Asks a server for its id, and falls back to the agency in case the server is down.
@@ -261,7 +251,7 @@ impl HarnessProbe {
         if server.role.is_frontend() {
             let response = self
                 .cluster
-                .request(&server.name, "GET", CURRENT_DATABASE, None, REQUEST_TIMEOUT);
+                .send_to(server, Request::new("GET", CURRENT_DATABASE).timeout(REQUEST_TIMEOUT));
             if !response.is_ok_and(|response| response.status != 503) {
                 return Err("does not serve requests yet".to_owned());
             }
@@ -328,7 +318,10 @@ impl HarnessProbe {
 
     /// Sends a GET request and returns the body of a successful response, or null if that is not JSON.
     fn get(&self, server: &Server, path: &str) -> Readiness<Value> {
-        let response = match self.cluster.request(&server.name, "GET", path, None, REQUEST_TIMEOUT) {
+        let response = match self
+            .cluster
+            .send_to(server, Request::new("GET", path).timeout(REQUEST_TIMEOUT))
+        {
             Ok(response) => response,
             Err(ClusterError::Request { source, .. }) => {
                 return Err(format!("does not respond: {}", with_causes(&source)));
@@ -337,10 +330,9 @@ impl HarnessProbe {
         };
         match response.status {
             200 => Ok(serde_json::from_slice(&response.body).unwrap_or_default()),
-            401 => Err(
-                "rejects our credentials: `jwt_secret`, `jwt_secret_file` or `jwt_token` is missing or wrong"
-                    .to_owned(),
-            ),
+            401 => {
+                Err("rejects our credentials: the JWT secret, the token or the password is missing or wrong".to_owned())
+            }
             status => Err(format!("responds to {path} with status {status}")),
         }
     }

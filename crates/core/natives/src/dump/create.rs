@@ -258,10 +258,11 @@ impl AgencyToDump {
     /// Accepts a script's `Cluster` or `Agency`.
     fn from_argument(run: &Run, value: &Dynamic) -> Result<Self> {
         if let Some(cluster) = value.read_lock::<Cluster>() {
-            // A cluster that is known only through its agency cannot list its servers without a leader, and a dump has
-            // to work without one.
-            let client = cluster.backend().given_agency().cloned();
-            return Ok(client.map_or_else(|| Self::OfCluster(cluster.clone()), Self::EndpointsOnly));
+            return Ok(match cluster.backend().given_agency() {
+                // Such a cluster is the same as `agency::current()`, and must not be dumped a second time.
+                Some(client) if !cluster.backend().has_harness() => Self::EndpointsOnly(client.clone()),
+                _ => Self::OfCluster(cluster.clone()),
+            });
         }
         let Some(client) = value.read_lock::<AgencyClient>().map(|client| client.clone()) else {
             return Err(wrong_type("the first argument", "a Cluster or an Agency", value));
@@ -313,12 +314,13 @@ impl AgencyToDump {
             Self::EndpointsOnly(client) => client.clone(),
         };
 
+        let timeout = deadline.remaining().unwrap_or(Duration::MAX);
         let mut agents = match self {
-            Self::OfCluster(cluster) => cluster.dump_targets().map_err(cluster_error)?,
+            Self::OfCluster(cluster) => cluster.dump_targets(timeout).map_err(cluster_error)?,
             Self::EndpointsOnly(_) => Vec::new(),
         };
         if agents.is_empty() {
-            agents = discover_agents(&client, deadline.remaining().unwrap_or(Duration::MAX));
+            agents = discover_agents(&client, timeout);
         }
         Ok((client, agents))
     }
