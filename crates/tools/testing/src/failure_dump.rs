@@ -38,7 +38,9 @@ fn plain_name(name: &str) -> String {
 pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Duration, result: &mut TestResult) {
     let stem = dump_stem(file, &result.name);
     let mut timeline_file = folder.join(&stem).with_extension(TIMELINE_EXTENSION);
-    if let Some(client) = host.probe_agency(limit) {
+    // If the runner cannot use the agents, a coordinator still serves the tree.
+    let client = host.probe_agency(limit).or_else(|| host.deployment()?.agency().ok());
+    if let Some(client) = client {
         let note = match dump(host, &client, folder, stem, &result.name, limit) {
             Ok(archive) => {
                 // The name of the dump has a number appended if an earlier dump has the same name.
