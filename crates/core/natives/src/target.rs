@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, Routing, TlsOptions};
-use agencysh_client::{ClientOptions, ServerAccess};
+use agencysh_client::{ClientOptions, Discovery, ServerAccess};
 use agencysh_cluster::{BackendKind, Cluster};
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
@@ -51,6 +51,10 @@ impl TargetSettings {
         *lock(&self.options) = options;
         *lock(&self.topology) = None;
         lock(&self.looked_up).clear();
+    }
+
+    pub(crate) fn discovery(&self) -> Discovery {
+        lock(&self.options).discovery
     }
 
     pub(crate) fn topology(&self) -> Option<PathBuf> {

@@ -4,21 +4,25 @@
 //! other server, so a script that drops all of them there destroys the agency.
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use agencysh_client::connection::{Connection, ConnectionOptions, ServerRequest};
-use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_client::http::{Endpoint, Request};
+use agencysh_client::{AgencyClient, ClientOptions, Discovery};
 use agencysh_cluster::{Cluster, Role};
 use agencysh_runtime::prelude::*;
+use serde_json::Value;
 
 use super::ArangoTarget;
 use super::error::to_script_error;
 use super::requests::to_failed_request;
 use crate::agency::with_permissions;
 use crate::cluster_error;
+use crate::target::TargetSettings;
 
 /// An agent has no other database.
 const ROLE_PATH: &str = "/_db/_system/_admin/server/role";
+const ROLE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The connection of `arango` for which a server was last chosen, and the connection to that server.
 #[derive(Default)]
@@ -71,34 +75,33 @@ fn connect_to_coordinator(run: &Run, agent: ConnectionOptions) -> Result<Connect
     let options = ClientOptions {
         endpoints: vec![agent.endpoint.clone()],
         access: agent.access.clone(),
+        discovery: run.extension::<TargetSettings>().discovery(),
         ..ClientOptions::default()
     };
     let client = with_permissions(run, AgencyClient::new(options, run.control.clone())?);
-    let cluster = Cluster::discover(client).map_err(cluster_error)?;
 
-    for server in cluster.servers_with(Role::Coordinator).map_err(cluster_error)? {
-        // The tree must not be able to direct the credentials to a socket, or away from TLS.
-        let Ok(endpoint @ Endpoint::Tcp { .. }) = Endpoint::parse(&server.url) else {
-            continue;
+    if let Some(endpoint) = find_coordinator(&client)? {
+        // The servers that the user has given need no permission.
+        let hosts = if client.known_servers().is_given(&endpoint) {
+            None
+        } else {
+            run.hosts()?
         };
-        if agent.endpoint.is_tls() && !endpoint.is_tls() {
-            continue;
-        }
-        if cluster.observe(server).map_err(cluster_error)?.state.is_down() {
-            continue;
-        }
-
         let coordinator = ConnectionOptions {
             database: agent.database,
             access: agent.access,
-            hosts: run.hosts()?,
+            hosts,
             ..ConnectionOptions::new(endpoint)
         };
         return Connection::new(coordinator).map_err(|error| to_script_error(error, "db", None));
     }
 
+    let problem = match client.options().discovery {
+        Discovery::Off => "discovery is off",
+        _ => "its cluster has no coordinator that responds",
+    };
     let message = format!(
-        "db does not work on the agent {}, and its cluster has no coordinator that responds; connect to a coordinator",
+        "db does not work on the agent {}, and {problem}; connect to a coordinator",
         agent.endpoint.url()
     );
     Err(NativeError::arango(
@@ -106,4 +109,32 @@ fn connect_to_coordinator(run: &Run, agent: ConnectionOptions) -> Result<Connect
         ErrorCode::SimpleClientCouldNotConnect,
         message,
     ))
+}
+
+/// Returns a coordinator among the given endpoints, or else one that the agency names and that is not down.
+fn find_coordinator(client: &AgencyClient) -> Result<Option<Endpoint>> {
+    // The agency may know a given coordinator at another address, so each endpoint is asked for its role.
+    let mut given = client.known_servers().given();
+    given.retain(|endpoint| !client.options().endpoints.contains(endpoint));
+    given.sort_by_key(Endpoint::url);
+    for endpoint in given {
+        let mut request = Request::new("GET", endpoint.url() + ROLE_PATH).timeout(ROLE_TIMEOUT);
+        request.auth = client.auth().header().map_err(|error| cluster_error(error.into()))?;
+        if let Ok(response) = client.http().send(request, client.control())
+            && serde_json::from_slice::<Value>(&response.body).is_ok_and(|body| body["role"] == "COORDINATOR")
+        {
+            return Ok(Some(endpoint));
+        }
+    }
+
+    let cluster = Cluster::discover(client.clone()).map_err(cluster_error)?;
+    for server in cluster.servers_with(Role::Coordinator).map_err(cluster_error)? {
+        if let Ok(endpoint) = Endpoint::parse(&server.url)
+            && client.may_use(&endpoint)
+            && !cluster.observe(server).map_err(cluster_error)?.state.is_down()
+        {
+            return Ok(Some(endpoint));
+        }
+    }
+    Ok(None)
 }
