@@ -218,3 +218,15 @@ fn an_embedding_program_is_never_started_in_place_of_agencysh() {
         assert!(error.report().contains("AGENCYSH_PROGRAM"), "{}", error.report());
     }
 }
+
+#[test]
+fn changes_from_several_threads_take_turns() {
+    let cluster = launch_cluster(LaunchOptions::embedded(1, 1, 0)).unwrap();
+    std::thread::scope(|scope| {
+        for _ in 0..3 {
+            scope.spawn(|| cluster.add_dbserver().unwrap());
+            scope.spawn(|| cluster.restart("dbserver1").unwrap());
+        }
+    });
+    assert_eq!(cluster.servers_with(agencysh::Role::DbServer).unwrap().len(), 4);
+}

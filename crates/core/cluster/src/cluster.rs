@@ -11,9 +11,9 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, Request, Response};
 use agencysh_client::{AgencyClient, ClientOptions, Discovery};
-use agencysh_control::RunControl;
+use agencysh_control::{RunControl, RunGuard, RunLock};
 use agencysh_model::{Role as MemberRole, Tree, is_host_or_pod, paths};
-use agencysh_os::{OwnerProcess, lock};
+use agencysh_os::{OwnerProcess, POLL_INTERVAL, lock};
 use serde_json::Value;
 
 use crate::backend::no_faults;
@@ -67,6 +67,8 @@ pub struct Cluster {
     /// The servers that were stopped or suspended on request, and have not been seen running since. This is not their
     /// actual state: it only marks them as expected to be down.
     pub(crate) taken_down: Arc<Mutex<BTreeSet<String>>>,
+    /// Held during each change of its servers.
+    turn: Arc<RunLock>,
 }
 
 /// Stops the servers when the last handle that owns them is gone.
@@ -127,6 +129,7 @@ impl Cluster {
             agency: Arc::default(),
             short_names: Arc::default(),
             taken_down: Arc::default(),
+            turn: Arc::default(),
         }
     }
 
@@ -436,11 +439,26 @@ impl Cluster {
         Ok(lock(&self.short_names).get(id).cloned())
     }
 
-    /// Changes the state of a server, and waits until that is done.
+    /// Waits until no other thread changes the servers. An action of a harness may call its cluster again.
+    fn take_turn(&self) -> Result<Option<RunGuard<'_>>> {
+        self.check_owner()?;
+        if self.turn.is_held_by_this_thread() {
+            return Ok(None);
+        }
+        loop {
+            if let Some(turn) = self.turn.try_lock_for(POLL_INTERVAL) {
+                return Ok(Some(turn));
+            }
+            self.control.check()?;
+        }
+    }
+
+    /// Changes the state of a server, and waits until that is done. Changes from several threads take turns.
     ///
     /// # Errors
     /// There is no such server, it is in the wrong state, the backend cannot do this, or it does not start again.
     pub fn act(&self, server: &str, action: &Action) -> Result<()> {
+        let _turn = self.take_turn()?;
         let server = self.find(server)?;
         if *action == Action::PowerOff && !self.backend.capabilities().faults {
             return Err(no_faults());
@@ -592,7 +610,7 @@ impl Cluster {
     /// # Errors
     /// It does not start, or the backend cannot do this.
     pub fn add_dbserver(&self) -> Result<Server> {
-        self.check_owner()?;
+        let _turn = self.take_turn()?;
         self.find(&self.backend.add_dbserver(&self.control)?)
     }
 
