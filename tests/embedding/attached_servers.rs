@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use agencysh::unstable::launch_cluster;
 use agencysh::{Action, Host, Permissions, ServerControl, State};
-use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions, ServerWatch};
 use serde_json::json;
 
 use crate::{CapturedLines, TIMEOUT, eval_json};
@@ -350,5 +350,46 @@ fn dropping_a_host_stops_its_servers_whatever_its_scripts_hold() {
         assert!(!cluster.backend().is_shut_down());
         drop(host);
         assert!(cluster.backend().is_shut_down());
+    }
+}
+
+#[test]
+fn our_own_actions_hide_no_crash() {
+    let harness = Harness::new(ALL);
+    let cluster = harness.attach();
+    // The runner and the test need not have the same handle.
+    let mut watch = ServerWatch::start(&harness.attach());
+
+    // Each scenario is one test, with the number of losses that it has to report.
+    for (steps, losses) in [
+        ("crash restart", 1),
+        ("hang resume", 1),
+        ("hang kill restart", 1),
+        ("kill restart crash restart", 1),
+        ("kill restart suspend resume", 0),
+        ("announce crash restart", 0),
+        ("suspend crash restart", 1),
+        ("kill revive crash restart", 1),
+        ("suspend", 0),
+        ("kill", 0),
+        ("restart crash", 1),
+        ("restart", 0),
+    ] {
+        for step in steps.split(' ') {
+            match step {
+                "announce" => ServerWatch::expect_down(&cluster.find("coordinator1").unwrap()),
+                "crash" => harness.servers.kill("coordinator1").unwrap(),
+                "revive" => {
+                    harness.servers.restart("coordinator1").unwrap();
+                    assert_eq!(state(&cluster, "coordinator1"), State::Running);
+                }
+                "hang" => harness.servers.suspend("coordinator1").unwrap(),
+                _ => {
+                    let action = Action::BASIC.into_iter().find(|action| action.name() == step);
+                    cluster.act("coordinator1", &action.unwrap()).unwrap();
+                }
+            }
+        }
+        assert_eq!(watch.end_test().len(), losses, "{steps}");
     }
 }

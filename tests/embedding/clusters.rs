@@ -185,6 +185,24 @@ fn an_attached_cluster_outlives_its_handle() {
 }
 
 #[test]
+fn a_restart_through_a_topology_file_hides_no_crash() {
+    let folder = tempfile::tempdir().unwrap();
+    let owner = launch_cluster(processes(folder.path(), 1)).unwrap();
+    let adopted = Cluster::adopt(folder.path().join("cluster/topology.json")).unwrap();
+
+    let pid = owner.find("agent1").unwrap().pid.unwrap();
+    nix::sys::signal::kill(
+        nix::unistd::Pid::from_raw(pid.try_into().unwrap()),
+        nix::sys::signal::SIGKILL,
+    )
+    .unwrap();
+    wait_until("the crash", || state_of(&owner, "agent1") == State::Crashed);
+
+    adopted.restart("agent1").unwrap();
+    assert_eq!(adopted.crashes().unwrap().len(), 1);
+}
+
+#[test]
 fn invalid_clusters_are_rejected() {
     let missing = HostError::from(Cluster::adopt("/no/such/topology.json").unwrap_err());
     assert!(

@@ -17,6 +17,7 @@ use agencysh_os::{OwnerProcess, POLL_INTERVAL, lock};
 use serde_json::Value;
 
 use crate::backend::no_faults;
+use crate::server_watch::watch_action;
 use crate::{Action, Backend, BackendKind, ClusterError, Crash, Fault, Result, Role, Server, State};
 
 /// Number of the newest cluster in this process. Names of dumps contain it, so that they are unique.
@@ -471,11 +472,17 @@ impl Cluster {
         let state = if brings_back {
             server.state
         } else {
-            self.observe(server)?.state
+            self.observe(server.clone())?.state
         };
         action.check(&name, state)?;
 
-        self.backend.act(&name, action, &self.control)?;
+        let act = || self.backend.act(&name, action, &self.control);
+        if self.backend.kind() == BackendKind::Attached {
+            watch_action(&server.url, action, act)?;
+        } else {
+            act()?;
+        }
+
         if brings_back {
             lock(&self.taken_down).remove(&name);
         } else {

@@ -12,6 +12,7 @@ use agencysh_os::lock;
 use percent_encoding::utf8_percent_encode;
 use serde_json::Value;
 
+use crate::server_watch::note_running;
 use crate::{Capabilities, Cluster, ClusterError, Result, Role, Server, State};
 
 /// The time that a server gets to respond. It is less if the caller's timeout is near.
@@ -110,6 +111,7 @@ impl Cluster {
 
         if server.state == State::Running {
             lock(&self.taken_down).remove(&server.name);
+            note_running(&server.url);
         }
         Ok(server)
     }

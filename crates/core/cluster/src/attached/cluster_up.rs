@@ -1,10 +1,11 @@
 //! Servers that a `cluster up` owns, and controls on request.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_client::http::TlsOptions;
 use agencysh_control::RunControl;
+use agencysh_os::lock;
 
 use super::Attachment;
 use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
@@ -30,6 +31,7 @@ impl Attachment {
             Some(Arc::new(ClusterUp {
                 topology: path.to_owned(),
                 final_statuses: OnceLock::new(),
+                crashes: Mutex::default(),
             }))
         } else {
             None
@@ -54,6 +56,8 @@ pub(super) struct ClusterUp {
     topology: PathBuf,
     /// The response to the shutdown, after which there is no `cluster up` to ask.
     final_statuses: OnceLock<Vec<ServerStatus>>,
+    /// The crashes so far. `cluster up` reports one only until the server is restarted.
+    crashes: Mutex<Vec<Crash>>,
 }
 
 impl ClusterUp {
@@ -82,18 +86,26 @@ impl ClusterUp {
         let server = server.to_owned();
         // A restart has its own request, which unlike `Act` waits until the server is ready.
         let request = match action.clone() {
-            Action::Restart(arguments) => ControlRequest::Restart { server, arguments },
+            Action::Restart(arguments) => {
+                self.crashes(control)?;
+                ControlRequest::Restart { server, arguments }
+            }
             action => ControlRequest::Act { server, action },
         };
         send_request(&self.topology, &request, control).map(drop)
     }
 
     pub(super) fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
-        let crashes = self.statuses(control)?.into_iter().filter_map(|status| {
+        let statuses = self.statuses(control)?;
+        let mut crashes = lock(&self.crashes);
+        for status in statuses {
             let log = log_tail(&status.server.log);
-            status.into_crash(log)
-        });
-        Ok(crashes.collect())
+            if let Some(crash) = status.into_crash(log) {
+                crashes.retain(|known| known.pid != crash.pid);
+                crashes.push(crash);
+            }
+        }
+        Ok(crashes.clone())
     }
 
     /// `cluster up` applies its own timeout to the servers.

@@ -156,7 +156,7 @@ pub mod natives {
     ///
     /// `server.expect_down() -> ()`
     ///
-    /// Otherwise, a test fails with `cluster.crashed` if such a server ran before it and does not respond afterwards.
+    /// Otherwise, a test fails with `cluster.crashed` if such a server stops responding, even if `restart` follows.
     /// The call applies to the current test, or to the next one if none is running. `kill`, `stop` and `suspend` do not
     /// need it, and it has no effect on servers that agencysh has started.
     ///
