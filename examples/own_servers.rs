@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use agencysh::{Action, Cluster, Host, ServerControl};
+use agencysh::{Action, Cluster, Host, RunningServers, ServerControl};
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
@@ -77,8 +77,10 @@ pub(crate) fn run(arangod: &[String]) -> Result<()> {
         processes.insert(name.to_owned(), Process { command, child });
     }
 
-    let servers = serde_json::json!({ "agents": agents });
-    let cluster = Cluster::attach(&servers, Processes(Mutex::new(processes)), Duration::from_secs(60))?;
+    let listed = serde_json::json!({ "agents": agents });
+    let servers = RunningServers::new(&agents)?; // also takes credentials and TLS settings
+    let harness = Processes(Mutex::new(processes));
+    let cluster = Cluster::attach(&listed, servers, harness, Duration::from_secs(60))?;
     let host = Host::builder().target(cluster).build()?;
     host.eval(
         r#"

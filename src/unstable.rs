@@ -22,8 +22,8 @@ pub use {
 
 pub use crate::host::backends::launch_cluster;
 pub use crate::host::{
-    Frontend, Target, call_function, cluster_of_scripts, eval_with, on_caller_stack, rebind_handle, script_error,
-    set_variable, spare_builder, target_choice, variable,
+    Frontend, Target, attach_arguments, call_function, cluster_of_scripts, eval_with, on_caller_stack, rebind_handle,
+    script_error, set_variable, spare_builder, target_choice, variable,
 };
 
 #[cfg(feature = "testing")]

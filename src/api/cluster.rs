@@ -8,7 +8,7 @@ use std::time::Duration;
 use agencysh_cluster::{Action, Fault, Role, ServerControl, State};
 use serde_json::Value;
 
-use crate::{AgencyClient, HostError};
+use crate::{AgencyClient, HostError, RunningServers};
 
 /// The backend and the servers of a cluster to start.
 #[derive(Debug, Clone)]
@@ -91,25 +91,35 @@ impl Cluster {
 
     /// Controls servers that the program has started, by calling `harness`. Pass `()` if there are no actions.
     ///
-    /// `servers` is an object with the lists `agents`, `dbservers` and `coordinators`. They consist of endpoints, or of
+    /// `listed` is an object with the lists `agents`, `dbservers` and `coordinators`. They consist of endpoints, or of
     /// objects with `endpoint` and `name`; the default names are `agent1`, `dbserver1` and so on. In their place,
-    /// `single` is the endpoint of a single server, whose name is `single1`. The object may also have the settings of
-    /// [`HostBuilder::from_json`](crate::HostBuilder::from_json) that concern a connection, such as `endpoints`,
-    /// `jwt_secret`, `username` and `proxy`. One agent or coordinator is enough: the servers that have registered by
-    /// now are found, but `harness` is called only for the listed ones.
+    /// `single` is the endpoint of a single server, whose name is `single1`.
     ///
-    /// Returns when the agency has a leader, and each server is ready, or has joined the cluster earlier and is down
-    /// now. `start_timeout` limits that wait, and the wait after each restart. `examples/own_servers.rs` is a complete
-    /// harness.
+    /// The cluster is the one behind `servers`, and also has the other servers that its agency lists, now or later. But
+    /// `harness` is called only for the listed ones. For a user, `servers` has to name coordinators.
+    ///
+    /// Returns when the agency has a leader, and each listed server is ready, or has joined the cluster earlier and is
+    /// down now. `start_timeout` limits that wait, and the wait after each restart. `examples/own_servers.rs` is a
+    /// complete harness.
     ///
     /// # Errors
-    /// `servers` has another shape, a file cannot be read, or a server is not ready in time.
+    /// `listed` has another shape, a file cannot be read, or a server is not ready in time.
     pub fn attach(
-        servers: &Value,
+        listed: &Value,
+        servers: RunningServers,
         harness: impl ServerControl + 'static,
         start_timeout: Duration,
     ) -> Result<Self, HostError> {
-        Ok(Self::new(crate::host::attach(servers, harness, start_timeout)?))
+        let listed = agencysh_cluster::listed_servers(listed)?;
+        let RunningServers {
+            mut options,
+            jwt_secret_file,
+            ..
+        } = servers;
+        // Clones of `servers` may find another cluster there.
+        options.access.known = options.access.known.fork();
+        let cluster = agencysh_cluster::Cluster::attach(listed, options, jwt_secret_file, harness, start_timeout)?;
+        Ok(Self::new(cluster))
     }
 
     /// Returns a client of its agency, with an interrupt handle of its own.

@@ -86,7 +86,8 @@ pub(crate) use script::ScriptKind;
 pub use script_stack::on_caller_stack;
 #[cfg(feature = "cli")]
 pub(crate) use session::ReplSession;
-pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, attach};
+pub use settings::attach_arguments;
+pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings};
 pub use target::{Frontend, Target};
 pub use variables::{set_variable, variable};
 

@@ -8,6 +8,7 @@ use agencysh::{Action, Host, Permissions, ServerControl, State};
 use agencysh_cluster::{Cluster, LaunchOptions, ServerWatch};
 use serde_json::json;
 
+use crate::attaching::attach_described;
 use crate::{CapturedLines, TIMEOUT, eval_json};
 
 #[expect(dead_code, reason = "its `main` reads the command line")]
@@ -61,9 +62,7 @@ impl Harness {
         let servers = json!({
             "agents": [url("agent1")], "dbservers": [url("dbserver1")], "coordinators": [url("coordinator1")],
         });
-        agencysh::Cluster::attach(&servers, self.clone(), TIMEOUT)
-            .unwrap()
-            .into()
+        attach_described(&servers, self.clone(), TIMEOUT).unwrap().into()
     }
 
     fn host(&self) -> Host {
@@ -184,7 +183,7 @@ fn a_read_only_host_cannot_act() {
 #[test]
 fn attaching_names_the_server_that_is_down() {
     let servers = json!({ "agents": [{ "name": "north", "endpoint": "tcp://127.0.0.1:1" }] });
-    let error = agencysh::Cluster::attach(&servers, Harness::new(ALL), Duration::ZERO).unwrap_err();
+    let error = attach_described(&servers, Harness::new(ALL), Duration::ZERO).unwrap_err();
     assert!(error.to_string().contains("north does not respond"), "{error}");
 }
 
@@ -283,7 +282,7 @@ fn a_failover_and_a_rolling_restart_pass_if_the_owner_restarts_servers_by_itself
         .map(|server| server.url)
         .collect();
     let description = json!({ "agents": urls[..1], "dbservers": urls[1..4], "coordinators": urls[4..] });
-    let cluster = agencysh::Cluster::attach(&description, RestartingOwner(servers), TIMEOUT).unwrap();
+    let cluster = attach_described(&description, RestartingOwner(servers), TIMEOUT).unwrap();
 
     let code = r#"
         let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
@@ -331,7 +330,7 @@ fn an_owner_may_restart_a_killed_server_at_once() {
     // As in a container, the new server has the same pid.
     let own = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let servers = json!({ "agents": [own.find("agent1").unwrap().url] });
-    let cluster = agencysh::Cluster::attach(&servers, Supervisor(own), TIMEOUT).unwrap();
+    let cluster = attach_described(&servers, Supervisor(own), TIMEOUT).unwrap();
     Cluster::from(cluster).kill("agent1").unwrap();
 }
 

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::time::Duration;
 
-use agencysh::{Action, Cluster, Harness, Host, HostError, LaunchOptions, Role, ServerControl};
+use agencysh::{Action, Cluster, Harness, Host, HostError, LaunchOptions, Role, RunningServers, ServerControl};
 use serde_json::{Value, json};
 
 const SECRET: &str = "known-only-in-memory";
@@ -33,8 +33,18 @@ fn endpoints(cluster: &Cluster, role: Role) -> Vec<String> {
         .collect()
 }
 
+/// Attaches as Python does, with the settings beside the lists.
+pub(crate) fn attach_described(
+    description: &Value,
+    harness: impl ServerControl + 'static,
+    timeout: Duration,
+) -> Result<Cluster, HostError> {
+    let (listed, servers) = agencysh::unstable::attach_arguments(description)?;
+    Cluster::attach(&listed, servers, harness, timeout)
+}
+
 fn attach(own: &Cluster, servers: &Value, seconds: u64) -> Result<Cluster, HostError> {
-    Cluster::attach(servers, Owner(own.clone()), Duration::from_secs(seconds))
+    attach_described(servers, Owner(own.clone()), Duration::from_secs(seconds))
 }
 
 #[test]
@@ -130,7 +140,7 @@ fn any_way_into_a_cluster_gives_the_same_servers_and_waits() {
         json!({"agents": agents, "coordinators": coordinators, "username": "root"}),
         with_password,
     ] {
-        builders.push(Host::builder().target(Cluster::attach(&description, (), Duration::from_secs(60)).unwrap()));
+        builders.push(Host::builder().target(attach_described(&description, (), Duration::from_secs(60)).unwrap()));
     }
     for builder in builders {
         let names: String = builder.build().unwrap().eval_as(script).unwrap();
@@ -142,4 +152,30 @@ fn any_way_into_a_cluster_gives_the_same_servers_and_waits() {
         controlled.act("dbserver1", &Action::Suspend).unwrap_err().kind(),
         "cluster.not_ours"
     );
+}
+
+#[test]
+fn no_setting_is_lost() {
+    let own = launch(json!({"agents": 1, "backend": "embedded"}));
+    let agents = endpoints(&own, Role::Agent);
+    let seconds = Duration::from_secs;
+    let servers = RunningServers::new(&agents)
+        .unwrap()
+        .timeout(seconds(41))
+        .connect_timeout(seconds(7))
+        .insecure(true)
+        .discovery(false)
+        .jwt_token("a.b.c");
+
+    let cluster = Cluster::attach(&json!({"agents": agents}), servers.clone(), (), seconds(60)).unwrap();
+    let host = Host::builder().target(cluster).build().unwrap();
+    let client = agencysh_client::AgencyClient::from(host.agency().unwrap());
+    let options = client.options();
+    assert_eq!((client.timeout(), options.connect_timeout), (seconds(41), seconds(7)));
+    assert!(options.access.tls.insecure && options.discovery == false.into());
+    assert!(client.auth().header().unwrap().is_some());
+
+    let misplaced = json!({"agents": agents, "jwt_secret": SECRET});
+    let error = Cluster::attach(&misplaced, servers, (), seconds(60)).unwrap_err();
+    assert!(error.report().contains("unknown field `jwt_secret`"), "{error}");
 }

@@ -65,7 +65,8 @@ impl SharedServers {
         };
 
         let attached = signals::run_detached(py, move || {
-            agencysh::Cluster::attach(&servers, Actions(actions), start_timeout)
+            let (listed, servers) = agencysh::unstable::attach_arguments(&servers)?;
+            agencysh::Cluster::attach(&listed, servers, Actions(actions), start_timeout)
         })?;
         let attached = attached.ok_or_else(|| errors::from_host(py, &agencysh::Stop::Interrupted.into()))?;
         attached

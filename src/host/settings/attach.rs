@@ -1,12 +1,10 @@
-//! The argument of `Cluster::attach`: lists of servers, and the settings of a host that say how to reach them.
+//! The argument of Python's `Cluster.attach`: lists of servers, and the settings of a host that say how to reach them.
 
-use std::time::Duration;
-
-use agencysh_cluster::{Cluster, ClusterError, Role, Server, ServerControl, listed_servers};
+use agencysh_cluster::{ClusterError, Role, Server, listed_servers};
 use serde_json::{Map, Value, json};
 
 use super::HostSettings;
-use crate::host::{HostError, Target};
+use crate::{HostError, RunningServers};
 
 /// The members of [`HostSettings`] that concern the connection to running servers.
 const CONNECTION_SETTINGS: [&str; 17] = [
@@ -29,11 +27,11 @@ const CONNECTION_SETTINGS: [&str; 17] = [
     "username",
 ];
 
-pub(crate) fn attach(
-    description: &Value,
-    harness: impl ServerControl + 'static,
-    start_timeout: Duration,
-) -> Result<Cluster, HostError> {
+/// Splits a description into the first two arguments of [`Cluster::attach`](crate::Cluster::attach).
+///
+/// # Errors
+/// It has another shape, names no servers, or a file cannot be read.
+pub fn attach_arguments(description: &Value) -> Result<(Value, RunningServers), HostError> {
     let members: Map<String, Value> = serde_json::from_value(description.clone()).map_err(ClusterError::Description)?;
     let is_setting = |(name, _): &(String, Value)| CONNECTION_SETTINGS.contains(&name.as_str());
     let (settings, mut lists): (Map<_, _>, Map<_, _>) = members.into_iter().partition(is_setting);
@@ -47,23 +45,13 @@ pub(crate) fn attach(
             "coordinator cannot be used with coordinators",
         ));
     }
+    let lists = Value::from(lists);
     let listed = listed_servers(&lists)?;
     if settings.endpoints.is_none() && settings.topology.is_none() {
         settings.endpoints = entry_points(&listed, settings.username.is_some());
     }
 
-    let Target::Running { agency, .. } = settings.target()? else {
-        let message =
-            "there is nothing to attach to: give `agents`, `coordinators`, `single`, `endpoints` or `topology`";
-        return Err(HostError::new("usage.options", message));
-    };
-    Ok(Cluster::attach(
-        listed,
-        *agency,
-        settings.jwt_secret_file,
-        harness,
-        start_timeout,
-    )?)
+    Ok((lists, RunningServers::from_settings(settings)?))
 }
 
 /// The URLs of the listed servers through which the others are found. Agents have no users.

@@ -22,7 +22,7 @@ use super::target_choice::{ArangoshUsage, RunKind, Servers, TargetSetting, choos
 use super::target_settings::SharedTargetSettings;
 use super::{Frontend, HostBuilder, HostError, Limits, SettingsError, Target};
 
-pub(crate) use attach::attach;
+pub use attach::attach_arguments;
 pub(crate) use restrictions::{AllowList, GrantedPermissions};
 
 impl HostBuilder {

@@ -250,6 +250,7 @@ fn an_agent_is_asked_where_it_was_given_and_a_denied_one_is_not_down() {
 fn a_server_that_only_tells_its_version_has_not_started() {
     let server = MockServer::start(|request| json(if request.target.ends_with("/version") { 200 } else { 503 }, "{}"));
     let servers = serde_json::json!({ "single": server.url });
-    let error = agencysh::Cluster::attach(&servers, (), std::time::Duration::ZERO).unwrap_err();
+    let running = agencysh::RunningServers::new([&server.url]).unwrap();
+    let error = agencysh::Cluster::attach(&servers, running, (), std::time::Duration::ZERO).unwrap_err();
     assert!(error.message().contains("does not serve requests yet"), "{error}");
 }
