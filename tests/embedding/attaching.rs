@@ -3,7 +3,9 @@
 use std::error::Error;
 use std::time::Duration;
 
-use agencysh::{Action, Cluster, Harness, Host, HostError, LaunchOptions, Role, RunningServers, ServerControl};
+use agencysh::{
+    Action, Cluster, Harness, Host, HostError, LaunchOptions, Permissions, Role, RunningServers, ServerControl,
+};
 use serde_json::{Value, json};
 
 const SECRET: &str = "known-only-in-memory";
@@ -117,9 +119,11 @@ fn servers_may_be_down_unless_they_have_never_started() {
 }
 
 #[test]
-fn any_way_into_a_cluster_gives_the_same_servers_and_waits() {
+fn any_way_into_a_cluster_gives_the_same_answers() {
+    let folder = tempfile::tempdir().unwrap();
+    let root = folder.path().join("cluster");
     let own = launch(
-        json!({"agents": 1, "dbservers": 1, "coordinators": 1, "jwt_secret": SECRET,
+        json!({"agents": 1, "dbservers": 1, "coordinators": 1, "jwt_secret": SECRET, "root": root,
         "program": env!("CARGO_BIN_EXE_agencysh"), "dump_agency_on_shutdown": false}),
     );
     let [agents, coordinators] = [Role::Agent, Role::Coordinator].map(|role| endpoints(&own, role));
@@ -130,21 +134,54 @@ fn any_way_into_a_cluster_gives_the_same_servers_and_waits() {
         orders.shards()[0].wait_until_in_sync();
         orders.drop();
         assert(agents::wait_until_ready() == cluster.leader() && agency::current().health().healthy);
+        assert(cluster.servers(`dbserver`).all(|server| server.health() == `GOOD`));
         cluster.servers().map(|server| server.name).join(` `)";
+    let dump_script = "
+        let archive = dump::agency(cluster::current(), #{ output: folder }).archive;
+        dump::open(archive).tree().arango.Plan.DBServers.len()";
     let with_password = json!({"endpoints": coordinators, "username": "root", "password": ""});
 
-    let mut builders = vec![agencysh::HostBuilder::from_json(&with_password).unwrap()];
+    let with_files =
+        |builder: agencysh::HostBuilder| builder.permissions(Permissions::none().files_below(folder.path()).unwrap());
+    let mut builders = vec![with_files(agencysh::HostBuilder::from_json(&with_password).unwrap())];
+    let with_secret = |endpoints: &[String]| RunningServers::new(endpoints).unwrap().jwt_secret(SECRET).unwrap();
+    for servers in [
+        with_secret(&agents),
+        with_secret(&coordinators),
+        RunningServers::from_topology(root.join("topology.json")).unwrap(),
+    ] {
+        let attached = Cluster::attach(&json!({}), servers.clone(), (), Duration::from_secs(60)).unwrap();
+        builders.push(with_files(Host::builder()).target(attached));
+        builders.push(Host::builder().target(servers).permissions(Permissions::all()));
+    }
     for description in [
         json!({"agents": agents, "jwt_secret": SECRET}),
         json!({"coordinators": coordinators, "jwt_secret": SECRET, "timeout": 60}),
         json!({"agents": agents, "coordinators": coordinators, "username": "root"}),
         with_password,
     ] {
-        builders.push(Host::builder().target(attach_described(&description, (), Duration::from_secs(60)).unwrap()));
+        builders.push(
+            with_files(Host::builder()).target(attach_described(&description, (), Duration::from_secs(60)).unwrap()),
+        );
     }
-    for builder in builders {
-        let names: String = builder.build().unwrap().eval_as(script).unwrap();
-        assert_eq!(names, "agent1 dbserver1 coordinator1");
+    let hosts: Vec<_> = builders.into_iter().map(|builder| builder.build().unwrap()).collect();
+    for (way, host) in hosts.iter().enumerate() {
+        let count = host.eval_as::<usize>("cluster::current().servers().len()").unwrap();
+        assert_eq!(count, 3, "way {way}");
+    }
+
+    agencysh_cluster::Cluster::from(own.clone()).add_dbserver().unwrap();
+    for (way, host) in hosts.iter().enumerate() {
+        let names = host.eval_as::<String>(script).map_err(|error| error.report());
+        assert_eq!(
+            names.as_deref(),
+            Ok("agent1 dbserver1 dbserver2 coordinator1"),
+            "way {way}"
+        );
+
+        host.set_variable("folder", folder.path()).unwrap();
+        let dumped = host.eval_as::<usize>(dump_script).map_err(|error| error.report());
+        assert_eq!(dumped, Ok(2), "way {way}");
     }
 
     let controlled = attach(&own, &json!({"agents": agents, "jwt_secret": SECRET}), 60).unwrap();
@@ -178,4 +215,14 @@ fn no_setting_is_lost() {
     let misplaced = json!({"agents": agents, "jwt_secret": SECRET});
     let error = Cluster::attach(&misplaced, servers, (), seconds(60)).unwrap_err();
     assert!(error.report().contains("unknown field `jwt_secret`"), "{error}");
+}
+
+#[test]
+fn servers_are_listed_and_restarted_without_a_quorum() {
+    let own = launch(json!({"agents": 1, "dbservers": 1, "backend": "embedded"}));
+    let cluster = attach(&own, &json!({"agents": endpoints(&own, Role::Agent)}), 60).unwrap();
+
+    cluster.act("agent1", &Action::KILL).unwrap();
+    assert_eq!(cluster.servers().unwrap().len(), 2);
+    cluster.act("agent1", &Action::Restart(Vec::new())).unwrap();
 }

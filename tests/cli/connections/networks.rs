@@ -398,3 +398,60 @@ fn all_functions_of_arango_have_the_same_user_and_the_same_numbers() {
     let users: Vec<_> = requests.iter().map(|request| request.header("authorization")).collect();
     assert_eq!(users, [Some("Basic cm9vdDo="); 3]);
 }
+
+#[test]
+fn without_discovery_or_network_only_the_given_servers_are_used() {
+    let cluster = embedded(1, 1, 1);
+    let agent = cluster.find("agent1").unwrap().url;
+    // The cluster knows the coordinator under another name.
+    let coordinator = cluster.frontend().unwrap().url.replace("127.0.0.1", "localhost");
+    let write = "cluster::current().agency().set(`x`, 1)";
+
+    for (endpoints, script, needs_discovery) in [
+        (vec![&coordinator], write, true),
+        (vec![&coordinator, &agent], write, false),
+        (vec![&agent], "db::collections()", true),
+        (vec![&agent, &coordinator], "db::collections()", false),
+    ] {
+        for restriction in [None, Some("--no-discovery"), Some("--no-net")] {
+            let mut arguments: Vec<_> = endpoints.iter().flat_map(|url| ["--endpoint", url]).collect();
+            arguments.extend(restriction);
+            arguments.extend(["eval", script]);
+            let result = agencysh(&arguments);
+            let is_refused = needs_discovery && restriction.is_some();
+            assert_eq!(result.code != Some(0), is_refused, "{arguments:?}: {result:?}");
+        }
+    }
+}
+
+#[test]
+fn the_tree_names_the_servers_while_an_agent_holds_up_the_health_report() {
+    let cluster = embedded(3, 2, 1);
+    let leader = cluster.agency().unwrap().leader().unwrap().id;
+    let agents = cluster.agency().unwrap().agents().unwrap();
+    let hanging = agents.into_iter().find(|agent| agent.id != leader).unwrap().id;
+    cluster.suspend(&hanging).unwrap();
+
+    let coordinator = MockServer::start(move |request| {
+        if request.target.ends_with("/cluster/health") {
+            return json(504, "{}");
+        }
+        let timeout = std::time::Duration::from_secs(60);
+        let response = cluster
+            .request("coordinator1", "GET", &request.target, None, timeout)
+            .unwrap();
+        json(response.status, &String::from_utf8_lossy(&response.body))
+    });
+
+    let script = "
+        assert::equal(cluster::current().servers().len(), 6);
+        assert(cluster::current().leader() == agency::current().leader());
+        cluster::current().agency().set(`x`, 1);
+        print(agency::current().health().agents.filter(|agent| !agent.reachable)[0].id)";
+    let result = agencysh(&["--endpoint", &coordinator.url, "eval", script]);
+    assert_eq!(result.stdout.trim(), hanging, "{result:?}");
+    assert_contains(
+        &agencysh(&["--endpoint", &coordinator.url, "status"]).stdout,
+        &hanging[..13],
+    );
+}
