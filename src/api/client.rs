@@ -166,9 +166,22 @@ impl AgencyClient {
     }
 
     /// Returns a client whose operations all fail once `timeout` has passed from now. It has its own interrupt handle.
+    /// An earlier deadline of this client still applies.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    ///
+    /// let cluster = agencysh::Cluster::launch(agencysh::LaunchOptions::simulated(1, 0, 0).with_seed(7))?;
+    /// let outer = cluster.agency()?.with_deadline(Duration::from_secs(5));
+    /// let inner = outer.with_deadline(Duration::from_secs(60));
+    /// cluster.sleep(Duration::from_secs(6))?;
+    /// assert!(inner.leader().unwrap_err().is_deadline());
+    /// # Ok::<(), agencysh::HostError>(())
+    /// ```
     #[must_use]
     pub fn with_deadline(&self, timeout: Duration) -> Self {
-        Self::new(self.0.with_control(self.0.control().independent_after(timeout)))
+        let control = self.0.control();
+        Self::new(self.0.with_control(control.independent_after(control.clamp(timeout))))
     }
 
     /// Returns a handle that ends the current and all later operations of this client and its clones.
