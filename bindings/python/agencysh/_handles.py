@@ -9,7 +9,8 @@ import keyword
 import textwrap
 from typing import TYPE_CHECKING, Any, Callable, ClassVar
 
-from agencysh._agencysh import Agency, intended_member
+from agencysh import _prefix
+from agencysh._agencysh import intended_member
 from agencysh._errors import AgencyshError
 
 if TYPE_CHECKING:
@@ -144,11 +145,11 @@ def method(entry: dict[str, Any]) -> Callable[..., Any]:
         if isinstance(self, Handle):
             return self._evaluate(expression, **{receiver: self, **variables})
 
-        # An agency with a prefix has no equivalent in scripts, which matters only for the methods that take paths.
-        takes_paths = not variables.keys().isdisjoint(["path", "paths", "items", "transactions"])
-        value = self._script_value if takes_paths else self._receiver
+        # An agency with a prefix has no equivalent in scripts.
+        value = self._receiver
+        variables = _prefix.arguments(self, entry["name"], variables)
         result = value.shell._evaluate(expression, {receiver: value, **variables}, value)
-        return result.prefix(self._prefix) if isinstance(result, Agency) and self._prefix else result
+        return _prefix.result(self, entry["name"], result)
 
     call.__name__ = call.__qualname__ = entry["name"]
     call.__doc__ = _documentation(entry)

@@ -41,7 +41,7 @@ def _is_same_agency(agency, other):
 
 
 def _complete_agency(entry):
-    """`Agency` has its own methods for keys, which apply a prefix and do not wait for the shell."""
+    """`Agency` has its own methods for the common operations, which do not wait for the shell."""
     for name, function in _methods(entry).items():
         if not hasattr(_agencysh.Agency, name):
             setattr(_agencysh.Agency, name, function)

@@ -16,7 +16,7 @@ use crate::errors::{self, Failure};
 use crate::exit::attach_unless_exiting;
 use crate::handles::ScriptValue;
 use crate::signals::run_interruptible;
-use crate::timeouts::{MAX_TIMEOUT, deadline_within, parse_timeout, remaining};
+use crate::timeouts::{MAX_TIMEOUT, deadline_within, parse_timeout, remaining, seconds};
 use crate::transactions;
 use crate::values::{self, from_json};
 
@@ -64,15 +64,17 @@ impl Agency {
         self.clients.lease().ok_or_else(|| errors::closed(py, "agency"))
     }
 
-    /// Runs an operation without the GIL and with its own client.
+    /// Runs an operation without the GIL and with its own client. `timeout` covers all its requests.
     ///
     /// # Errors
     /// The exception of the operation.
     fn run<T: Send, E: Into<Failure> + Send>(
         &self,
         py: Python<'_>,
+        timeout: Option<f64>,
         work: impl FnOnce(&AgencyClient) -> Result<T, E> + Send,
     ) -> PyResult<T> {
+        let timeout = timeout.map(|timeout| seconds("timeout", timeout)).transpose()?;
         let lease = self.lease(py)?;
         let client = &lease.client;
         let control = client.control().clone();
@@ -82,7 +84,11 @@ impl Agency {
 
         let _secrets = control.credentials().enter();
         let handle = control.clone();
-        let result = run_interruptible(py, move || handle.interrupt(), || work(client));
+        let limited = || match timeout {
+            Some(timeout) => control.with_timeout(timeout, || work(&client.clone().with_timeout(timeout))),
+            None => work(client),
+        };
+        let result = run_interruptible(py, move || handle.interrupt(), limited);
         // The client returns to the pool, and its next operation may have no deadline.
         if self.value.deadline.is_some() {
             control.set_run_timeout(None);
@@ -104,10 +110,16 @@ impl Agency {
     /// Use `ABSENT` as ``default`` to distinguish a missing key from null::
     ///
     ///     agency.get("Plan/Version", 0)
-    #[pyo3(signature = (path, default=None))]
-    fn get<'py>(&self, py: Python<'py>, path: &str, default: Option<Bound<'py, PyAny>>) -> PyResult<Bound<'py, PyAny>> {
+    #[pyo3(signature = (path, default=None, *, timeout=None))]
+    fn get<'py>(
+        &self,
+        py: Python<'py>,
+        path: &str,
+        default: Option<Bound<'py, PyAny>>,
+        timeout: Option<f64>,
+    ) -> PyResult<Bound<'py, PyAny>> {
         let path = self.path(path);
-        match self.run(py, |client| client.get(&path))? {
+        match self.run(py, timeout, |client| client.get(&path))? {
             Some(value) => from_json(py, &value),
             None => Ok(default.unwrap_or_else(|| py.None().into_bound(py))),
         }
@@ -116,9 +128,10 @@ impl Agency {
     /// Returns whether a key exists, even with the value null, ``{}`` or ``[]``::
     ///
     ///     agency.exists("Plan/Version")
-    fn exists(&self, py: Python<'_>, path: &str) -> PyResult<bool> {
+    #[pyo3(signature = (path, *, timeout=None))]
+    fn exists(&self, py: Python<'_>, path: &str, timeout: Option<f64>) -> PyResult<bool> {
         let path = self.path(path);
-        self.run(py, |client| client.exists(&path))
+        self.run(py, timeout, |client| client.exists(&path))
     }
 
     /// Replaces the value at a path and returns the log index.
@@ -126,18 +139,20 @@ impl Agency {
     /// Errors: TypeError for unsupported values; ``agency.operation_failed`` for keys with ``/``::
     ///
     ///     agency.set("Target/Jobs/1", {"type": "moveShard", "shard": "s1"})
-    fn set(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>) -> PyResult<u64> {
+    #[pyo3(signature = (path, value, *, timeout=None))]
+    fn set(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>, timeout: Option<f64>) -> PyResult<u64> {
         let path = self.writable_path(py, path)?;
         let value = argument("value", value)?;
-        self.run(py, |client| client.set(&path, value))
+        self.run(py, timeout, |client| client.set(&path, value))
     }
 
     /// Removes a key, if it exists, and returns the log index::
     ///
     ///     agency.remove("Target/Jobs/1")
-    fn remove(&self, py: Python<'_>, path: &str) -> PyResult<u64> {
+    #[pyo3(signature = (path, *, timeout=None))]
+    fn remove(&self, py: Python<'_>, path: &str, timeout: Option<f64>) -> PyResult<u64> {
         let path = self.writable_path(py, path)?;
-        self.run(py, |client| client.remove(&path))
+        self.run(py, timeout, |client| client.remove(&path))
     }
 
     /// Compare and swap: sets ``new`` if the value at a path equals ``old``.
@@ -147,11 +162,19 @@ impl Agency {
     ///
     ///     if agency.cas("Target/Leader", None, "A"):
     ///         ...
-    fn cas(&self, py: Python<'_>, path: &str, old: &Bound<'_, PyAny>, new: &Bound<'_, PyAny>) -> PyResult<bool> {
+    #[pyo3(signature = (path, old, new, *, timeout=None))]
+    fn cas(
+        &self,
+        py: Python<'_>,
+        path: &str,
+        old: &Bound<'_, PyAny>,
+        new: &Bound<'_, PyAny>,
+        timeout: Option<f64>,
+    ) -> PyResult<bool> {
         let path = self.writable_path(py, path)?;
         let old = optional_argument("old", old)?;
         let new = optional_argument("new", new)?;
-        self.run(py, |client| client.cas(&path, old, new))
+        self.run(py, timeout, |client| client.cas(&path, old, new))
     }
 
     /// Read-modify-write: sets the result of ``fn(value)``, with retries if another client wrote in between.
@@ -160,10 +183,16 @@ impl Agency {
     /// exceptions are passed on. Errors: `PreconditionFailed` after too many retries::
     ///
     ///     agency.update("Target/Counter", lambda n: (n or 0) + 1)
-    #[pyo3(signature = (path, r#fn))]
-    fn update<'py>(&self, py: Python<'py>, path: &str, r#fn: Py<PyAny>) -> PyResult<Bound<'py, PyAny>> {
+    #[pyo3(signature = (path, r#fn, *, timeout=None))]
+    fn update<'py>(
+        &self,
+        py: Python<'py>,
+        path: &str,
+        r#fn: Py<PyAny>,
+        timeout: Option<f64>,
+    ) -> PyResult<Bound<'py, PyAny>> {
         let path = self.writable_path(py, path)?;
-        let value = self.run(py, |client| {
+        let value = self.run(py, timeout, |client| {
             client.update(&path, |old: Option<&Value>| {
                 attach_unless_exiting(|py| updated_value(r#fn.bind(py), old))?
             })
@@ -177,19 +206,20 @@ impl Agency {
     /// `PreconditionFailed` if other clients keep changing it::
     ///
     ///     agency.increment("Plan/Version")
-    #[pyo3(signature = (path, step=1))]
-    fn increment(&self, py: Python<'_>, path: &str, step: i64) -> PyResult<i64> {
+    #[pyo3(signature = (path, step=1, *, timeout=None))]
+    fn increment(&self, py: Python<'_>, path: &str, step: i64, timeout: Option<f64>) -> PyResult<i64> {
         let path = self.writable_path(py, path)?;
-        self.run(py, |client| client.increment(&path, step))
+        self.run(py, timeout, |client| client.increment(&path, step))
     }
 
     /// Appends to the array at a path and returns the log index::
     ///
     ///     agency.push("Target/Todo", "s1")
-    fn push(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>) -> PyResult<u64> {
+    #[pyo3(signature = (path, value, *, timeout=None))]
+    fn push(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>, timeout: Option<f64>) -> PyResult<u64> {
         let path = self.writable_path(py, path)?;
         let value = argument("value", value)?;
-        self.run(py, |client| client.push(&path, value))
+        self.run(py, timeout, |client| client.push(&path, value))
     }
 
     /// Reads one or several paths and returns one tree with the values.
@@ -197,14 +227,20 @@ impl Agency {
     /// The tree begins at the root of the agency, or at the path of `prefix`::
     ///
     ///     agency.read(["Plan/Version", "Current/Version"])["arango"]["Plan"]["Version"]
-    fn read<'py>(&self, py: Python<'py>, paths: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
+    #[pyo3(signature = (paths, *, timeout=None))]
+    fn read<'py>(
+        &self,
+        py: Python<'py>,
+        paths: &Bound<'py, PyAny>,
+        timeout: Option<f64>,
+    ) -> PyResult<Bound<'py, PyAny>> {
         let paths: Vec<String> = values::strings(paths)?.iter().map(|path| self.path(path)).collect();
         if paths.is_empty() {
             return Err(PyValueError::new_err("paths: at least one is needed"));
         }
 
         let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
-        let tree = self.run(py, |client| client.read(&paths))?;
+        let tree = self.run(py, timeout, |client| client.read(&paths))?;
         subtree(py, &tree, &self.prefix)
     }
 
@@ -221,12 +257,18 @@ impl Agency {
     ///
     ///     increment = [{"Plan/Version": {"op": "increment"}}, {"Target/Leader": {"old": "A"}}]
     ///     index, tree = agency.transact([increment, ["Plan/Version"]])
-    fn transact<'py>(&self, py: Python<'py>, transactions: &Bound<'py, PyAny>) -> PyResult<Vec<Bound<'py, PyAny>>> {
+    #[pyo3(signature = (transactions, *, timeout=None))]
+    fn transact<'py>(
+        &self,
+        py: Python<'py>,
+        transactions: &Bound<'py, PyAny>,
+        timeout: Option<f64>,
+    ) -> PyResult<Vec<Bound<'py, PyAny>>> {
         let items = argument("transactions", transactions)?;
         let items =
             transactions::items(&items, |path| self.path(path)).map_err(|error| errors::from_client(py, error))?;
 
-        let outcome = self.run(py, |client| transactions::run(client, &items))?;
+        let outcome = self.run(py, timeout, |client| transactions::run(client, &items))?;
 
         let mut results = Vec::new();
         for (result, item) in outcome.results.iter().zip(&items) {
@@ -282,7 +324,7 @@ impl Agency {
         let timeout = parse_timeout(timeout)?;
         let wait = Wait::new(&path, predicate.bind(py));
 
-        let result = self.run(py, |client| {
+        let result = self.run(py, None, |client| {
             client
                 .wait_until(&path, timeout, |value: Option<&Value>| wait.check(value))
                 .map_err(|failure| wait.add_expected(failure))
@@ -322,6 +364,24 @@ impl Agency {
             prefix: self.prefix.clone(),
             value: self.value.with_deadline(py, deadline),
         })
+    }
+
+    /// For the methods that `_manager.py` adds: applies the prefix to a path.
+    fn _path(&self, py: Python<'_>, path: &str, is_written: bool) -> PyResult<String> {
+        if is_written {
+            self.writable_path(py, path)
+        } else {
+            Ok(self.path(path))
+        }
+    }
+
+    /// For the methods that `_manager.py` adds: applies the prefix to the items of `transact`.
+    fn _items<'py>(&self, items: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
+        let py = items.py();
+        let items = argument("transactions", items)?;
+        let items =
+            transactions::items(&items, |path| self.path(path)).map_err(|error| errors::from_client(py, error))?;
+        from_json(py, &items.into())
     }
 
     /// The receiver of the methods that `_manager.py` adds. It has no prefix.

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import inspect
+import re
 import threading
 import time
 from typing import Any, Callable
@@ -206,3 +208,68 @@ def test_a_prefix_refuses_an_empty_key(agency: agencysh.Agency, path: str) -> No
 def test_the_root_as_a_prefix_can_be_written_to(shell: agencysh.Shell) -> None:
     shell.agency.prefix("/").set("arango/Tests/from_the_root", 1)
     assert shell.agency.get("Tests/from_the_root") == 1
+
+
+ANY = object()
+
+# The arguments of each operation, its result, and the value of the key `q` afterwards. That begins as [1, 2].
+OPERATIONS: dict[str, tuple[tuple[Any, ...], Any, Any]] = {
+    "agents": ((), ANY, [1, 2]),
+    "cas": (("q", [1, 2], 3), True, 3),
+    "config": ((), ANY, [1, 2]),
+    "erase": (("q", 1), ANY, [2]),
+    "exists": (("q",), True, [1, 2]),
+    "get": (("q",), [1, 2], [1, 2]),
+    "health": ((), ANY, [1, 2]),
+    "increment": (("n",), 8, [1, 2]),
+    "inquire": (("id",), ANY, [1, 2]),
+    "leader": ((), ANY, [1, 2]),
+    "poll": ((1,), ANY, [1, 2]),
+    "pop": (("q",), 2, [1]),
+    "prepend": (("q", 0), ANY, [0, 1, 2]),
+    "preview": (([[{"q": 3}, {"n": {"old": 7}}]],), lambda it: it["applied"] == [True] and "undo" not in it, [1, 2]),
+    "push": (("q", 3), ANY, [1, 2, 3]),
+    "read": (("q",), {"q": [1, 2]}, [1, 2]),
+    "read_tree": (("q",), {"q": [1, 2]}, [1, 2]),
+    "remove": (("q",), ANY, None),
+    "replace": (("q", 1, 3), ANY, [3, 2]),
+    "request": (("GET", "/_api/agency/config"), lambda it: it["code"] == 200, [1, 2]),
+    "set": (("q", 3), ANY, 3),
+    "shift": (("/q",), 1, [2]),
+    "state": ((), lambda it: "Plan" in it["agency"]["arango"], [1, 2]),
+    "transact": (([["q"]],), [{"q": [1, 2]}], [1, 2]),
+    "transient": (([[{"t": 1}], ["t"]],), [True, {"t": 1}], [1, 2]),
+    "tree": (("q",), [1, 2], [1, 2]),
+    "unique_id": ((), ANY, [1, 2]),
+    "update": (("q", len), 2, 2),
+    "wait_until": (("q", bool), [1, 2], [1, 2]),
+    "watch": (("q",), lambda it: next(it).value == [1, 2], [1, 2]),
+    "write": (([[{"q": 3}, {"n": {"old": 7}}]],), ANY, 3),
+}
+METHODS = {name for name in dir(agencysh.Agency) if not name.startswith("_")}
+
+
+@pytest.mark.parametrize("name", sorted(METHODS - {"endpoints", "prefix", "with_velocypack", "within"}))
+def test_each_operation_has_a_prefix_and_a_timeout(name: str) -> None:
+    arguments, expected, after = OPERATIONS[name]
+    with agencysh.Cluster(agents=1, backend="simulated", seed=1) as cluster:
+        cluster.agency.set("Own", {"q": [1, 2], "n": 7})
+        own = cluster.agency.prefix("Own")
+
+        result = getattr(own, name)(*arguments, timeout=5)
+        assert expected is ANY or (expected(result) if callable(expected) else result == expected)
+        assert cluster.agency.get("Own/q") == after
+        if name == "watch":
+            return
+
+        # With the default timeout, the deadline would come first.
+        cluster.leader().suspend()
+        with pytest.raises(agencysh.AgencyshError) as raised:
+            getattr(own.within(20), name)(*arguments, timeout=1)
+        assert not raised.value.kind.startswith("deadline.")
+
+
+def test_the_documentation_names_the_methods_that_wait_for_the_shell() -> None:
+    paragraph = str(agencysh.Agency.__doc__).split("\n\n")[1]
+    in_shell = {name for name in METHODS if inspect.isfunction(getattr(agencysh.Agency, name))}
+    assert set(re.findall("`(.*?)`", paragraph)) == in_shell

@@ -104,7 +104,7 @@ def test_mistakes_are_explained(shell: Any) -> None:
         server.stop(timout=1)
     assert "<call>" not in str(raised.value)
     with pytest.raises(ValueError, match="prefix"):
-        shell.agency.prefix("x").pop("list")
+        shell.set_variable("own", shell.agency.prefix("x"))
 
 
 def test_help_comes_from_the_reference() -> None:
