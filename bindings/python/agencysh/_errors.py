@@ -155,7 +155,11 @@ def to_members(error: BaseException) -> tuple[str, str, int | None, int | None, 
     """Returns kind, message, number, status and context of the error that a script gets for an exception."""
     name = type(error).__name__
     if not isinstance(error, AgencyshError):
-        return f"python.{name}", str(error) or name, None, None, {"exception": name, "traceback": _traceback(error)}
+        context: dict[str, Any] = {"exception": name, "traceback": _traceback(error)}
+        if isinstance(error, (AssertionError, AttributeError, NameError, TypeError)):
+            # `assert::throws` accepts it only by its kind.
+            context["mistake"] = True
+        return f"python.{name}", str(error) or name, None, None, context
 
     # An error of agencysh is the same as if the script had made the call itself.
     context = {**error.context, "exception": name}

@@ -218,3 +218,16 @@ def test_an_async_predicate_is_refused() -> None:
 
 def test_the_name_of_a_text_decides_its_language(shell: agencysh.Shell) -> None:
     assert shell.run_text("typeof 1", name="a.js") == "number"
+
+
+@pytest.mark.parametrize("call, kind", [("check()", "TypeError"), ("check(false)", "AssertionError")])
+def test_throws_accepts_a_mistake_only_by_its_kind(call: str, kind: str) -> None:
+    def check(holds: bool) -> None:
+        assert holds
+        raise ConnectionError
+
+    with agencysh.Shell(functions={"rig": {"check": check}}) as shell:
+        shell.eval("assert::throws(|| rig::check(true))")
+        shell.eval(f"assert::throws(|| rig::{call}, `python.{kind}`)")
+        with pytest.raises(agencysh.AssertionFailed):
+            shell.eval(f"assert::throws(|| rig::{call})")

@@ -259,12 +259,14 @@ impl ActionError {
         let map = error_map(into_plain(value.flatten_clone()));
         let kind = map.get("kind").map(ToString::to_string).unwrap_or_default();
         let context = map.get("context").and_then(|context| context.read_lock::<Map>());
-        let is_about_option = context.is_some_and(|context| context.contains_key("option"));
+        // The error concerns an option, or the embedding program has classified it.
+        let is_marked =
+            context.is_some_and(|context| context.contains_key("option") || context.contains_key("mistake"));
 
         // Once one of Rhai's errors has been caught and thrown again, its cause is no longer known.
         let is_rethrown = kind == "script.failed" && map.get("error_num").is_none_or(Dynamic::is_unit);
         let is_engine_error = EngineError::from_caught(value).is_some() || is_rethrown;
-        let is_mistake = is_about_option || is_engine_error || MISTAKES.iter().any(|start| kind.starts_with(start));
+        let is_mistake = is_marked || is_engine_error || MISTAKES.iter().any(|start| kind.starts_with(start));
         Self {
             map,
             id: ErrorId::of(value),
