@@ -15,6 +15,9 @@ import pytest
 # Id of the process that began the session; tests may run in forked children.
 PROCESS = pytest.StashKey[int]()
 
+# The number of markers in the configuration file. pytest and its plugins append theirs to that list.
+PROJECT_MARKERS = pytest.StashKey[int]()
+
 # Like pytest's `python_files`, this exists only in the configuration file.
 JS_FILES = "agencysh_js_files"
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import fnmatch
 import os
+import re
 import sys
 import types
 from collections.abc import Callable, Iterator, Mapping
@@ -42,8 +43,8 @@ _MARKERS = {".rhai": "rhai", ".js": "jsunity"}
 # Files with this tag in their names are skipped unless selected, as by `agencysh test`.
 _NIGHTLY = "nightly"
 
-# Markers of pytest that take arguments.
-_RESERVED_MARKERS = {"filterwarnings", "parametrize", "skip", "skipif", "usefixtures", "xfail"}
+# The description of a marker that is registered for a tag.
+_TAG = "tag in the name of a script"
 
 # Prefix of a note with the path of a dump.
 _DUMP_NOTE = "the agency dump is in "
@@ -118,7 +119,7 @@ class ScriptFile(pytest.Module):
         except AgencyshError as error:
             raise self.CollectError(failures.rendered(vars(error))) from None
 
-        tags = _tags_of(self.path)
+        tags = _tags_of(self.config, self.path)
         for mark in (_MARKERS[self.path.suffix], *tags):
             self.add_marker(_mark(self.config, mark))
 
@@ -352,19 +353,20 @@ def complete(item: pytest.Item, report: pytest.TestReport) -> None:
             dumps.attach(item, report, archive.absolute())
 
 
-def _tags_of(path: Path) -> list[str]:
-    """Returns the tags after the first ``-`` in a file name that are valid markers."""
+def _tags_of(config: pytest.Config, path: Path) -> list[str]:
+    """Returns the tags after the first ``-`` in a file name that are valid markers, and mean nothing to a plugin."""
+    registered = config.getini("markers")[config.stash.get(options.PROJECT_MARKERS, 0) :]
+    reserved = {re.split("[:(]", line)[0].strip() for line in registered if not line.endswith(_TAG)} - {_NIGHTLY}
+
     name = path.stem[: -len("_test")] if path.stem.endswith("_test") else path.stem
     return [
-        tag
-        for tag in name.split("-")[1:]
-        if tag.isidentifier() and not tag.startswith("_") and tag not in _RESERVED_MARKERS
+        tag for tag in name.split("-")[1:] if tag.isidentifier() and not tag.startswith("_") and tag not in reserved
     ]
 
 
 def _mark(config: pytest.Config, name: str) -> pytest.MarkDecorator:
     """Returns a marker and registers it for ``--strict-markers``."""
-    line = f"{name}: tag in the name of a script"
+    line = f"{name}: {_TAG}"
     if line not in config.getini("markers") and name not in _MARKERS.values():
         config.addinivalue_line("markers", line)
     mark: pytest.MarkDecorator = getattr(pytest.mark, name)

@@ -183,4 +183,6 @@ def test_a_server_that_is_gone_fails_the_test_unless_that_is_intended(suite):
         fn test_announced() { cluster::current().find("dbserver1").expect_down(); rig::crash(); }
     """)
     suite.passes("-k", "not crash", passed=4, skipped=1)
-    suite.passes("-k", "crash", passed=0, failed=2).stdout.fnmatch_lines(["*dbserver1 was running and then stopped*"] * 2)
+    suite.passes("-k", "crash", passed=0, failed=2).stdout.fnmatch_lines(
+        ["*dbserver1 was running and then stopped*"] * 2
+    )

@@ -347,3 +347,18 @@ def test_names_and_verdicts_are_those_of_the_other_runners(suite):
 def test_the_project_of_init_passes(suite):
     subprocess.run([sys.executable, "-m", "agencysh", "init"], cwd=suite.path, check=True)
     suite.passes(passed=1)
+
+
+def test_a_tag_is_no_marker_if_a_plugin_has_registered_its_name(suite):
+    suite.ini("markers = slow: declared by the project")
+    suite.python(
+        """
+        def pytest_configure(config):
+            config.addinivalue_line("markers", "timeout(seconds): a limit")
+            config.addinivalue_line("markers", "forked: in a process of its own")
+        """,
+        "conftest.py",
+    )
+    for name in "ab":
+        suite.script("fn test_a() {}", f"{name}-timeout-forked-skip-slow-lock_test.rhai")
+    suite.passes("--strict-markers", "-m", "slow and lock and not timeout and not forked", passed=2)
