@@ -15,6 +15,9 @@ const SOURCE_FOLDERS: [&str; 4] = [
     "tests/compatibility",
 ];
 
+/// The oldest versions that the plugin supports, which are those of Debian 12.
+const OLDEST_PYTEST: [&str; 2] = ["pytest==7.2.1", "pluggy==1.0.0"];
+
 #[derive(clap::Args)]
 pub(crate) struct Options {
     /// The virtual environment, created if necessary [default: target/python]
@@ -88,6 +91,23 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
         .arg("--basetemp")
         .arg(leftovers.path().join("t"))
         .run()?;
+
+    // The tests with a harness use every hook of the plugin.
+    let oldest = work.join("oldest");
+    cmd!(
+        sh,
+        "{python} -m pip install --quiet --target {oldest} {OLDEST_PYTEST...}"
+    )
+    .run()?;
+    cmd!(
+        sh,
+        "{python} -m pytest -p no:cacheprovider --numprocesses 2 tests/plugin/test_own_servers.py"
+    )
+    .arg("--basetemp")
+    .arg(leftovers.path().join("o"))
+    .env("PYTHONPATH", oldest)
+    .run()?;
+
     cmd!(sh, "{python} -m mypy --strict --package agencysh").run()?;
     cmd!(sh, "{python} -m mypy --strict tests/test_manager.py").run()?;
     cmd!(sh, "{python} -m mypy.stubtest agencysh").run()?;

@@ -42,6 +42,9 @@ if TYPE_CHECKING:
 # Error in the markers of a test.
 _MARKER_ERROR = pytest.StashKey[str]()
 
+# The crash that fails a test which has not failed by itself.
+_CRASH = pytest.StashKey[str]()
+
 _SCRIPT_SUFFIXES = (".rhai", ".js")
 
 _MARKERS = [
@@ -246,13 +249,18 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
 
     unsupported.keep_failure(item.config, is_crash=True)
     if outcome.excinfo is None or issubclass(outcome.excinfo[0], pytest.skip.Exception):
-        outcome.force_exception(pytest.fail.Exception(message, pytrace=False))
+        item.stash[_CRASH] = message
     else:
         item.add_report_section("call", "agencysh", message)
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+    # Before pluggy 1.1, the wrapper of the call cannot change its outcome.
+    if _CRASH in item.stash:
+        call.excinfo = pytest.CallInfo.from_call(lambda: pytest.fail(item.stash[_CRASH], pytrace=False), "call").excinfo
+        del item.stash[_CRASH]
+
     outcome = yield
     unsupported.apply_to(item, outcome.get_result())
 

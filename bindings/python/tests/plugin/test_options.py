@@ -244,3 +244,9 @@ def test_the_plugin_is_loaded_only_if_used(suite):
     text = (suite.path / "test_it.py").read_text()
     (suite.path / "test_it.py").write_text(text.replace("import os, pytest, agencysh", ""))
     suite.passes("--agencysh-deadline=1", passed=1)
+
+
+def test_the_plugin_stays_inactive_under_an_older_pytest(suite):
+    suite.python("del pytest.version_tuple, pytest.StashKey", "older.py")
+    suite.python("def test_a(): pass")
+    suite.passes("-p", "older", "-p", "no:xdist", passed=1).stdout.fnmatch_lines(["*need pytest 7.2 or newer"])
