@@ -1,6 +1,7 @@
 //! The commands that run, check and format Rhai scripts.
 
 mod check;
+mod children;
 #[cfg(target_os = "linux")]
 mod endings;
 mod errors;

@@ -255,7 +255,7 @@ impl StdioPipes {
         let child_stdout = open_output(run, stdout, &mut pipes.stdout)?;
 
         let are_both_piped = *stdout == StdioTarget::Pipe && *stderr == StdioTarget::Pipe;
-        let child_stderr = if separate {
+        let mut child_stderr = if separate {
             open_output(run, stderr, &mut pipes.stderr)?
         } else if are_both_piped && let Some(shared) = &child_stdout {
             Some(shared.try_clone().map_err(pipe_error)?)
@@ -264,8 +264,22 @@ impl StdioPipes {
             open_output(run, stderr, &mut pipes.stdout)?
         };
 
+        // Two descriptors of one file would each have their own position, and overwrite each other's output.
+        if let (Some(stdout), Some(stderr)) = (&child_stdout, &mut child_stderr)
+            && is_same_file(stdout, stderr)
+        {
+            *stderr = stdout.try_clone().map_err(pipe_error)?;
+        }
+
         pipes.child = [child_stdin, child_stdout, child_stderr];
         Ok(pipes)
+    }
+}
+
+fn is_same_file(first: &OwnedFd, second: &OwnedFd) -> bool {
+    match (nix::sys::stat::fstat(first), nix::sys::stat::fstat(second)) {
+        (Ok(first), Ok(second)) => first.st_dev == second.st_dev && first.st_ino == second.st_ino,
+        _ => false,
     }
 }
 
