@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use agencysh_control::RunControl;
 use agencysh_os::POLL_INTERVAL;
+use agencysh_os::termination::terminate_tree;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
@@ -228,7 +229,7 @@ impl Children {
         self.with_child(pid, |child| {
             if !child.state.has_ended() {
                 child.accept_failure();
-                agencysh_os::termination::terminate_tree(Pid::from_raw(child.pid), TERMINATION_GRACE);
+                terminate_tree(Pid::from_raw(child.pid), TERMINATION_GRACE);
                 child.update_state();
             }
         });
@@ -298,7 +299,8 @@ impl Drop for Children {
     }
 }
 
-/// Kills all running children and client tools, and waits for their end; returns their command lines and pids.
+/// Ends all running children and client tools, with the programs that they have started, and waits for that. Returns
+/// their command lines and pids.
 pub fn kill_children(run: &Run) -> Vec<String> {
     let children = run.extension::<Children>();
     let mut table = children.lock();
@@ -306,8 +308,7 @@ pub fn kill_children(run: &Run) -> Vec<String> {
     let killed_tools = crate::cluster::tools::kill_tools(run);
     let mut killed = Vec::new();
     for child in table.iter().filter(|child| !child.state.has_ended()) {
-        // ESRCH is ignored: it means that the child has already exited.
-        let _ = send_signal(Pid::from_raw(child.pid), Some(Signal::SIGKILL));
+        terminate_tree(Pid::from_raw(child.pid), TERMINATION_GRACE);
         killed.push(format!("{} (process {})", child.argv.join(" "), child.pid));
     }
     killed.extend(killed_tools);
