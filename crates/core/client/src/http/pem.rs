@@ -4,18 +4,16 @@ use std::fmt;
 
 use rustls::pki_types::pem;
 
-/// A malformed PEM file. Shows the offending line as text, where [`pem::Error`] shows a list of bytes.
-#[derive(Debug)]
+/// A malformed PEM file. Unlike [`pem::Error`], it quotes nothing, because any line may contain a private key.
+#[derive(derive_more::Debug)]
+#[debug("{self}")]
 pub(super) struct PemError(pub(super) pem::Error);
 
 impl fmt::Display for PemError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
-            pem::Error::MissingSectionEnd { end_marker } => {
-                write!(f, "section end {:?} missing", String::from_utf8_lossy(end_marker))
-            }
-            pem::Error::IllegalSectionStart { line } => {
-                write!(f, "illegal section start: {:?}", String::from_utf8_lossy(line))
+            pem::Error::MissingSectionEnd { .. } | pem::Error::IllegalSectionStart { .. } => {
+                f.write_str("a section needs -----BEGIN …----- and -----END …-----, each on a line of its own")
             }
             other => other.fmt(f),
         }

@@ -163,6 +163,18 @@ mod tests {
             "{incomplete:?}"
         );
 
+        for joined in [
+            key.replace('\n', " "),
+            key.replacen('\n', "", 1),
+            key.replace('\n', "\\n"),
+        ] {
+            let error = read(&format!("{certificate}{joined}")).unwrap_err();
+            assert!(
+                !agencysh_os::with_causes(&error).contains(key.lines().nth(1).unwrap()),
+                "{error}"
+            );
+        }
+
         let damaged = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
         let damaged = read(&format!("{certificate}{damaged}"));
         assert!(matches!(damaged, Err(KeyFileProblem::InvalidKey(_))), "{damaged:?}");
