@@ -314,6 +314,29 @@ fn other_servers_are_verified_with_the_authorities_of_the_machine() {
     }
 }
 
+#[test]
+fn the_certificates_of_the_machine_are_checked_like_those_of_a_ca_file() {
+    let folder = Folder::new();
+    let mut params = rcgen::CertificateParams::default();
+    params.distinguished_name.push(rcgen::DnType::CommonName, "printer");
+    let printer = rcgen::CertifiedIssuer::self_signed(params, rcgen::KeyPair::generate().unwrap()).unwrap();
+    let key = rcgen::KeyPair::generate().unwrap();
+    let params = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+    let certificate = params.signed_by(&key, &printer).unwrap();
+    let url = start_tls_with(&certificate.pem(), &key.serialize_pem(), |_| json(200, "{}"));
+
+    let script = format!("http::get(`{url}`).code");
+    let trusting = |file: String| output_of(program().env("SSL_CERT_FILE", file).args(["eval", &script]));
+    assert_exit(
+        &trusting(folder.file("issuer.pem", printer.pem())),
+        4,
+        "is not an authority",
+    );
+    assert_exit(&trusting(folder.path_of("missing.pem")), 4, "missing.pem");
+    assert_exit(&trusting(folder.file("empty.pem", "")), 4, "empty.pem");
+    assert_prints(&trusting(folder.file("own.pem", certificate.pem())), "200\n");
+}
+
 /// The guide's recipe for Kubernetes, with relays in place of `kubectl port-forward`.
 #[test]
 fn forwarded_ports_lead_to_the_whole_cluster_with_verified_tls() {

@@ -10,6 +10,8 @@ use x509_parser::time::ASN1Time;
 pub(super) enum Rejection {
     #[error("the server has sent a malformed certificate; replace it")]
     Malformed,
+    #[error("no certificate can be read from {0}; correct or unset that variable")]
+    NoAuthorities(String),
     #[error("the certificate {subject:?} {problem}")]
     Certificate {
         subject: String,

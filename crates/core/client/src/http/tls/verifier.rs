@@ -21,7 +21,7 @@ use super::certificate::Certificate;
 use super::problem::{CertificateProblem, Rejection};
 use crate::http::{HttpError, PemError};
 
-/// Trusts a certificate that is signed by a trusted authority or is *pinned*, that is, listed in the CA file.
+/// Trusts a certificate that is signed by a trusted authority or is *pinned*, that is, among the trusted ones itself.
 ///
 /// rustls alone refuses most self-signed certificates, because OpenSSL marks them as CA certificates.
 #[derive(Debug)]
@@ -30,22 +30,32 @@ pub(super) struct ServerVerifier {
     accepts_any: bool,
     max_intermediates: usize,
     /// The content of the CA file. If there is none, the machine's authorities are trusted.
-    trusted: Vec<CertificateDer<'static>>,
+    ca_file: Option<Vec<CertificateDer<'static>>>,
     /// These are read when they are first needed, which for most clients is never.
-    machine_authorities: OnceLock<Vec<TrustAnchor<'static>>>,
+    machine_authorities: OnceLock<Result<Vec<CertificateDer<'static>>, String>>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl ServerVerifier {
     pub(super) fn new(options: &TlsOptions, algorithms: WebPkiSupportedAlgorithms) -> Result<Self, HttpError> {
-        let trusted = options.ca_file.as_deref().map(read_ca_file).transpose()?;
         Ok(Self {
             accepts_any: options.insecure,
             max_intermediates: options.verify_depth.unwrap_or(usize::MAX),
-            trusted: trusted.unwrap_or_default(),
+            ca_file: options.ca_file.as_deref().map(read_ca_file).transpose()?,
             machine_authorities: OnceLock::new(),
             algorithms,
         })
+    }
+
+    /// The certificates of the CA file, or else those of the machine. Both get the same checks.
+    fn trusted(&self) -> Result<&[CertificateDer<'static>], Rejection> {
+        if let Some(certificates) = &self.ca_file {
+            return Ok(certificates);
+        }
+        let certificates = self.machine_authorities.get_or_init(machine_authorities);
+        certificates
+            .as_deref()
+            .map_err(|reason| Rejection::NoAuthorities(reason.clone()))
     }
 
     /// A pinned certificate needs no issuer. But if its issuer is at hand, that has to be valid, as in OpenSSL.
@@ -72,7 +82,7 @@ impl ServerVerifier {
         }
 
         let known = self
-            .trusted
+            .trusted()?
             .iter()
             .chain(chain)
             .filter_map(|der| Certificate::parse(der).ok());
@@ -96,14 +106,15 @@ impl ServerVerifier {
         let server = Certificate::parse(der)?;
         server.require(!server.names_issuer(&server), CertificateProblem::Untrusted)?;
 
-        // The two lists are parallel, so that an anchor leads back to its certificate in the CA file.
+        // The two lists are parallel, so that an anchor leads back to its certificate.
         let (roots, anchors): (Vec<_>, Vec<TrustAnchor<'_>>) = self
-            .trusted
+            .trusted()?
             .iter()
             .filter_map(|der| Some((der, anchor_from_trusted_cert(der).ok()?)))
             .unzip();
-        let anchors = if self.trusted.is_empty() {
-            self.machine_authorities.get_or_init(machine_authorities)
+        let anchors = if self.trusted()?.is_empty() {
+            // A minimal container has no certificates, and gets Mozilla's list.
+            webpki_roots::TLS_SERVER_ROOTS
         } else {
             &anchors[..]
         };
@@ -136,7 +147,7 @@ impl ServerVerifier {
         result.map_err(|error| rejection.take().unwrap_or_else(|| server.rejection(error.into())))
     }
 
-    /// Checks a chain with each of the `roots` from the CA file in which it may end. `anchors` has the anchor of each
+    /// Checks a chain with each of the `roots` in which it may end. `anchors` has the anchor of each
     /// root at the same position.
     ///
     /// An expired root and its renewal are equal as anchors, so the chain needs just one of them to be valid.
@@ -152,11 +163,11 @@ impl ServerVerifier {
         let result = candidates
             .map(|(root, _)| self.check_path(server, path, Some(root), now))
             .reduce(Result::or);
-        // Without a candidate, the chain ends in one of the machine's authorities.
+        // Without a candidate, the chain ends in one of Mozilla's authorities.
         result.unwrap_or_else(|| self.check_path(server, path, None, now))
     }
 
-    /// Checks each issuer of a chain. There is no `root` for one of the machine's authorities.
+    /// Checks each issuer of a chain. There is no `root` for one of Mozilla's authorities.
     fn check_path(
         &self,
         server: &Certificate<'_>,
@@ -201,7 +212,7 @@ impl ServerCertVerifier for ServerVerifier {
 
         let server = Certificate::parse(der)?;
         server.check_server(now)?;
-        if self.trusted.contains(der) {
+        if self.trusted()?.contains(der) {
             self.verify_pinned(der, &server, chain, now)?;
         } else {
             self.verify_chain(der, chain, now)?;
@@ -209,7 +220,7 @@ impl ServerCertVerifier for ServerVerifier {
 
         // Only a certificate that is trusted through the CA file may name its host in the common name alone, because
         // public authorities always write alternative names.
-        let has_name = if server.has_alternative_hosts() || self.trusted.is_empty() {
+        let has_name = if server.has_alternative_hosts() || self.ca_file.is_none() {
             let parsed = EndEntityCert::try_from(der).map_err(|error| server.rejection(error.into()))?;
             parsed.verify_is_valid_for_subject_name(name).is_ok()
         } else {
@@ -271,18 +282,23 @@ impl ServerCertVerifier for ServerVerifier {
     }
 }
 
-/// The authorities of the operating system, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`. A minimal container has none, and
-/// gets Mozilla's list.
-fn machine_authorities() -> Vec<TrustAnchor<'static>> {
-    let mut store = rustls::RootCertStore::empty();
-    store.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if store.is_empty() {
-        return webpki_roots::TLS_SERVER_ROOTS.to_vec();
+/// The authorities of the operating system, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+fn machine_authorities() -> Result<Vec<CertificateDer<'static>>, String> {
+    let loaded = rustls_native_certs::load_native_certs();
+    // Other authorities must not silently take the place of those that the user has chosen.
+    for variable in ["SSL_CERT_FILE", "SSL_CERT_DIR"] {
+        let Some(path) = std::env::var_os(variable).filter(|path| !path.is_empty()) else {
+            continue;
+        };
+        let is_missing = variable == "SSL_CERT_FILE" && std::fs::metadata(&path).is_err();
+        if is_missing || loaded.certs.is_empty() {
+            return Err(format!("{variable}={}", path.display()));
+        }
     }
-    store.roots
+    Ok(loaded.certs)
 }
 
-/// Reads the certificates of a PEM file. The result is never empty, as an empty list means that there is no CA file.
+/// Reads the certificates of a PEM file, which has to have at least one.
 fn read_ca_file(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
     let failed = |reason: String| HttpError::CaFile {
         path: path.to_owned(),
