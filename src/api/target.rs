@@ -111,7 +111,7 @@ impl RunningServers {
         };
         Ok(Self {
             options: *agency,
-            jwt_secret_file: settings.jwt_secret_file,
+            jwt_secret_file: settings.jwt_secret_file.map(|file| file.to_path_buf()),
             frontend,
             topology,
         })
@@ -164,14 +164,14 @@ impl RunningServers {
 
     /// Trusts the certificates in this PEM file.
     pub fn ca_file(mut self, file: impl Into<PathBuf>) -> Self {
-        self.options.access.tls.ca_file = Some(file.into());
+        self.options.access.tls.ca_file = Some(file.into().into());
         self
     }
 
     /// Shows this certificate to servers that ask for one. Both files are PEM, and may be the same.
     pub fn client_cert(mut self, certificate: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
-        self.options.access.tls.client_cert = Some(certificate.into());
-        self.options.access.tls.client_key = Some(key.into());
+        self.options.access.tls.client_cert = Some(certificate.into().into());
+        self.options.access.tls.client_key = Some(key.into().into());
         self
     }
 

@@ -135,14 +135,15 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
     let urls: Vec<_> = attachment.servers.iter().map(|server| server.url.clone()).collect();
     check_servers(run, &urls)?;
 
-    let files = [
-        &mut attachment.jwt_secret_file,
-        &mut attachment.tls.ca_file,
-        &mut attachment.tls.client_cert,
-        &mut attachment.tls.client_key,
-    ];
+    let tls = &mut attachment.tls;
+    for file in [&mut tls.ca_file, &mut tls.client_cert, &mut tls.client_key]
+        .into_iter()
+        .flatten()
+    {
+        *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
+    }
     let logs = attachment.servers.iter_mut().map(|server| &mut server.log_file);
-    for file in logs.chain(files).flatten() {
+    for file in logs.chain([&mut attachment.jwt_secret_file]).flatten() {
         *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
     }
 

@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, Once, OnceLock};
 use std::time::Duration;
 
+use agencysh_client::CredentialFile;
 use agencysh_client::http::{Endpoint, Routing, TlsOptions};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
@@ -17,8 +18,9 @@ use agencysh_logging::secrets::mask_endpoint;
 use agencysh_natives::ParentTarget;
 use agencysh_natives::with_causes;
 use agencysh_runtime::lock;
+use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::parser::ValueSource;
-use clap::{ArgMatches, Args};
+use clap::{ArgMatches, Args, ValueHint};
 
 use super::argv::RewrittenArgs;
 use super::cluster_size::{ClusterSize, DEFAULT_AGENTS, DEFAULT_SIZE, parse_servers, servers_json};
@@ -79,7 +81,8 @@ pub(crate) struct ConnectionArgs {
     /// File with the JWT secret of the servers, or a directory whose first file is used
     #[arg(long, value_name = "FILE", env = "AGENCYSH_JWT_SECRET_FILE")]
     #[arg(alias = "server.jwt-secret-keyfile")]
-    pub(crate) jwt_secret_file: Option<PathBuf>,
+    #[arg(value_parser = credential_file(), value_hint = ValueHint::AnyPath)]
+    pub(crate) jwt_secret_file: Option<CredentialFile>,
     /// Signed JWT
     #[arg(long, value_name = "TOKEN", env = "AGENCYSH_JWT_TOKEN", hide_env_values = true)]
     #[arg(alias = "server.jwt-token")]
@@ -89,7 +92,8 @@ pub(crate) struct ConnectionArgs {
     username: Option<String>,
     /// File with the user's password
     #[arg(long, value_name = "FILE", env = "AGENCYSH_PASSWORD_FILE")]
-    password_file: Option<PathBuf>,
+    #[arg(value_parser = credential_file(), value_hint = ValueHint::AnyPath)]
+    password_file: Option<CredentialFile>,
     /// The user's password; visible in the process list
     #[arg(long = "server.password", value_name = "PASSWORD", hide = true)]
     #[arg(allow_hyphen_values = true)]
@@ -99,13 +103,16 @@ pub(crate) struct ConnectionArgs {
     typed_password: OnceLock<Option<String>>,
     /// CA or self-signed certificates to trust instead of the machine's CAs, as PEM
     #[arg(long, value_name = "FILE", env = "AGENCYSH_CA_FILE", alias = "ssl.cafile")]
-    ca_file: Option<PathBuf>,
+    #[arg(value_parser = credential_file(), value_hint = ValueHint::AnyPath)]
+    ca_file: Option<CredentialFile>,
     /// Client certificate for servers that require one, as PEM; the file may contain the key, too
     #[arg(long, value_name = "FILE", env = "AGENCYSH_CLIENT_CERT")]
-    client_cert: Option<PathBuf>,
+    #[arg(value_parser = credential_file(), value_hint = ValueHint::AnyPath)]
+    client_cert: Option<CredentialFile>,
     /// Private key of --client-cert, as PEM
     #[arg(long, value_name = "FILE", env = "AGENCYSH_CLIENT_KEY")]
-    client_key: Option<PathBuf>,
+    #[arg(value_parser = credential_file(), value_hint = ValueHint::AnyPath)]
+    client_key: Option<CredentialFile>,
     /// Accept any certificate
     #[arg(long, env = "AGENCYSH_INSECURE")]
     insecure: bool,
@@ -519,11 +526,11 @@ impl ConnectionArgs {
 
     /// Registers the credentials as secrets. The run may have no target that would do so.
     pub(crate) fn register_secrets(&self) {
-        // A pipe can be read only once.
+        // Reading a pipe may block, so that waits until a target needs it.
         let files = [&self.jwt_secret_file, &self.password_file].into_iter().flatten();
         let texts = files
             .filter(|file| file.is_file())
-            .filter_map(|file| std::fs::read_to_string(file).ok());
+            .filter_map(|file| String::from_utf8(file.read().ok()?).ok());
         for secret in texts.chain(self.jwt_token.clone()).chain(self.password.clone()) {
             agencysh_logging::secrets::register(secret.trim());
         }
@@ -593,7 +600,9 @@ impl ConnectionArgs {
     fn obtain_password(&self, username: Option<&str>) -> CommandResult<Option<String>> {
         match (username, &self.password_file) {
             (Some(_), Some(file)) => {
-                let text = std::fs::read_to_string(file)
+                let text = file
+                    .read()
+                    .and_then(|bytes| std::io::read_to_string(&*bytes))
                     .map_err(|error| UsageError::option("--password-file", format!("'{}': {error}", file.display())))?;
                 Ok(Some(text.trim_end_matches(['\r', '\n']).to_owned()))
             }
@@ -633,6 +642,10 @@ pub(crate) struct TargetSummary {
     pub(crate) database: Option<String>,
     /// Set if the servers are already running, so that connecting starts nothing.
     pub(crate) exists: bool,
+}
+
+fn credential_file() -> impl TypedValueParser<Value = CredentialFile> {
+    PathBufValueParser::new().map(CredentialFile::from)
 }
 
 /// The target that `process::start_script` has passed to this process.

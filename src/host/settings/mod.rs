@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, HttpError, Routing, TlsOptions};
-use agencysh_client::{ClientAuth, ClientOptions, JwtSecret, ServerAccess};
+use agencysh_client::{ClientAuth, ClientOptions, CredentialFile, JwtSecret, ServerAccess};
 use agencysh_cluster::{LaunchOptions, Topology, TopologyEndpoint};
 use agencysh_control::Backoff;
 use agencysh_natives::log::LogLevels;
@@ -60,7 +60,8 @@ pub(crate) struct HostSettings {
     /// possible.
     pub(crate) jwt_secret: Option<String>,
     /// See `jwt_secret`.
-    pub(crate) jwt_secret_file: Option<PathBuf>,
+    #[serde(deserialize_with = "credential_file")]
+    pub(crate) jwt_secret_file: Option<CredentialFile>,
     /// See `jwt_secret`.
     pub(crate) jwt_token: Option<String>,
     /// See `jwt_secret`.
@@ -68,11 +69,14 @@ pub(crate) struct HostSettings {
     /// See `jwt_secret`.
     pub(crate) password: Option<String>,
     /// CA certificates to verify the servers.
-    pub(crate) ca_file: Option<PathBuf>,
+    #[serde(deserialize_with = "credential_file")]
+    pub(crate) ca_file: Option<CredentialFile>,
     /// Certificate for servers that ask for one, as PEM.
-    pub(crate) client_cert: Option<PathBuf>,
+    #[serde(deserialize_with = "credential_file")]
+    pub(crate) client_cert: Option<CredentialFile>,
     /// Private key of `client_cert`, unless that file contains it.
-    pub(crate) client_key: Option<PathBuf>,
+    #[serde(deserialize_with = "credential_file")]
+    pub(crate) client_key: Option<CredentialFile>,
     /// True if certificates are not verified.
     pub(crate) insecure: bool,
     /// URL of a proxy through which all servers are reached, except for those that the host has started.
@@ -290,7 +294,7 @@ impl HostSettings {
         secret_file: Option<PathBuf>,
         ca_file: Option<PathBuf>,
     ) -> Result<ClientOptions, SettingsError> {
-        let ca_file = self.ca_file.clone().or(ca_file);
+        let ca_file = self.ca_file.clone().or(ca_file.map(Into::into));
         let tls = TlsOptions {
             insecure: self.insecure,
             ca_file,
@@ -347,11 +351,15 @@ impl HostSettings {
             return Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes())?));
         }
 
-        match self.jwt_secret_file.clone().or(secret_file) {
-            Some(file) => Ok(ClientAuth::secret(JwtSecret::from_path(&file)?)),
+        match self.jwt_secret_file.clone().or(secret_file.map(Into::into)) {
+            Some(file) => Ok(ClientAuth::secret(JwtSecret::from_path(file)?)),
             None => Ok(ClientAuth::None),
         }
     }
+}
+
+fn credential_file<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<CredentialFile>, D::Error> {
+    Ok(Option::<PathBuf>::deserialize(deserializer)?.map(Into::into))
 }
 
 /// The error for a setting that has no effect without another one.

@@ -26,7 +26,7 @@ impl ServerAccess {
     /// Signs tokens with `secret`, and trusts the authority in `ca_file`.
     pub fn new(secret: Option<JwtSecret>, ca_file: Option<PathBuf>) -> Self {
         let mut access = Self::from(secret.map_or(ClientAuth::None, ClientAuth::secret));
-        access.tls.ca_file = ca_file;
+        access.tls.ca_file = ca_file.map(Into::into);
         access
     }
 

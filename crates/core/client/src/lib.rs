@@ -13,6 +13,7 @@ mod agent_config;
 pub mod auth;
 pub mod client;
 pub mod connection;
+mod credential_file;
 pub mod http;
 mod log;
 pub mod simulation;
@@ -24,6 +25,7 @@ pub use agent_config::{Agent, MAX_AGENTS, has_complete_pool, parse_agents};
 use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;
+pub use credential_file::CredentialFile;
 pub use temporary::is_temporary;
 
 #[cfg(test)]

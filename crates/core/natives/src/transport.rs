@@ -1,9 +1,7 @@
 //! TLS options and transport errors of scripts, with the messages of arangosh that ported scripts expect.
 
-use std::path::PathBuf;
-
 use agencysh_client::http::{HttpError, HttpPhase, TlsOptions};
-use agencysh_client::{ClientAuth, ClientError, JwtSecret, JwtSecretError};
+use agencysh_client::{ClientAuth, ClientError, CredentialFile, JwtSecret, JwtSecretError};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 
@@ -60,7 +58,12 @@ pub(crate) fn read_tls_options(run: &Run, options: &CallOptions, defaults: TlsOp
 }
 
 /// Resolves the path in an option. Only regular files: reading a pipe could block forever.
-fn pem_file(run: &Run, options: &CallOptions, name: &'static str, error_kind: &'static str) -> Result<Option<PathBuf>> {
+fn pem_file(
+    run: &Run,
+    options: &CallOptions,
+    name: &'static str,
+    error_kind: &'static str,
+) -> Result<Option<CredentialFile>> {
     let Some(file) = options.string(name)? else {
         return Ok(None);
     };

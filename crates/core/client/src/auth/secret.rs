@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::key::{self, JwtKey, KeyError};
+use crate::CredentialFile;
 
 /// Maximum length of a shared secret, as in ArangoDB.
 const MAX_SECRET_BYTES: usize = 64;
@@ -94,7 +95,11 @@ impl JwtSecret {
     /// # Errors
     /// [`JwtSecretError`].
     pub fn from_file(path: &Path) -> Result<Self, JwtSecretError> {
-        let bytes = std::fs::read(path).map_err(|source| JwtSecretError::Unreadable {
+        Self::parse_file(path, std::fs::read(path))
+    }
+
+    fn parse_file(path: &Path, content: std::io::Result<Vec<u8>>) -> Result<Self, JwtSecretError> {
+        let bytes = content.map_err(|source| JwtSecretError::Unreadable {
             path: path.to_owned(),
             source,
         })?;
@@ -130,8 +135,12 @@ impl JwtSecret {
     ///
     /// # Errors
     /// [`JwtSecretError`].
-    pub fn from_path(path: &Path) -> Result<Self, JwtSecretError> {
-        Self::from_file(&Self::key_file(path)?)
+    pub fn from_path(path: impl Into<CredentialFile>) -> Result<Self, JwtSecretError> {
+        let path = path.into();
+        if path.is_dir() {
+            return Self::from_file(&Self::key_file(&path)?);
+        }
+        Self::parse_file(&path, path.read())
     }
 
     /// Reads the key files of a directory, sorted by name: the first secret signs, all are accepted. Skips hidden

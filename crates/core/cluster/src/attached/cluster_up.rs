@@ -44,7 +44,7 @@ impl Attachment {
             launch: topology.launch,
             jwt_secret_file: topology.jwt_secret_file,
             tls: TlsOptions {
-                ca_file: topology.ca_file,
+                ca_file: topology.ca_file.map(Into::into),
                 ..TlsOptions::default()
             },
         })

@@ -170,9 +170,9 @@ impl Attachment {
             jwt_secret_file: description.jwt_secret_file,
             tls: TlsOptions {
                 insecure: description.insecure,
-                ca_file: description.ca_file,
-                client_cert: description.client_cert,
-                client_key: description.client_key,
+                ca_file: description.ca_file.map(Into::into),
+                client_cert: description.client_cert.map(Into::into),
+                client_key: description.client_key.map(Into::into),
                 verify_depth: None,
             },
             auth,

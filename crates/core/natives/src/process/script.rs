@@ -64,27 +64,14 @@ impl ParentTarget {
             agency.access.record_given(&[endpoint]);
         }
 
-        let mut target = Self {
+        // The child may have another working directory.
+        let topology = run.extension::<TargetSettings>().topology();
+        Ok(Self {
             agency,
             route: run.extension::<TargetSettings>().route.clone(),
-            topology: run.extension::<TargetSettings>().topology(),
+            topology: topology.map(|path| std::path::absolute(&path).unwrap_or(path)),
             connection,
-        };
-        target.make_paths_absolute();
-        Ok(target)
-    }
-
-    /// The child may have another working directory.
-    fn make_paths_absolute(&mut self) {
-        let mut paths = vec![&mut self.topology];
-        for tls in [&mut self.agency.access.tls, &mut self.connection.access.tls] {
-            paths.extend([&mut tls.ca_file, &mut tls.client_cert, &mut tls.client_key]);
-        }
-        for path in paths.into_iter().flatten() {
-            if let Ok(absolute) = std::path::absolute(&*path) {
-                *path = absolute;
-            }
-        }
+        })
     }
 }
 

@@ -37,7 +37,7 @@ impl ServerCertificate {
     /// [`KeyFileError`].
     pub fn from_file(path: &Path) -> Result<Self, KeyFileError> {
         Ok(Self {
-            config: Arc::new(config(read_certified_key(path, path)?)),
+            config: Arc::new(config(read_certified_key(&path.into(), &path.into())?)),
         })
     }
 }

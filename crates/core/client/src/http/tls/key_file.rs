@@ -8,6 +8,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::{CertifiedKey, SigningKey};
 
 use super::certificate::Certificate;
+use crate::CredentialFile;
 use crate::http::PemError;
 
 /// A key file that cannot be used.
@@ -39,12 +40,18 @@ enum KeyFileProblem {
 ///
 /// # Errors
 /// [`KeyFileError`].
-pub fn read_certified_key(chain_file: &Path, key_file: &Path) -> Result<CertifiedKey, KeyFileError> {
+pub fn read_certified_key(
+    chain_file: &CredentialFile,
+    key_file: &CredentialFile,
+) -> Result<CertifiedKey, KeyFileError> {
     let failed = |path: &Path, source| KeyFileError {
         path: path.to_owned(),
         source,
     };
-    let read = |path| std::fs::read(path).map_err(|error| failed(path, KeyFileProblem::Unreadable(error)));
+    let read = |file: &CredentialFile| {
+        file.read()
+            .map_err(|error| failed(file, KeyFileProblem::Unreadable(error)))
+    };
 
     let pem = read(chain_file)?;
     let chain = parse_chain(&pem).map_err(|problem| failed(chain_file, problem))?;
@@ -108,7 +115,7 @@ mod tests {
     fn read(text: &str) -> Result<CertifiedKey, KeyFileProblem> {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), text).unwrap();
-        read_certified_key(file.path(), file.path()).map_err(|error| {
+        read_certified_key(&file.path().into(), &file.path().into()).map_err(|error| {
             let name = file.path().display().to_string();
             assert!(error.to_string().contains(&name), "{error}");
             error.source
@@ -180,7 +187,7 @@ mod tests {
         assert!(matches!(damaged, Err(KeyFileProblem::InvalidKey(_))), "{damaged:?}");
 
         let path = Path::new("/no/such.pem");
-        let missing = read_certified_key(path, path).unwrap_err();
+        let missing = read_certified_key(&path.into(), &path.into()).unwrap_err();
         assert!(missing.to_string().contains("/no/such.pem"), "{missing}");
     }
 }

@@ -11,13 +11,13 @@ mod tests;
 mod transport;
 mod verifier;
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use rustls::sign::SingleCertAndKey;
 use rustls::{AlertDescription, CertificateError, ClientConfig};
 
 use super::{HttpError, Result};
+use crate::CredentialFile;
 pub use key_file::{KeyFileError, read_certified_key};
 pub(super) use transport::handshake;
 use verifier::ServerVerifier;
@@ -35,16 +35,16 @@ pub fn crypto_provider() -> rustls::crypto::CryptoProvider {
 }
 
 /// Options of connections to `https` servers; by default the machine's certificate authorities are trusted.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct TlsOptions {
     /// Accept any certificate.
     pub insecure: bool,
     /// PEM file with the certificates to trust instead of the machine's authorities: other CAs, or the servers' own.
-    pub ca_file: Option<PathBuf>,
+    pub ca_file: Option<CredentialFile>,
     /// PEM file with the client certificate and its chain, for servers that ask for one.
-    pub client_cert: Option<PathBuf>,
+    pub client_cert: Option<CredentialFile>,
     /// PEM file with the private key of `client_cert`, unless that file contains it.
-    pub client_key: Option<PathBuf>,
+    pub client_key: Option<CredentialFile>,
     /// Maximum number of intermediate authorities in a server's chain. More than 6 are never accepted.
     pub verify_depth: Option<usize>,
 }

@@ -37,12 +37,12 @@ impl Identity {
     }
 
     fn read(&self) -> CertifiedKey {
-        read_certified_key(self.certificate.path(), self.key.path()).unwrap()
+        read_certified_key(&self.certificate.path().into(), &self.key.path().into()).unwrap()
     }
 
     fn trusted(&self) -> TlsOptions {
         TlsOptions {
-            ca_file: Some(self.certificate.path().to_owned()),
+            ca_file: Some(self.certificate.path().into()),
             ..TlsOptions::default()
         }
     }
@@ -128,7 +128,7 @@ fn a_client_certificate_is_presented_to_a_server_that_requires_one() {
     let mut tls = server.trusted();
     assert_outcome(&server.read(), Some(&client), &tls, "client certificate");
 
-    tls.client_cert = Some(client.certificate.path().to_owned());
-    tls.client_key = Some(client.key.path().to_owned());
+    tls.client_cert = Some(client.certificate.path().into());
+    tls.client_key = Some(client.key.path().into());
     assert_outcome(&server.read(), Some(&client), &tls, "No Content");
 }

@@ -6,7 +6,6 @@
 //! validity period, so we check the issuers again ourselves.
 
 use std::cell::Cell;
-use std::path::Path;
 use std::sync::OnceLock;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -19,6 +18,7 @@ use webpki::{EndEntityCert, KeyUsage, RawPublicKeyEntity, VerifiedPath, anchor_f
 use super::TlsOptions;
 use super::certificate::Certificate;
 use super::problem::{CertificateProblem, Rejection};
+use crate::CredentialFile;
 use crate::http::{HttpError, PemError};
 
 /// Trusts a certificate that is signed by a trusted authority or is *pinned*, that is, among the trusted ones itself.
@@ -41,7 +41,7 @@ impl ServerVerifier {
         Ok(Self {
             accepts_any: options.insecure,
             max_intermediates: options.verify_depth.unwrap_or(usize::MAX),
-            ca_file: options.ca_file.as_deref().map(read_ca_file).transpose()?,
+            ca_file: options.ca_file.as_ref().map(read_ca_file).transpose()?,
             machine_authorities: OnceLock::new(),
             algorithms,
         })
@@ -299,12 +299,12 @@ fn machine_authorities() -> Result<Vec<CertificateDer<'static>>, String> {
 }
 
 /// Reads the certificates of a PEM file, which has to have at least one.
-fn read_ca_file(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
+fn read_ca_file(file: &CredentialFile) -> Result<Vec<CertificateDer<'static>>, HttpError> {
     let failed = |reason: String| HttpError::CaFile {
-        path: path.to_owned(),
+        path: file.to_path_buf(),
         reason,
     };
-    let pem = std::fs::read(path).map_err(|error| failed(error.to_string()))?;
+    let pem = file.read().map_err(|error| failed(error.to_string()))?;
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
     let certificates = certificates.map_err(|error| failed(PemError(error).to_string()))?;
     if certificates.is_empty() {
