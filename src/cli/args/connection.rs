@@ -126,7 +126,7 @@ pub(crate) struct ConnectionArgs {
     connect_to: Vec<String>,
     /// Take the target from the script that has started this process
     #[arg(long, hide = true)]
-    inherit_target: bool,
+    inherit_target: Option<PathBuf>,
     /// Database of the `arango` functions
     #[arg(long, value_name = "NAME", env = "AGENCYSH_DATABASE", alias = "server.database")]
     #[arg(value_parser = clap::builder::NonEmptyStringValueParser::new())]
@@ -164,7 +164,7 @@ impl ConnectionArgs {
             settings.push(TargetSetting { name, origin, servers });
         };
 
-        if self.inherit_target {
+        if self.inherit_target.is_some() {
             add("--inherit-target", SettingOrigin::Parent, Servers::Shared);
         }
         if !self.endpoint.is_empty() {
@@ -250,8 +250,8 @@ impl ConnectionArgs {
 
     /// The route of the run.
     pub(crate) fn route(&self) -> CommandResult<Routing> {
-        if self.inherit_target {
-            return Ok(parent_target()?.route);
+        if self.inherit_target.is_some() {
+            return Ok(parent_target(self.inherit_target.as_deref())?.route);
         }
         let settings = HostSettings {
             proxy: self.proxy.clone(),
@@ -447,7 +447,7 @@ impl ConnectionArgs {
             Servers::Started(BackendKind::Simulated) => self.simulated_target(size),
             Servers::Started(_) => self.processes_target(size),
             Servers::Shared => {
-                let parent = parent_target()?;
+                let parent = parent_target(self.inherit_target.as_deref())?;
                 Ok(Target::Running {
                     agency: Box::new(parent.agency),
                     frontend: Frontend::Inherited(Box::new(parent.connection)),
@@ -649,10 +649,19 @@ fn credential_file() -> impl TypedValueParser<Value = CredentialFile> {
 }
 
 /// The target that `process::start_script` has passed to this process.
-fn parent_target() -> CommandResult<ParentTarget> {
-    let text = std::env::var(ParentTarget::VARIABLE).unwrap_or_default();
-    serde_json::from_str(&text)
-        .map_err(|_| UsageError::Needs("--inherit-target", "a parent with the same version of agencysh"))
+///
+/// The first call deletes its file, which has credentials.
+fn parent_target(file: Option<&std::path::Path>) -> CommandResult<ParentTarget> {
+    static TARGET: OnceLock<Option<ParentTarget>> = OnceLock::new();
+    let take = || {
+        let target = serde_json::from_slice(&std::fs::read(file?).ok()?).ok()?;
+        std::fs::remove_file(file?).ok()?;
+        Some(target)
+    };
+    TARGET.get_or_init(take).clone().ok_or(UsageError::Needs(
+        "--inherit-target",
+        "a parent with the same version of agencysh",
+    ))
 }
 
 /// The variable that has named the chosen servers, as `NAME=VALUE`.

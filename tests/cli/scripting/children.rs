@@ -1,6 +1,7 @@
 //! The programs and the scripts that a script starts.
 
-use crate::support::{Folder, agencysh_in, assert_prints};
+use crate::running_cluster::RunningCluster;
+use crate::support::{Folder, agencysh_in, assert_prints, output_of};
 
 #[test]
 fn both_outputs_can_go_to_one_file() {
@@ -34,4 +35,34 @@ fn the_runner_ends_a_leftover_child_with_its_descendants() {
         std::fs::read(format!("/proc/{}/cmdline", pid.trim())).unwrap_or_default(),
         b""
     );
+}
+
+#[test]
+fn a_started_script_gets_credentials_from_pipes_and_passes_them_to_nobody() {
+    let folder = Folder::new();
+    let secret = folder.file("secret", "a-secret-of-this-test");
+    let cluster = RunningCluster::start(&["--agents=1", "--tls", "--jwt-secret-file", &secret]);
+    let topology = agencysh_cluster::Topology::read(&cluster.topology).unwrap();
+    folder.file(
+        "child.rhai",
+        "agency::current().set(`x`, 1); process::run(`env`, [], #{ stdout: #{ file: `log` } });",
+    );
+    let script = "process::wait_for_script(process::start_script(`child.rhai`).pid); agency::current().get(`x`)";
+
+    let temporary = Folder::new();
+    let mut command = assert_cmd::Command::new("bash");
+    command
+        .current_dir(folder.path())
+        .env("TMPDIR", temporary.path())
+        .args([
+            "-c",
+            r#""$0" --endpoint "$1" --jwt-secret-file <(cat secret) --ca-file <(cat "$3") eval "$2""#,
+        ])
+        .args([env!("CARGO_BIN_EXE_agencysh"), &topology.agents[0].url, script])
+        .arg(topology.ca_file.unwrap());
+    assert_prints(&output_of(&mut command), "1\n");
+
+    let variables = std::fs::read_to_string(folder.path_of("log")).unwrap();
+    assert!(!variables.contains("a-secret-of-this-test") && !variables.contains("Bearer"));
+    assert_eq!(std::fs::read_dir(temporary.path()).unwrap().count(), 0);
 }

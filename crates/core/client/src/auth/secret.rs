@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use zeroize::Zeroizing;
+
 use super::key::{self, JwtKey, KeyError};
 use crate::CredentialFile;
 
@@ -14,6 +16,8 @@ const MAX_SECRET_BYTES: usize = 64;
 #[debug("JwtSecret(…)")]
 pub struct JwtSecret {
     pub(super) key: Arc<JwtKey>,
+    /// The bytes from which a child process creates the same key.
+    pub(crate) source: Arc<Zeroizing<Vec<u8>>>,
 }
 
 /// An unusable secret.
@@ -74,6 +78,7 @@ impl JwtSecret {
         if key::is_pem(bytes) {
             return Ok(Self {
                 key: JwtKey::from_pem(bytes)?.into(),
+                source: Arc::new(bytes.to_vec().into()),
             });
         }
 
@@ -87,6 +92,7 @@ impl JwtSecret {
 
         Ok(Self {
             key: JwtKey::shared(trimmed).into(),
+            source: Arc::new(bytes.to_vec().into()),
         })
     }
 
@@ -172,8 +178,10 @@ impl JwtSecret {
 
     /// A random secret.
     pub fn random() -> Self {
+        let bytes = hex::encode(rand::random::<[u8; 32]>()).into_bytes();
         Self {
-            key: JwtKey::shared(&rand::random::<[u8; 32]>()).into(),
+            key: JwtKey::shared(&bytes).into(),
+            source: Arc::new(bytes.into()),
         }
     }
 

@@ -214,9 +214,8 @@ impl TokenSource {
         &self.secret
     }
 
-    /// A token without an end, for a process that cannot sign a new one.
-    pub(crate) fn lasting_token(&self) -> Result<String, TokenError> {
-        sign(&self.secret, &self.server_id, None)
+    pub(crate) fn server_id(&self) -> &str {
+        &self.server_id
     }
 
     /// A token that is valid for at least ten minutes.
@@ -336,12 +335,14 @@ mod tests {
     }
 
     #[test]
-    fn the_token_for_a_child_process_does_not_expire() {
+    fn a_child_process_signs_its_own_tokens() {
         let passed = serde_json::to_string(&crate::ClientAuth::secret(secret("k"))).unwrap();
-        let crate::ClientAuth::Token(token) = serde_json::from_str(&passed).unwrap() else {
-            panic!("{passed} is not a token");
+        let crate::ClientAuth::Signed(source) = serde_json::from_str(&passed).unwrap() else {
+            panic!("{passed} is not a secret");
         };
-        assert_eq!(remaining_lifetime(&token), None);
+        let token = source.token().unwrap();
+        verify(&token, &[secret("k")]).unwrap();
+        assert!(remaining_lifetime(&token).is_some());
     }
 
     #[test]

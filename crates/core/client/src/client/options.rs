@@ -98,23 +98,36 @@ impl ClientAuth {
     }
 }
 
-/// A secret is serialized as a token that it has signed, and that does not expire.
+/// The form in which a child process gets the credentials.
+#[derive(Serialize, Deserialize)]
+enum SerializedAuth {
+    Secret { bytes: Vec<u8>, server_id: String },
+    Header(Option<Auth>),
+}
+
 impl Serialize for ClientAuth {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if let Self::Signed(source) = self {
-            let token = source.lasting_token().map_err(serde::ser::Error::custom)?;
-            return Some(Auth::Bearer(token)).serialize(serializer);
-        }
-        self.header().map_err(serde::ser::Error::custom)?.serialize(serializer)
+        let auth = match self {
+            Self::Signed(source) => SerializedAuth::Secret {
+                bytes: source.secret().source.to_vec(),
+                server_id: source.server_id().to_owned(),
+            },
+            _ => SerializedAuth::Header(self.header().map_err(serde::ser::Error::custom)?),
+        };
+        auth.serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for ClientAuth {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(match Option::deserialize(deserializer)? {
-            None => Self::None,
-            Some(Auth::Bearer(token)) => Self::token(token),
-            Some(Auth::Basic { username, password }) => Self::basic(username, password),
+        Ok(match SerializedAuth::deserialize(deserializer)? {
+            SerializedAuth::Secret { bytes, server_id } => {
+                let secret = JwtSecret::new(&bytes).map_err(serde::de::Error::custom)?;
+                Self::secret(secret).with_server_id(&server_id)
+            }
+            SerializedAuth::Header(None) => Self::None,
+            SerializedAuth::Header(Some(Auth::Bearer(token))) => Self::token(token),
+            SerializedAuth::Header(Some(Auth::Basic { username, password })) => Self::basic(username, password),
         })
     }
 }

@@ -23,7 +23,7 @@ use crate::target::TargetSettings;
 use crate::test::TestRegistry;
 
 /// The target that a child inherits. It includes the known servers, so that both use the same agency.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct ParentTarget {
     /// The target of the run.
     pub agency: ClientOptions,
@@ -36,9 +36,6 @@ pub struct ParentTarget {
 }
 
 impl ParentTarget {
-    /// The variable that has this value as JSON. Unlike an argument, it keeps secrets out of the list of processes.
-    pub const VARIABLE: &str = "AGENCYSH_PARENT_TARGET";
-
     /// Describes the target of a run for a child. Without an agency, as for a single server, the server of `connection`
     /// takes its place.
     fn of(run: &Run, connection: ConnectionOptions) -> Result<Self> {
@@ -75,6 +72,36 @@ impl ParentTarget {
     }
 }
 
+/// A private file with the [`ParentTarget`]. Credentials in an argument would show in the list of processes, and those
+/// in a variable would reach every program that the child starts.
+///
+/// The child deletes the file when it has read it. Otherwise it is deleted when this is dropped.
+pub(super) struct TargetFile {
+    path: PathBuf,
+    _folder: tempfile::TempDir,
+}
+
+impl TargetFile {
+    #[expect(clippy::disallowed_methods, reason = "no script chooses this path")]
+    fn write(target: &ParentTarget) -> std::io::Result<Self> {
+        let folder = agencysh_os::temporary_folder::create("")?;
+        let path = folder.path().join("target.json");
+        agencysh_os::atomic_file::write(&path, &serde_json::to_vec(target)?, 0o600)?;
+        Ok(Self { path, _folder: folder })
+    }
+
+    /// Waits until the child has taken the file, or has ended. This run may end right afterwards, before its child.
+    pub(super) fn hand_over(self, run: &Run, pid: INT) -> Result<()> {
+        let children = run.extension::<Children>();
+        while self.path.exists() && children.with_child(pid, |child| child.state.has_ended()) == Some(false) {
+            run.control
+                .sleep(agencysh_os::POLL_INTERVAL)
+                .inspect_err(|_| children.terminate(pid))?;
+        }
+        Ok(())
+    }
+}
+
 /// The settings of `process::start_script`, which the host adds to the context.
 #[derive(Debug, Default)]
 pub struct ChildShell {
@@ -93,8 +120,8 @@ pub(super) fn program(run: &Run) -> Result<String> {
     Ok(program.to_string_lossy().into_owned())
 }
 
-/// Adds the arguments and variables with which agencysh runs `file` on the current connection.
-pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Result<()> {
+/// Adds the arguments with which agencysh runs `file` on the current connection.
+pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Result<TargetFile> {
     let path = request.directory.clone().unwrap_or_default().join(file);
     if !path.is_file() {
         let message = format!(
@@ -121,14 +148,11 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
         ));
     }
 
-    let inherited = serde_json::to_string(&ParentTarget::of(run, connection.to_options())?)
+    let inherited = TargetFile::write(&ParentTarget::of(run, connection.to_options())?)
         .map_err(|error| NativeError::bad_parameter(format!("the target cannot be passed on: {error}")))?;
-    request
-        .environment
-        .insert(ParentTarget::VARIABLE.into(), inherited.into());
 
     let arguments = &mut request.arguments;
-    arguments.push("--inherit-target".to_owned());
+    arguments.push(format!("--inherit-target={}", inherited.path.display()));
     // Scripts can read these two with `env::options()`.
     arguments.push(format!("--endpoint={}", connection.configured_address()));
     arguments.push(format!("--database={}", connection.database()));
@@ -136,7 +160,7 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
         arguments.push(format!("--module-path={}", folder.display()));
     }
     arguments.extend(["run", "--", file].map(str::to_owned));
-    Ok(())
+    Ok(inherited)
 }
 
 /// The owner of a second client. The client is stopped when its owner ends.

@@ -358,7 +358,7 @@ pub(crate) mod natives {
         Ok(status_map(pid, "RUNNING", None))
     }
 
-    /// Runs a script in another agencysh, as a second client of the current server, and returns at once.
+    /// Runs a script in another agencysh, as a second client of the current server, without waiting for its end.
     ///
     /// `process::start_script(file: string, options?: map) -> map`
     ///
@@ -384,13 +384,14 @@ pub(crate) mod natives {
         run.require(Permission::Processes)?;
         run.control.check()?;
         let mut request = spawn_request(run, &script::program(run)?, Vec::new(), &options)?;
-        script::configure(run, &mut request, file)?;
+        let target = script::configure(run, &mut request, file)?;
         if let Some(args) = options.value("args")? {
             request.arguments.extend(argument_strings(args)?);
         }
 
         let pid = start_in_background(run, request, &options)?;
         script::register(run, pid, file);
+        target.hand_over(run, pid)?;
         Ok(status_map(pid, "RUNNING", None))
     }
 
