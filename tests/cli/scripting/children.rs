@@ -1,7 +1,7 @@
 //! The programs and the scripts that a script starts.
 
 use crate::running_cluster::RunningCluster;
-use crate::support::{Folder, agencysh_in, assert_prints, output_of};
+use crate::support::{Folder, agencysh_in, assert_exit, assert_prints, output_of};
 
 #[test]
 fn both_outputs_can_go_to_one_file() {
@@ -65,4 +65,22 @@ fn a_started_script_gets_credentials_from_pipes_and_passes_them_to_nobody() {
     let variables = std::fs::read_to_string(folder.path_of("log")).unwrap();
     assert!(!variables.contains("a-secret-of-this-test") && !variables.contains("Bearer"));
     assert_eq!(std::fs::read_dir(temporary.path()).unwrap().count(), 0);
+}
+
+#[test]
+fn a_read_only_run_changes_a_cluster_neither_through_a_script_nor_by_signals() {
+    let cluster = RunningCluster::start(&["--agents=1"]);
+    let topology = format!("--topology={}", cluster.topology.display());
+    let folder = Folder::new();
+    folder.file("child.rhai", "agency::current().remove(`Plan`);");
+
+    for script in [
+        "process::wait_for_script(process::start_script(`child.rhai`).pid)",
+        "cluster::current().leader().kill()",
+        "cluster::current().shutdown()",
+        "process::suspend(cluster::current().leader().status().pid)",
+    ] {
+        let result = agencysh_in(&folder, &[&topology, "--read-only", "eval", script]);
+        assert_exit(&result, 1, "permission.agency_writes");
+    }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::cluster::activity::{Activity, ClusterChange};
 use agencysh_client::AgencyClient;
 use agencysh_client::http::{HttpError, Request};
+use agencysh_cluster::BackendKind;
 use agencysh_runtime::Destination;
 use agencysh_runtime::argument::{self, as_float};
 use agencysh_runtime::check_keys;
@@ -67,9 +68,13 @@ pub(super) fn require_control(run: &Run, cluster: &Cluster) -> Result<()> {
     if cluster.backend().kind().is_in_process() {
         return Ok(());
     }
-    // A harness permits an action by providing it, except to runs that may only read.
+    // A run that may only read must not disturb the servers of others.
+    if cluster.backend().kind() == BackendKind::Attached {
+        run.require(Permission::AgencyWrites)?;
+    }
+    // A harness permits an action by providing it.
     if cluster.backend().has_harness() {
-        return run.require(Permission::AgencyWrites);
+        return Ok(());
     }
     run.require(Permission::Processes)
 }

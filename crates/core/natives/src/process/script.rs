@@ -153,6 +153,9 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
 
     let arguments = &mut request.arguments;
     arguments.push(format!("--inherit-target={}", inherited.path.display()));
+    if run.require(Permission::AgencyWrites).is_err() {
+        arguments.push("--read-only".to_owned());
+    }
     // Scripts can read these two with `env::options()`.
     arguments.push(format!("--endpoint={}", connection.configured_address()));
     arguments.push(format!("--database={}", connection.database()));

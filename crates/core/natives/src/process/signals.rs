@@ -116,6 +116,10 @@ impl SignalTarget {
     /// Sends a signal that the script has asked for, and records it for the timeline of a test.
     fn send_recorded(&self, run: &Run, pid: INT, signal: Option<Signal>) -> Result<bool> {
         let Some(signal) = signal else { return self.send(None) };
+        // A process that the script has not started may be a server.
+        if matches!(self, Self::Foreign(_)) {
+            run.require(Permission::AgencyWrites)?;
+        }
         let change = ClusterChange::Signal(pid.to_string(), signal.as_str());
         Activity::change(run, change, || self.send(Some(signal)))
     }

@@ -364,7 +364,7 @@ pub(crate) mod natives {
     ///
     /// `file` is Rhai or JavaScript. The child gets the target of this run with its credentials, trust settings and
     /// proxy, the current connection of the `arango` functions, and the module path. It can control the servers only if
-    /// they have a topology file. Like any other child, it is not bound by the restrictions of this run. The
+    /// they have a topology file. It is read-only if this run is, but is not bound by its other restrictions. The
     /// result is that of `process::start`. A program that embeds agencysh names the binary in `AGENCYSH_PROGRAM`.
     /// A script that a test has started ends with that test, and any other with the test file. If it has failed, so
     /// does the test or the file, unless that has killed it or has caught the error of `process::wait_for_script`.
