@@ -205,7 +205,7 @@ fn protocol() { arango::protocol() }
 /// Returns the handle by which `connectHandle` returns to this connection; empty if there is none.
 ///
 /// `arango::getConnectionHandle() -> string`
-fn getConnectionHandle() { requests::if_connected(|| arango::handle()) ?? "" }
+fn getConnectionHandle() { requests::if_connected(|| arango::handle().split("/")[0]) ?? "" }
 
 /// Makes an earlier connection the current one.
 ///
@@ -219,7 +219,7 @@ fn connectHandle(handle) { arango::use_handle(handle) }
 /// `arango::disconnectHandle(handle: string) -> boolean`
 ///
 /// The current connection stays usable, since scripts continue after releasing the handle of a restarted server.
-fn disconnectHandle(handle) { handle == requests::if_connected(|| arango::handle()) || arango::drop_handle(handle) }
+fn disconnectHandle(handle) { (handle != "" && handle == getConnectionHandle()) || arango::drop_handle(handle) }
 
 /// Returns or sets the timeout of requests.
 ///

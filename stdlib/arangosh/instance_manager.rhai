@@ -81,7 +81,7 @@ fn reconnect() { servers::frontends()[0].connect() }
 ///
 /// `instance_manager::rememberConnection() -> ()`
 fn rememberConnection() {
-    global::REMEMBERED.set(#{ handle: arango::handle(), database: arango::database() });
+    global::REMEMBERED.set(arango::handle());
     arango::set_database("_system");
 }
 
@@ -93,7 +93,7 @@ fn reconnectMe() {
     if remembered == () {
         return reconnect();
     }
-    arango::use_handle(remembered.handle) && arango::set_database(remembered.database)
+    arango::use_handle(remembered)
 }
 
 /// Suspends a server and waits until its health status is FAILED.

@@ -346,6 +346,13 @@ fn a_handle_restores_server_database_and_user() {
         first.url, second.url
     ));
 
+    engine.assert_true(
+        "let h = arango::handle();
+         arango::reconnect(arango::endpoint(), #{ database: `e`, username: `u` });
+         arango::use_handle(h.split(`/`)[0]) && arango::database() == `e`
+             && arango::use_handle(h) && arango::database() == `d`",
+    );
+
     let error = engine.error("arango::use_handle(`nothing`)");
     assert_eq!(
         (int(&error, "error_num"), error["kind"].to_string().as_str()),

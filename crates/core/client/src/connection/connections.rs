@@ -83,18 +83,23 @@ impl Connections {
         Ok(())
     }
 
-    /// Makes the connection with this handle current; returns whether there is one.
+    /// Makes the connection with this handle current; returns whether there is one. A suffix `/NAME` sets its database.
     pub fn use_handle(&self, handle: &str) -> bool {
+        let (handle, database) = handle.split_once('/').unwrap_or((handle, ""));
         let mut state = lock(&self.state);
-        let exists = state.by_handle.contains_key(handle);
-        if exists {
-            state.current = Some(handle.to_owned());
+        let Some(connection) = state.by_handle.get(handle) else {
+            return false;
+        };
+        if !database.is_empty() {
+            connection.set_database(database);
         }
-        exists
+        state.current = Some(handle.to_owned());
+        true
     }
 
     /// Removes the connection with this handle; returns whether there was one.
     pub fn drop_handle(&self, handle: &str) -> bool {
+        let (handle, _database) = handle.split_once('/').unwrap_or((handle, ""));
         lock(&self.state).by_handle.remove(handle).is_some()
     }
 

@@ -461,7 +461,8 @@ pub mod natives {
     ///
     /// `arango::handle() -> string`
     ///
-    /// It has 32 hexadecimal digits; equal server and credentials give equal handles within a run.
+    /// It consists of 32 hexadecimal digits for the server and the credentials, a slash, and the current database.
+    /// Within a run, handles are equal if these three are.
     /// Errors: `arango.no_connection` (2001).
     /// arangosh equivalent: `arango.getConnectionHandle()`.
     ///
@@ -476,13 +477,18 @@ pub mod natives {
     fn handle(run: &Run) -> Result<String> {
         let target = target(run);
         let connection = target.current(&run.control)?;
-        Ok(target.connections.handle_of(&connection))
+        Ok(format!(
+            "{}/{}",
+            target.connections.handle_of(&connection),
+            connection.database()
+        ))
     }
 
     /// Makes an earlier connection current again, with its database and credentials; no request is sent.
     ///
     /// `arango::use_handle(handle: string) -> boolean`
     ///
+    /// Given only the digits of a handle, it keeps the last database of that connection, as arangosh does.
     /// Errors: `arango.unknown_handle` (2001).
     /// arangosh equivalent: `arango.connectHandle(handle)`.
     ///
@@ -509,7 +515,7 @@ pub mod natives {
     ///
     /// `arango::drop_handle(handle: string) -> boolean`
     ///
-    /// If it was the current connection, there is no current one afterwards.
+    /// If it was the current connection, there is no current one afterwards. Its handles for all databases expire.
     /// arangosh equivalent: `arango.disconnectHandle(handle)`.
     ///
     /// ```rhai
