@@ -622,3 +622,17 @@ fn every_added_test_runs_and_a_file_without_tests_fails() {
         "{all}"
     );
 }
+
+#[test]
+fn a_failure_names_the_faults_that_an_earlier_test_has_left() {
+    let folder = Folder::new();
+    let script = "
+        fn cluster() { #{ agents: 1, dbservers: 1 } }
+        fn test_a() { servers::set_maintenance(true); cluster::current().find(`dbserver1`).kill(); }
+        fn test_b() { assert(false); }";
+    folder.file("a_test.rhai", script);
+    assert_contains(
+        &test(&folder, &["--no-dump"]).stdout,
+        "before this test began, dbserver1 was down, and maintenance mode was set",
+    );
+}

@@ -39,6 +39,27 @@ pub(crate) struct ActiveFaults {
     pub(crate) maintenance: BTreeMap<String, Value>,
 }
 
+impl ActiveFaults {
+    /// A note for the report of a test that has begun with these faults, which its timeline does not show.
+    pub(crate) fn note(&self) -> Option<String> {
+        let mut faults: Vec<_> = self.down.iter().map(|server| format!("{server} was down")).collect();
+        for (server, points) in &self.failure_points {
+            faults.extend(
+                points
+                    .iter()
+                    .map(|point| format!("{server} had the failure point {point}")),
+            );
+        }
+        for path in self.maintenance.keys() {
+            faults.push(format!("maintenance mode was set in {}", paths::short(path)));
+        }
+        if faults.is_empty() {
+            return None;
+        }
+        Some(format!("before this test began, {}", faults.join(", and ")))
+    }
+}
+
 /// Finds the entries of [`ActiveFaults::maintenance`] in a tree.
 pub(crate) fn maintenance_in(tree: &Value) -> BTreeMap<String, Value> {
     let mut keys = BTreeMap::new();

@@ -245,6 +245,9 @@ impl FileHost<'_> {
         let location = failure.and_then(|failure| failure.error.location.as_ref());
         let (timeline, notes) = begin.timeline(&self.test_host, location);
         result.timeline = timeline;
+        if let Some(before) = &self.cluster.state_before_test {
+            result.notes.extend(before.faults.note());
+        }
         result.notes.extend(notes);
     }
 
