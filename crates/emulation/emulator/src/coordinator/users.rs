@@ -419,6 +419,7 @@ impl Coordinator {
             | ["_admin", "support-info"] => Some(SYSTEM_DATABASE),
             // The entries of a shard's log are its documents, and the server's log concerns all databases.
             ["_api" | "_admin", "log", ..] => Some(SYSTEM_DATABASE),
+            ["_admin", "cluster", "shardDistribution" | "shardStatistics"] => Some(SYSTEM_DATABASE),
             // Monitoring reads the metrics of all servers through one coordinator.
             ["_admin", "metrics"] | ["_admin", "metrics", "v2"] if is_read => None,
             // The server that `serverId` names sees a superuser, so it cannot check anything itself.
@@ -782,6 +783,9 @@ mod tests {
             ("GET /_db/d/_admin/status?server%49d=PRMR-a", false),
             ("GET /_db/d/_admin/metrics/v2?serverId=PRMR-a", true),
             ("POST /_db/d/_admin/metrics?serverId=PRMR-a", false),
+            ("GET /_db/d/_admin/cluster/health", true),
+            ("GET /_db/d/_admin/cluster/shardDistribution", false),
+            ("GET /_db/d/_admin/cluster/shardStatistics", false),
             ("GET /_db/d/_api/log", false),
             ("POST /_db/d/_api/log/12/insert", false),
         ] {

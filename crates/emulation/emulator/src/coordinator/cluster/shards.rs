@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use agencysh_model::{ServerId, Tree, paths};
+use agencysh_store::ErrorCode;
 use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::collections::{PlannedCollection, all_collections, find_collection};
 use crate::coordinator::http_json::{self, JsonBody, bad_request};
-use crate::coordinator::lookup::{db_server_id, short_names};
+use crate::coordinator::lookup::{SYSTEM_DATABASE, db_server_id, short_names};
 use crate::web::{ApiRequest, ApiResult};
 
 fn leader_and_followers(tree: &Tree, servers: &[ServerId]) -> Json {
@@ -50,6 +51,9 @@ impl Coordinator {
     /// `GET shardStatistics`: numbers of shards and leaders, for one server, for `all` of them, or in total. With
     /// `details`, they are listed by database.
     pub(super) async fn shard_statistics(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        if *request.database != *SYSTEM_DATABASE {
+            return Err(ErrorCode::Forbidden.into());
+        }
         let tree = self.view().tree();
         let keys = |path| tree.children(path).map(|(key, _)| key);
         if request.parameter("DBserver").as_deref() == Some("all") {
@@ -150,6 +154,7 @@ mod tests {
             ),
             ("/_admin/cluster/shardStatistics?details=true", "/result/d/leaders", 2),
             ("/_admin/cluster/shardStatistics?DBserver=CRDN-1", "/code", 400),
+            ("/_db/d/_admin/cluster/shardStatistics", "/code", 403),
         ] {
             let (_, body) = coordinator.send(&format!("GET {path}"), None).await;
             assert_eq!(body.pointer(pointer), Some(&json!(expected)), "{path}");
