@@ -278,7 +278,15 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
         .participants()
         .find(|(id, flags)| !flags.allowed_in_quorum && target.get(*id).is_some_and(|wanted| wanted.allowed_in_quorum));
     if let Some((participant, flags)) = returning {
-        return Some(set_allowed_in_quorum(participant, flags, true));
+        // ArangoDB's tests count the actions, so one change of the Target's flags must not become two.
+        let flags = ParticipantFlags {
+            forced: flags.forced,
+            ..*target.get(participant)?
+        };
+        return Some(LogAction::UpdateParticipantFlags {
+            participant: participant.clone(),
+            flags,
+        });
     }
 
     if !log.is_committed() {

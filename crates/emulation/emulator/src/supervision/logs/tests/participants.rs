@@ -58,6 +58,9 @@ fn a_participant_that_is_wanted_again_returns_to_the_quorum_before_another_leave
     case.planned_flags("b").allowed_in_quorum = false;
     case.target.participants.remove("c");
     assert_eq!(case.action(), flags("b", ParticipantFlags::default()));
+
+    case.planned_flags("b").allowed_as_leader = false;
+    assert_eq!(case.action(), flags("b", ParticipantFlags::default()));
 }
 
 /// Spec: S33
