@@ -19,7 +19,7 @@ pub(crate) fn parse_text(run: &Run, text: &[u8]) -> Result<Dynamic> {
     // The parser also fails when the deadline passes.
     parsed.map_err(|error| match run.control.check_run() {
         Err(stop) => stop.into(),
-        Ok(()) => malformed(error.to_string()),
+        Ok(()) => malformed(text, error.to_string()),
     })
 }
 
@@ -28,10 +28,13 @@ pub(crate) fn parse_tree(run: &Run, text: &[u8]) -> Result<Dynamic> {
     match parse_lenient(text, &run.control.cancel_check()) {
         Ok(value) => Ok(to_tree(&value)),
         Err(LenientParseError::Cancelled) => Err(stop_error(run)),
-        Err(error) => Err(malformed(error.to_string())),
+        Err(error) => Err(malformed(text, error.to_string())),
     }
 }
 
-fn malformed(message: String) -> NativeError {
+fn malformed(text: &[u8], mut message: String) -> NativeError {
+    if text.starts_with(b"\x1f\x8b") {
+        message = "this is gzip, not JSON: use json::parse(fs::read_gzip(path))".to_owned();
+    }
     NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
 }

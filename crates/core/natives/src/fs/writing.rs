@@ -130,6 +130,7 @@ pub(crate) mod natives {
     /// let path = fs::temp_dir() + "/plan.json.gz";
     /// fs::write_gzip(path, json::stringify(#{ Version: 7 }));
     /// assert::equal(json::parse(fs::read_gzip(path)).Version, 7);
+    /// assert::contains(assert::throws(|| json::read(path)).message, "fs::read_gzip");
     /// ```
     fn write_gzip(run: &Run, path: &str, content: Dynamic) -> Result<()> {
         let path = &resolve_non_empty(run, path)?;
