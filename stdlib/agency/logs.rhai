@@ -60,6 +60,7 @@ fn create(config, options) {
             let servers = choose_servers(cluster, model, config.replicationFactor, options.servers, leader);
             for id in servers {
                 store::check_planned(model, id);
+                store::check_not_cleaned(model, id, id);
             }
 
             log = log ?? store::log_handle(cluster, database, store::new_id(cluster));

@@ -123,6 +123,7 @@ fn test_a_log_that_cannot_work_is_not_written() {
 
     agency::current().push("Target/CleanedServers", suspended.id);
     assert::throws(|| logs::create(#{ replicationFactor: 4 }), "cluster.not_enough_servers");
+    assert::throws(|| logs::create(#{}, #{ servers: [suspended] }), "change.refused");
     agency::current().pop("Target/CleanedServers");
 
     let misplaced = #{ database: "shop" };
