@@ -189,6 +189,8 @@ impl ScriptHost for RecordingHost {
         let every_file = |_name: &str, _text: &str| true;
         let warnings = self.host.warnings(&file.to_string_lossy(), text, every_file);
         let mut warnings = warnings.map_err(to_script_error)?;
+        // A warning fails the whole file. An unknown function fails only the test that reaches it.
+        warnings.retain(|warning| warning.kind != agencysh_lint::UNKNOWN_FUNCTION_KIND);
         // With `--debug`, a breakpoint is intended.
         if is_debugged {
             warnings.retain(|warning| warning.kind != agencysh_lint::BREAKPOINT_KIND);

@@ -12,6 +12,9 @@ use crate::names::KnownNames;
 use crate::semantic::{AnalyzedScript, Node, NodeKind};
 use crate::{Linter, rules};
 
+/// The kind of the warning about an unknown function that a run may reach.
+pub const UNKNOWN_FUNCTION_KIND: &str = "warning.unknown_function";
+
 impl Linter<'_> {
     /// Returns the first error of `check`, or the first untranslated construct, that the top level of a script reaches
     /// unconditionally, with no `return` or exit before it.
@@ -21,13 +24,7 @@ impl Linter<'_> {
         let script = AnalyzedScript::new(&source, &ast);
         let (reached, end) = reached_nodes(&script);
 
-        // Listing all functions of the host would take longer than many scripts run, and only a hint needs them.
-        let mut used_names = BTreeSet::new();
-        for node in &reached {
-            used_names.extend(called_name(*node));
-            used_names.extend(module_name(*node));
-        }
-        let narrow = self.knowing_only(used_names);
+        let narrow = self.knowing_names_in(&reached);
         let names = KnownNames::new(&narrow, &source);
         let is_rhai = !self.interpreter.sources.is_translated(name);
         let error_at = |node: Node<'_>, names: &KnownNames<'_>| match untranslated_error(node) {
@@ -44,6 +41,48 @@ impl Linter<'_> {
             None => self.late_import_error(&script, &names, end),
         };
         diagnostic.map(|diagnostic| diagnostic.error)
+    }
+
+    /// Warns about the unknown functions that [`Self::certain_error`] leaves out, because a run need not reach them. It
+    /// may do so only after hours.
+    pub(crate) fn uncertain_calls(&self, script: &AnalyzedScript<'_>) -> Vec<Diagnostic> {
+        let (reached, _end) = reached_nodes(script);
+        let certain: HashSet<usize> = reached.into_iter().map(Node::offset).collect();
+        let mut calls: Vec<_> = script.nodes().filter(|node| called_name(*node).is_some()).collect();
+        calls.retain(|call| !certain.contains(&call.offset()) && !call.is_expected_to_fail());
+        // A script that asks whether functions exist knows that some may not.
+        if calls.is_empty() || script.source.index.has_tokens(&["is_def_fn"]) {
+            return Vec::new();
+        }
+
+        let narrow = self.knowing_names_in(&calls);
+        let names = KnownNames::new(&narrow, script.source);
+        calls.retain(|call| rules::unknown_function::check(*call, &names).is_some());
+        if calls.is_empty() {
+            return Vec::new();
+        }
+
+        let all_names = KnownNames::new(self, script.source);
+        let mut warnings = Vec::new();
+        for mut warning in calls
+            .into_iter()
+            .filter_map(|call| rules::unknown_function::check(call, &all_names))
+        {
+            warning.error.kind = UNKNOWN_FUNCTION_KIND.to_owned();
+            warnings.push(warning);
+        }
+        warnings.dedup_by(|next, first| next.error.message == first.error.message);
+        warnings
+    }
+
+    /// Listing all functions of the host would take longer than many scripts run, and only a hint needs them.
+    fn knowing_names_in(&self, nodes: &[Node<'_>]) -> Self {
+        let mut used_names = BTreeSet::new();
+        for node in nodes {
+            used_names.extend(called_name(*node));
+            used_names.extend(module_name(*node));
+        }
+        self.knowing_only(used_names)
     }
 
     /// Returns the error of a top-level import between the first call and the offset `end`.

@@ -53,6 +53,11 @@ impl Linter<'_> {
             let names = KnownNames::new(self, &source);
             diagnostics.extend(script.nodes().filter_map(|call| hidden_error(call, &names)));
         }
+        for warning in self.uncertain_calls(&script) {
+            if diagnostics.iter().all(|known| known.range != warning.range) {
+                diagnostics.push(warning);
+            }
+        }
 
         sort_and_suppress(diagnostics, text)
             .into_iter()
@@ -238,6 +243,22 @@ mod tests {
             .into_iter()
             .map(|warning| warning.message)
             .collect()
+    }
+
+    #[test]
+    fn an_unknown_function_that_a_run_may_reach_is_a_warning() {
+        for (text, count) in [
+            ("for i in 0..3 { tpyo(i); }", 1),
+            ("if 1.is_odd() { 1.tpyo(); }", 1),
+            ("fn f() { tpyo() }", 1),
+            ("tpyo();", 0),
+            ("if is_def_fn(`hook`, 0) { hook(); }", 0),
+        ] {
+            for has_try_block in [false, true] {
+                let found = Linter::new(&interpreter()).warnings("a.rhai", text, has_try_block);
+                assert_eq!(found.len(), count, "{text}");
+            }
+        }
     }
 
     #[test]

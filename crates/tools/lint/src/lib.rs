@@ -29,6 +29,7 @@ use std::sync::OnceLock;
 use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::{AST, ParseError, Scope};
 
+pub use certain::UNKNOWN_FUNCTION_KIND;
 pub use diagnostic::{Diagnostic, Fix, FixEdit};
 pub use explain::advise;
 pub use rules::breakpoint::BREAKPOINT_KIND;
