@@ -224,9 +224,23 @@ fn read_round(client: &AgencyClient, last: &Revision, is_leader_known: bool) -> 
         _ => read_again(client, &route, last)?,
     };
     Ok(ReadAttempt {
+        gap: route.gap().cloned().or_else(|| skipped_entries(last, &revisions)),
         revisions,
-        gap: route.gap().cloned(),
         is_from_leader: matches!(route, Route::Leader),
+    })
+}
+
+/// The gap between `last` and the next revisions, if these begin with a later tree instead of the next entry.
+fn skipped_entries(last: &Revision, revisions: &[Revision]) -> Option<Gap> {
+    let expected = last.index.saturating_add(1);
+    let next = revisions.first()?.index;
+    if last.index == 0 || next <= expected {
+        return None;
+    }
+    Some(Gap {
+        what: format!("the log entries {expected} to {next}"),
+        reason: "the agency has compacted or lost them".to_owned(),
+        next_step: "only their combined effect is shown".to_owned(),
     })
 }
 
@@ -345,5 +359,11 @@ mod tests {
         let revisions = revisions_after(&log, &last);
         let indexes: Vec<u64> = revisions.iter().map(|revision| revision.index).collect();
         assert_eq!(indexes, [2, 3]);
+
+        assert_eq!(skipped_entries(&last, &revisions), None);
+        assert_eq!(
+            skipped_entries(&last, &revisions[1..]).unwrap().what,
+            "the log entries 2 to 3"
+        );
     }
 }
