@@ -64,6 +64,9 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Run a script; `FILE` is short for `run FILE`
+    ///
+    /// Unlike `test`, it does not notice that a ported script is older than its source. --deadline applies to the
+    /// translation of a JavaScript file, and then again to the run.
     #[command(after_help = examples(&[
         "run first.rhai                                    # against a cluster in this process",
         "run --endpoint http://127.0.0.1:8531 first.rhai   # against a running agency",
@@ -123,6 +126,8 @@ enum Command {
     #[command(add = shared_options::TEST)]
     Test(Box<test::TestArgs>),
     /// Find mistakes in scripts without running them
+    ///
+    /// It does not report on imported modules that stay JavaScript, so check those by their own names.
     #[command(after_help = examples(&["check", "check first.rhai", "check --json tests"]))]
     #[command(add = shared_options::CHECK)]
     Check {
@@ -196,6 +201,9 @@ enum Command {
     ///
     /// Writes `FILE.rhai` beside each file, and lists what could not be translated. Other modules stay JavaScript. Run
     /// it again to update the translations that you have not edited.
+    ///
+    /// A file that is ported without the `.js` file that it passes to `load` keeps loading the JavaScript, even if you
+    /// have edited the translation. Port the two together.
     #[command(after_help = examples(&["port tests/", "port --stdout failover.js"]))]
     #[command(add = shared_options::PORT)]
     Port(port::PortOptions),

@@ -30,6 +30,7 @@ const READ_OPTIONS = #{ cluster: "Cluster", timeout: "seconds" };
 /// `jobs::move_shard(shard: Shard, options: map) -> Job`
 ///
 /// The shards that are distributed like it move, too. If `from` is the leader and `to` a follower, they swap roles.
+/// This reads all collections of the shard's database.
 /// Option `to: Server | string`: required.
 /// Option `from: Server | string`: the leader by default.
 /// Option `timeout: seconds = 120`.
@@ -62,6 +63,7 @@ fn move_shard(shard, options) {
 ///
 /// `jobs::clean_out(server: Server | string, options?: map) -> Job`
 ///
+/// The agency has no indexes, so this reads the whole tree once.
 /// Option `timeout: seconds = 120`.
 /// Errors: `change.refused`; `argument.invalid` unless it is a DB-server; `cluster.unknown_server`.
 fn clean_out(server) { clean_out(server, #{}) }
@@ -74,6 +76,7 @@ fn clean_out(server, options) {
 ///
 /// `jobs::resign_leadership(server: Server | string, options?: map) -> Job`
 ///
+/// The agency has no indexes, so this reads the whole tree once.
 /// Option `undo_moves: boolean = false`: makes the server their leader again after its next restart.
 /// Option `timeout: seconds = 120`.
 /// Errors: as for `clean_out`.

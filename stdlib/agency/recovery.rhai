@@ -47,6 +47,8 @@ fn logs_of(collection, options) {
 /// `recovery::recover(collection: Collection | string, options?: map) -> ()`
 ///
 /// The Target stays as it is, so a leader that it appoints takes over again from the winner.
+/// It checks that its elections can succeed before it starts them, but not in the same transaction. If a server fails
+/// in between, the call can time out.
 /// Option `wait: boolean = true`.
 /// Option `timeout: seconds = 120`.
 /// Options of `logs_of` except `timeout`.

@@ -54,6 +54,9 @@ fn set_maintenance(on, options) {
 /// A DB-server first resigns its leaderships if another one can take them, and maintenance mode is on while an agent or
 /// a DB-server is down. Both steps are skipped if the mode is already on. Even if the call fails or is interrupted,
 /// it starts a server that it has stopped, and ends the mode unless another client has set it meanwhile.
+/// It reads the whole tree. Maintenance mode has no owner, so the call recognizes its own by the second in which it
+/// ends, and cannot keep another client from ending it early. It cannot tell the maintenance mode of a hot backup from
+/// that of an operator.
 /// Option `roles: array = ["agent", "dbserver", "coordinator"]`.
 /// Option `upgrade: boolean = false`: runs a real arangod with `--database.auto-upgrade` before it starts again.
 /// Option `timeout: seconds`: without it, each wait may take 120 s, and the whole call an hour.

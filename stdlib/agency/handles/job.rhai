@@ -48,6 +48,7 @@ fn Job.read(options) {
 ///
 /// `job.wait_until_finished(options?: map) -> ()`
 ///
+/// After a clean-out or a resignation, this reads the Plan of the databases with replication version 2.
 /// Option `timeout: seconds = 120`.
 /// Errors: `jobs.failed` as soon as it fails, with `reason` and the record `job` in the context; those of
 /// `wait::poll`.

@@ -60,6 +60,7 @@ fn Server.bump_reboot_id(options) {
 /// `server.remove(options?: map) -> ()`
 ///
 /// The same rule applies as for the `server remove` command. It is not an error if the server has been removed already.
+/// The agency has no indexes, so this reads the whole tree once.
 /// Option `timeout: seconds = 120`.
 /// Errors: those of `wait::poll`, which name the obstacle; those of `agency.write`; `usage.role` for an agent.
 /// arangosh equivalent: `agencyMgr.removeServerFromAgency(serverId)`.

@@ -25,6 +25,9 @@ use crate::cli::args::shared_options::READS_AGENCY;
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum InspectCommand {
     /// Show whether anything is unavailable, since when, why, and what to do
+    ///
+    /// The agency cannot record the loss of its own quorum. `status` knows only that the loss happened after the last
+    /// event.
     #[command(add = READS_AGENCY)]
     Status(status::StatusArgs),
     /// List agents, DB-servers and coordinators with their health
@@ -43,6 +46,12 @@ pub(crate) enum InspectCommand {
     ///
     /// Each finding says what does not work, why, and what to do next; `agencysh doc FINDING` explains it. Nothing is
     /// changed without --fix.
+    ///
+    /// It reads the agency, and not the data. So it misses replicas that are listed as in sync but differ, which
+    /// `shards --checksums` finds while there are no writes. It also misses a DB-server that is back under its old id
+    /// with an empty data directory, although the followers of its shards then lose their documents too. A server that
+    /// keeps restarting is only detected while its restarts are still in the agency's log. In an Active Failover
+    /// deployment, only the health of the leader is checked.
     #[command(add = READS_AGENCY)]
     Doctor(doctor::DoctorArgs),
     /// Show what has happened, based on the agency's log
@@ -54,6 +63,8 @@ pub(crate) enum InspectCommand {
     ///
     /// Asks all servers whether they are alive, and lists the shards and logs that would get no new leader or could not
     /// be written. For agents, it checks whether a majority would remain.
+    ///
+    /// It cannot tell the maintenance mode of a hot backup from that of an operator.
     #[command(add = READS_AGENCY)]
     CanRestart(can_restart::CanRestartArgs),
 }

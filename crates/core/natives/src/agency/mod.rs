@@ -268,6 +268,8 @@ pub mod natives {
     /// The response is as for `http::request`. A POST request needs a body. With the option `agent` the request is sent
     /// once and redirects are returned as responses; without it redirects are followed and the request is retried while
     /// there is no leader.
+    /// A batch that is repeated after a redirect or "no leader" may have been applied in part, so use `write` for
+    /// changes.
     /// Options of `server::request` except `timeout`.
     /// Option `timeout: seconds`: defaults to the client's timeout.
     /// Option `agent: any`: a `Server`, or any of its names.

@@ -73,6 +73,7 @@ pub mod natives {
     /// continue. Changes in quick succession may be reported as one. Returns whether `changed` ended the watch.
     /// Any error in `changed` stops the watch, including a missing key: use `?.` for a key that may not exist yet.
     /// If contact with the agency is lost meanwhile, the watch logs a warning and keeps trying until its timeout.
+    /// A log entry may be downloaded twice, which only costs traffic.
     /// Option `timeout: seconds = 120`.
     /// Errors: `argument.invalid` if `changed` returns anything else; as for `get`; errors of `changed`.
     ///
@@ -101,6 +102,7 @@ pub mod natives {
     ///
     /// `predicate` receives the value (`()` if there is none) and returns a boolean. A large value is downloaded once,
     /// and then kept up to date from the agency's log.
+    /// The whole value is converted for each attempt, so give the narrowest path.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll` and `get`; errors of `predicate`.
     /// arangosh equivalent: `waitFor` loops with `sleep`.

@@ -158,6 +158,7 @@ pub mod natives {
     ///
     /// As for `get`, a path is relative to `/arango` unless it starts with `/`. A value never expires: the agency of
     /// ArangoDB 3.12 ignores a `ttl`.
+    /// A map is replaced together with its hidden keys, which begin with a dot.
     /// Errors: `argument.invalid` (10) for a path with an empty key, such as "Shop/"; `agency.forbidden` (11),
     /// `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for `get`.
     /// arangosh equivalent: `agencyMgr.set`.
@@ -347,6 +348,7 @@ pub mod natives {
     /// `agency.cas(path: string, old: any, new_value: any, options?: map) -> boolean`
     ///
     /// `()` means no value: as `old` it matches a missing key or null, and as `new_value` it removes the key.
+    /// A map is replaced together with its hidden keys, which begin with a dot.
     /// Errors: as for `set`.
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///
@@ -377,6 +379,7 @@ pub mod natives {
     ///
     /// `change` receives the current value (`()` if there is none) and returns the new one. To write nothing, it
     /// returns the value unchanged. Returns the resulting value.
+    /// The hidden keys of a map, which begin with a dot, are kept unless the map has an empty key.
     /// Errors: `argument.invalid` (10) if `change` gets a value and returns `()`; `agency.cas_exhausted` (412) if other
     /// clients changed the value during each try until the timeout; as for `set`; errors of `change`.
     /// arangosh equivalent: `agencyMgr.casValue` in a loop.

@@ -197,6 +197,7 @@ pub mod natives {
     /// `error`. When the request fails it is a map with `code` 500, `error` true, `error_message` and `error_num`: 408
     /// timeout, 2001 not connected or closed, 2002 not written, 2003 not read, 2000 other. If TLS fails, it also has
     /// `error_kind`, such as `http.tls`. The default user and whole numbers are as for `arango::request`.
+    /// Here, in the other requests and in arangosh's `db`, only a status from 400 on counts as an error.
     /// Errors: `arango.no_connection` (2001); `deadline.script` (36); `argument.invalid` (10) for a body without a JSON
     /// form; `http.bad_request`, `http.bad_url` for invalid headers and paths; `arango.bad_response` (600) for a
     /// response whose JSON or VelocyPack is invalid.

@@ -111,6 +111,7 @@ pub mod natives {
     /// suspended, stopped or started. No request is sent before the cluster is used. Certificates are verified. The
     /// trust settings default to those of the run, and so do the credentials if all servers belong to its target.
     /// The result of `instanceManager.getStructure()` in ArangoDB's test framework also counts as a snapshot.
+    /// The cluster of a map has only the servers in it.
     /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`,
     /// `permission.network` and `permission.files` (11).
     /// arangosh equivalent: `agencyMgr.setFromStructure`, `instanceManager.setFromStructure(structure)`.

@@ -236,6 +236,7 @@ pub mod natives {
     /// `arguments` are command-line options that replace those with the same names, such as
     /// `["--log.level", "agency=trace"]`; they also apply to later restarts. A running server is stopped first.
     /// Waits up to 60 s until the server responds and, if it is a DB-server or coordinator, has registered again.
+    /// A restarted agent responds, but may not know a leader yet, since the others may still be down.
     /// Errors: `cluster.not_ready` and `cluster.ended_at_start` (4) when it does not come back; `cluster.unsupported`
     /// (9) for arguments of a server inside this process; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.restartOneInstance(moreArgs)`.
@@ -336,6 +337,7 @@ pub mod natives {
     /// It changes at once, unlike `server.health()`, which is the supervision's view. A server of a harness
     /// or behind an endpoint is asked, for up to a second. It is "stopped" if its own port refuses the connection,
     /// "unreachable" if it does not respond, as when it is suspended or cut off, and "unknown" if it cannot be asked.
+    /// A very slow server is therefore "unreachable" too.
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
     ///
     /// ```rhai
