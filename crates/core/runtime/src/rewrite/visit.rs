@@ -1,4 +1,4 @@
-//! The only code that knows the shape of Rhai's syntax tree.
+//! Visits every node of Rhai's syntax tree, so that a rule only has to know the nodes that it changes.
 //!
 //! Rhai's own `walk` cannot change nodes, and leaves out the value of a `break`. Its enums are `non_exhaustive`, so
 //! the matches here need a last arm. The lint below rejects that arm as soon as it stands for a kind of node.
