@@ -6,7 +6,7 @@
 #[doc(no_inline)]
 pub use {
     agencysh_client::{AgencyClient, ClientError, Transaction, json_excerpt},
-    agencysh_cluster::{Cluster, ServerWatch},
+    agencysh_cluster::{BackendKind, Cluster, Crash, ServerWatch},
     agencysh_control::{
         Environment, OnCancel, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds, random_seed,
     },

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::error::Error;
 
-use agencysh::unstable::Cluster;
+use agencysh::unstable::{BackendKind, Cluster, Crash};
 use agencysh::{Action, ServerControl};
 use pyo3::prelude::*;
 
@@ -77,18 +77,44 @@ impl SharedServers {
 
 /// For the pytest plugin: notices the servers of a cluster that disappear during a test.
 #[pyclass(module = "agencysh._agencysh")]
-pub(crate) struct ServerWatch(agencysh::unstable::ServerWatch);
+pub(crate) struct ServerWatch {
+    watch: agencysh::unstable::ServerWatch,
+    cluster: Cluster,
+    /// The process ids of the servers that had crashed before the test.
+    earlier_crashes: Vec<i64>,
+}
 
 #[pymethods]
 impl ServerWatch {
     #[new]
     fn new(py: Python<'_>, cluster: &Bound<'_, PyAny>) -> PyResult<Self> {
         let cluster = crate::handles::cluster_of(cluster)?;
-        signals::run_interruptible(py, || (), || Self(agencysh::unstable::ServerWatch::start(&cluster)))
+        let cluster = cluster.with_control(cluster.control().independent());
+        let start = || Self {
+            watch: agencysh::unstable::ServerWatch::start(&cluster),
+            earlier_crashes: reported_crashes(&cluster).iter().map(|crash| crash.pid).collect(),
+            cluster,
+        };
+        signals::run_interruptible(py, || (), start)
     }
 
-    /// Returns a message for each server that is gone.
+    /// Returns a message for each server that is gone, or has crashed.
     fn end_test(&mut self, py: Python<'_>) -> PyResult<Vec<String>> {
-        signals::run_interruptible(py, || (), || self.0.end_test())
+        let end = || {
+            let mut crashes = reported_crashes(&self.cluster);
+            crashes.retain(|crash| !self.earlier_crashes.contains(&crash.pid));
+            let mut messages = self.watch.end_test();
+            messages.extend(crashes.iter().map(Crash::to_string));
+            messages
+        };
+        signals::run_interruptible(py, || (), end)
     }
+}
+
+/// The crashes that a `cluster up` has seen. The plugin itself checks the clusters that it has started.
+fn reported_crashes(cluster: &Cluster) -> Vec<Crash> {
+    if cluster.backend().kind() != BackendKind::Attached {
+        return Vec::new();
+    }
+    cluster.crashes().unwrap_or_default()
 }

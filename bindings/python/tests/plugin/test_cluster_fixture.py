@@ -2,6 +2,8 @@
 
 import pytest
 
+import agencysh
+
 pytest_plugins = "pytester"
 
 
@@ -189,3 +191,19 @@ def test_the_processes_option_starts_processes(suite):
     """)
 
     suite.passes("--agencysh-processes", passed=3)
+
+
+def test_a_crash_in_the_cluster_of_a_topology_file_fails_its_test(suite):
+    suite.python("""
+        def test_crash(agency_shell):
+            agent = agency_shell.cluster.find("agent1")
+            os.kill(agent.status()["pid"], 9)
+            agency_shell.wait.poll(lambda: agent.state() == "crashed")
+            agent.restart()
+
+        def test_later(agency_shell):
+            pass
+    """)
+    with agencysh.Cluster(agents=1, backend="processes", root=suite.path / "c"):
+        result = suite.passes("--agencysh-topology=c/topology.json", "test_it.py", passed=1, failed=1)
+    result.stdout.fnmatch_lines(["*agent1*signal 9*"])
