@@ -226,3 +226,18 @@ fn servers_are_listed_and_restarted_without_a_quorum() {
     assert_eq!(cluster.servers().unwrap().len(), 2);
     cluster.act("agent1", &Action::Restart(Vec::new())).unwrap();
 }
+
+#[test]
+fn a_user_can_restart_servers_that_have_no_users() {
+    let own = launch(
+        json!({"agents": 1, "dbservers": 1, "coordinators": 1, "jwt_secret": SECRET,
+        "program": env!("CARGO_BIN_EXE_agencysh"), "dump_agency_on_shutdown": false}),
+    );
+    let [agents, dbservers, coordinators] =
+        [Role::Agent, Role::DbServer, Role::Coordinator].map(|role| endpoints(&own, role));
+    let servers = json!({"agents": agents, "dbservers": dbservers, "coordinators": coordinators, "username": "root"});
+    let cluster = attach(&own, &servers, 60).unwrap();
+    for name in ["dbserver1", "agent1"] {
+        cluster.act(name, &Action::Restart(Vec::new())).unwrap();
+    }
+}

@@ -1,7 +1,8 @@
 //! Waits for servers that a harness has started. Their responses are all that we can see of them.
 //!
 //! An agent is ready when it knows a leader. A DB-server or coordinator has to be registered in the agency, and GOOD if
-//! there is a supervision. In a cluster with DB-servers, a coordinator also needs the system collections.
+//! there is a supervision. In a cluster with DB-servers, a coordinator also needs the system collections. Without an
+//! agent that accepts our credentials, it is enough that a server responds and has joined the cluster.
 
 use std::time::{Duration, Instant};
 
@@ -17,6 +18,7 @@ use crate::readiness::member_problem;
 use crate::{Backend, Cluster, ClusterError, Result, Role, Server};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+const LISTING_TIMEOUT: Duration = Duration::from_secs(4);
 /// The time for an action to take effect after the harness has returned. It may only have sent a signal.
 const EFFECT_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -76,11 +78,10 @@ impl HarnessProbe {
     /// Waits until each listed server is ready or known to be down, and sets their ids. Returns their cluster.
     pub(super) fn wait_for_start(&self, listed: &mut [Server]) -> Result<DiscoveredCluster> {
         let start = Instant::now();
-        let has_user = matches!(self.cluster.backend().access()?.auth, ClientAuth::Basic { .. });
         match listed {
             [single] if single.role == Role::Single => self.wait(single, start, || self.check_serving(single))?,
             // Agents and DB-servers have no users.
-            [first, ..] if first.role == Role::Agent && !has_user => self.ask_each(listed, start)?,
+            [first, ..] if first.role == Role::Agent && !self.has_user() => self.ask_each(listed, start)?,
             _ => {
                 for server in &mut *listed {
                     server.id = Some(self.wait(server, start, || self.ask_cluster_about(server))?);
@@ -136,21 +137,38 @@ impl HarnessProbe {
 
     /// Returns the id of a server that may not tell it to us, but has joined the cluster.
     fn ask_cluster_about(&self, server: &Server) -> Readiness<String> {
-        let agency = self.agency().map_err(|error| error.to_string())?;
-        let is_supervised = true;
-        let problem = match self.identify(&agency, server, is_supervised) {
-            Ok(identified) => return Ok(identified.id),
-            Err(problem) if server.role == Role::Coordinator => return Err(problem),
-            Err(problem) => problem,
-        };
+        if !self.refuses_our_user(server) {
+            let agency = self.agency().map_err(|error| error.to_string())?;
+            let is_supervised = true;
+            return Ok(self.identify(&agency, server, is_supervised)?.id);
+        }
 
-        let listed = self
-            .cluster
-            .with_control(self.cluster.control().independent_after(2 * REQUEST_TIMEOUT))
-            .servers();
-        let mut found = listed.unwrap_or_default().into_iter();
+        let limited = self.cluster.control().independent_after(LISTING_TIMEOUT);
+        let found = self.cluster.with_control(limited).servers();
+        let mut found = found
+            .map_err(|error| format!("cannot be looked up: {}", with_causes(&error)))?
+            .into_iter();
         let same = found.find(|other| other.url == server.url || other.id == server.id);
-        same.and_then(|same| same.id).ok_or(problem)
+        let problem = "is not registered at this endpoint: if it has another one, give its `id`";
+        same.and_then(|same| same.id).ok_or(problem.to_owned())
+    }
+
+    fn has_user(&self) -> bool {
+        self.cluster
+            .backend()
+            .access()
+            .is_ok_and(|access| matches!(access.auth, ClientAuth::Basic { .. }))
+    }
+
+    /// Agents and DB-servers have no users, so their refusal is all that a user sees of them.
+    fn refuses_our_user(&self, server: &Server) -> bool {
+        let request = Request::new("GET", VERSION).timeout(REQUEST_TIMEOUT);
+        self.has_user()
+            && !server.role.is_frontend()
+            && self
+                .cluster
+                .send_to(server, request)
+                .is_ok_and(|response| response.status == 401)
     }
 
     /// Asks a server for its id, and falls back to the agency in case the server is down.
@@ -210,9 +228,11 @@ impl HarnessProbe {
                 return self.check_serving(server);
             }
 
-            let id = self.request_id(server)?;
-            if server.id.as_ref() != Some(&id) {
-                return Err(format!("has the new id {id}: restart it with its old data"));
+            if !self.refuses_our_user(server) {
+                let id = self.request_id(server)?;
+                if server.id.as_ref() != Some(&id) {
+                    return Err(format!("has the new id {id}: restart it with its old data"));
+                }
             }
             if let Some(before) = reboot_id
                 && self.reboot_id(server).is_none_or(|current| current <= before)
