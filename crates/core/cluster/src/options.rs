@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
+use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
@@ -394,6 +395,13 @@ impl LaunchOptions {
             None
         };
 
+        if let Some(file) = &self.jwt_secret_file
+            && file.metadata().is_ok_and(|file| file.file_type().is_fifo())
+        {
+            let problem = "each server reads the JWT secret, so it has to be in a regular file";
+            return Err(file_error(file)(std::io::Error::other(problem)));
+        }
+
         // The servers get a file, since their command lines are visible to every user.
         let mut launch = self.clone();
         if let Some(secret) = launch.jwt_secret.take() {
@@ -560,6 +568,19 @@ mod tests {
         for invalid in ["log.level", "=1", "--log.level=debug", "log.level agency=debug"] {
             invalid.parse::<ServerOption>().unwrap_err();
         }
+    }
+
+    #[test]
+    fn the_secret_of_new_servers_cannot_come_from_a_pipe() {
+        let folder = tempfile::tempdir().unwrap();
+        let pipe = folder.path().join("pipe");
+        nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+        let options = read(json!({ "program": "agencysh", "jwt_secret_file": pipe })).unwrap();
+        assert!(
+            options
+                .cluster_options(folder.path())
+                .is_err_and(|error| error.kind() == "cluster.file")
+        );
     }
 
     #[test]
