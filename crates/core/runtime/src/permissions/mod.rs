@@ -70,7 +70,7 @@ impl NativeError {
             Permission::Ports => ("permission.ports", "testing ports"),
             Permission::Environment => ("permission.environment", "access to the environment"),
             Permission::Processes => ("permission.processes", "control of processes and servers"),
-            Permission::AgencyWrites => ("permission.agency_writes", "writing to the agency"),
+            Permission::AgencyWrites => ("permission.agency_writes", "a call that may change the cluster"),
         };
         let hint = match permission {
             Permission::Files => "allow its directory",
