@@ -168,7 +168,7 @@ impl<'o> EntryRunner<'o> {
         match (command.action, command.argument) {
             (ReplAction::Continue, "") => return self.resume_script(),
             (ReplAction::Exit, _) => return ControlFlow::Break(()),
-            (ReplAction::Language, name @ ("rhai" | "javascript")) => self.switch_language(name == "javascript"),
+            (ReplAction::Language, name @ ("rhai" | "javascript" | "js")) => self.switch_language(name != "rhai"),
             (ReplAction::Language, name) => {
                 self.fail(&format!("unknown language '{name}'"), Some("choose rhai or javascript"))
             }
