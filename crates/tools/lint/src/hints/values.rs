@@ -168,6 +168,12 @@ fn property_hint(message: &str, offset: usize, names: &KnownNames<'_>) -> Option
         _ => return None,
     };
 
+    if type_name == "array" && names.source.index.text.starts_with("// Ported from") {
+        return Some(Hint::new(
+            "ported code expects an array of JavaScript: pass it js::list([…])",
+        ));
+    }
+
     // The author may mean a method without arguments. For `length`, even if it is misspelled, that is `len()`.
     let method = javascript::member_name(nearest(name, ["length"]).unwrap_or(name));
     if names.linter.has_method(receiver, &method, 0) || names.scripted(&method).iter().any(Vec::is_empty) {
