@@ -6,7 +6,7 @@
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, Agent, ClientError, ServerList};
@@ -24,6 +24,10 @@ const AGENT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Time for each listing but the first, after which the last one is used.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// After a listing has taken that long, the next ones get less time for a while. One operation may need many of them.
+const SHORT_REFRESH_TIMEOUT: Duration = Duration::from_millis(200);
+const SHORT_REFRESH_PERIOD: Duration = Duration::from_secs(10);
 
 impl Cluster {
     /// The deployment behind a client's endpoint, which may belong to an agent, a coordinator or a single server.
@@ -132,9 +136,20 @@ impl DiscoveredCluster {
     /// meanwhile.
     fn refresh(&self, control: &RunControl) -> Result<Option<ServerList>> {
         let remaining = control.clamp(control.operation_remaining().unwrap_or(Duration::MAX));
-        let agency = self.agency.lend_to(control.clone());
-        match agency.with_timeout(REFRESH_TIMEOUT.min(remaining / 4)).servers() {
-            Err(error) if error.is_temporary() || matches!(error, ClientError::Stopped(_)) => Ok(None),
+        let limit = match lock(&self.seen).failed_at {
+            Some(time) if control.environment().since(time) < SHORT_REFRESH_PERIOD => SHORT_REFRESH_TIMEOUT,
+            _ => REFRESH_TIMEOUT,
+        };
+        let timeout = limit.min(remaining / 4);
+
+        match self.agency.lend_to(control.clone()).with_timeout(timeout).servers() {
+            Err(ClientError::Stopped(_)) => Ok(None),
+            Err(error) if error.is_temporary() => {
+                if timeout == REFRESH_TIMEOUT {
+                    lock(&self.seen).failed_at = Some(control.environment().now());
+                }
+                Ok(None)
+            }
             listed => Ok(Some(listed?)),
         }
     }
@@ -156,6 +171,8 @@ struct SeenServers {
     /// The others, in the order of their numbers.
     found: Vec<Server>,
     was_listed: bool,
+    /// When a listing with the whole [`REFRESH_TIMEOUT`] has last failed, unless one has succeeded since.
+    failed_at: Option<Instant>,
 }
 
 impl SeenServers {
@@ -165,6 +182,7 @@ impl SeenServers {
 
     fn update(&mut self, mut list: ServerList) {
         self.was_listed = true;
+        self.failed_at = None;
         // Servers that are no longer listed count as stopped. All are marked, and `record` resets the others.
         for server in &mut self.found {
             server.state = State::Stopped;
