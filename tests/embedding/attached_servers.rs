@@ -392,3 +392,39 @@ fn our_own_actions_hide_no_crash() {
         assert_eq!(watch.end_test().len(), losses, "{steps}");
     }
 }
+
+#[test]
+fn the_last_list_applies_only_while_the_agency_is_down() {
+    let mut harness = Harness::new(ALL);
+    harness.servers = launch_cluster(LaunchOptions::embedded(3, 1, 0)).unwrap();
+    let own = &harness.servers;
+    let listed = json!({ "agents": own.agent_urls().unwrap() });
+    let cluster = Cluster::from(attach_described(&listed, harness.clone(), TIMEOUT).unwrap());
+    let without_harness = Cluster::discover(own.agency().unwrap()).unwrap();
+    let fails = |cluster: &Cluster| {
+        let limited = cluster.control().independent_after(Duration::from_secs(5));
+        cluster.with_control(limited).servers().is_err()
+    };
+    own.add_dbserver().unwrap();
+
+    // These agents respond, but do not tell of the new server.
+    own.partition(&[["agent1"], ["agent2"], ["agent3"]]).unwrap();
+    agencysh_test_support::wait::wait_until("the end of the leadership", || {
+        let health = own.agency().unwrap().health().unwrap();
+        health.agents.iter().all(|agent| agent.leader_id.is_none())
+    });
+    assert!(fails(&cluster));
+    assert_eq!(cluster.servers_with(agencysh::Role::Agent).unwrap().len(), 3);
+
+    own.heal().unwrap();
+    own.kill("agent1").unwrap();
+    assert_eq!(cluster.servers().unwrap().len(), 5);
+    assert_eq!(without_harness.servers().unwrap().len(), 5);
+
+    own.suspend("agent2").unwrap();
+    assert_eq!(cluster.servers().unwrap().len(), 5);
+    own.kill("agent2").unwrap();
+    own.kill("agent3").unwrap();
+    assert_eq!(cluster.servers().unwrap().len(), 5);
+    assert!(fails(&without_harness));
+}

@@ -147,6 +147,11 @@ pub trait Backend: Send + Sync {
     /// All servers: agents, DB-servers, coordinators, each in start order.
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>>;
 
+    /// The agents, if a harness has listed them all. Unlike [`Self::servers`], this needs no leader.
+    fn listed_agents(&self) -> Option<Vec<Server>> {
+        None
+    }
+
     /// The URLs of the servers that need [`Self::access`], as far as they are known without a request or a start.
     fn known_urls(&self) -> Vec<String> {
         Vec::new()

@@ -281,7 +281,8 @@ impl Cluster {
     /// [`Self::observed_servers`].
     ///
     /// # Errors
-    /// [`ClusterError::Forked`], the servers do not start, their owner does not respond, or the deadline passes.
+    /// [`ClusterError::Forked`], the servers do not start, their owner or agency does not respond, or the deadline
+    /// passes. The cluster of a harness returns its last list while most agents or all its endpoints are down.
     pub fn servers(&self) -> Result<Vec<Server>> {
         self.check_owner()?;
         self.backend.servers(&self.control)
@@ -292,6 +293,12 @@ impl Cluster {
     /// # Errors
     /// As [`Self::servers`].
     pub fn servers_with(&self, role: Role) -> Result<Vec<Server>> {
+        self.check_owner()?;
+        if role == Role::Agent
+            && let Some(agents) = self.backend.listed_agents()
+        {
+            return Ok(agents);
+        }
         Ok(self
             .servers()?
             .into_iter()

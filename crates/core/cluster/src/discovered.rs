@@ -6,7 +6,7 @@
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, Agent, ClientError, ServerList};
@@ -21,13 +21,6 @@ use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, 
 
 /// Time for the agents behind a coordinator to respond. In Docker and Kubernetes their addresses are often unreachable.
 const AGENT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Time for each listing but the first, after which the last one is used.
-const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// After a listing has taken that long, the next ones get less time for a while. One operation may need many of them.
-const SHORT_REFRESH_TIMEOUT: Duration = Duration::from_millis(200);
-const SHORT_REFRESH_PERIOD: Duration = Duration::from_secs(10);
 
 impl Cluster {
     /// The deployment behind a client's endpoint, which may belong to an agent, a coordinator or a single server.
@@ -130,30 +123,6 @@ impl DiscoveredCluster {
         servers
     }
 
-    /// Lists the servers again; `None` if the cluster does not respond promptly.
-    ///
-    /// A test that has taken the quorum away still needs the servers, to bring them back. No server can register
-    /// meanwhile.
-    fn refresh(&self, control: &RunControl) -> Result<Option<ServerList>> {
-        let remaining = control.clamp(control.operation_remaining().unwrap_or(Duration::MAX));
-        let limit = match lock(&self.seen).failed_at {
-            Some(time) if control.environment().since(time) < SHORT_REFRESH_PERIOD => SHORT_REFRESH_TIMEOUT,
-            _ => REFRESH_TIMEOUT,
-        };
-        let timeout = limit.min(remaining / 4);
-
-        match self.agency.lend_to(control.clone()).with_timeout(timeout).servers() {
-            Err(ClientError::Stopped(_)) => Ok(None),
-            Err(error) if error.is_temporary() => {
-                if timeout == REFRESH_TIMEOUT {
-                    lock(&self.seen).failed_at = Some(control.environment().now());
-                }
-                Ok(None)
-            }
-            listed => Ok(Some(listed?)),
-        }
-    }
-
     fn harness(&self) -> Result<&Harness> {
         self.harness.as_ref().ok_or_else(|| {
             let message =
@@ -170,9 +139,6 @@ struct SeenServers {
     given: Vec<Server>,
     /// The others, in the order of their numbers.
     found: Vec<Server>,
-    was_listed: bool,
-    /// When a listing with the whole [`REFRESH_TIMEOUT`] has last failed, unless one has succeeded since.
-    failed_at: Option<Instant>,
 }
 
 impl SeenServers {
@@ -181,8 +147,6 @@ impl SeenServers {
     }
 
     fn update(&mut self, mut list: ServerList) {
-        self.was_listed = true;
-        self.failed_at = None;
         // Servers that are no longer listed count as stopped. All are marked, and `record` resets the others.
         for server in &mut self.found {
             server.state = State::Stopped;
@@ -254,13 +218,10 @@ impl SeenServers {
 
 impl Backend for DiscoveredCluster {
     fn capabilities(&self) -> Capabilities {
-        let known = match self.servers(self.agency.control()) {
-            Ok(servers) => Capabilities::of_roles(|role| servers.iter().any(|server| server.role == role)),
-            Err(_) => Capabilities::default(),
-        };
+        let servers = self.last_servers();
         Capabilities {
             control: self.harness.as_ref().is_some_and(Harness::has_actions),
-            ..known
+            ..Capabilities::of_roles(|role| servers.iter().any(|server| server.role == role))
         }
     }
 
@@ -292,19 +253,32 @@ impl Backend for DiscoveredCluster {
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
-        let was_listed = lock(&self.seen).was_listed;
-        let list = if self.is_single() {
-            None
-        } else if was_listed {
-            self.refresh(control)?
-        } else {
-            Some(self.agency.lend_to(control.clone()).servers()?)
-        };
-
-        if let Some(list) = list {
-            lock(&self.seen).update(list);
+        if self.is_single() {
+            return Ok(self.last_servers());
         }
+        // A test that has taken the quorum away still needs the servers, to bring them back.
+        if let Some(harness) = &self.harness
+            && harness
+                .probe
+                .with_control(control)
+                .is_agency_down(&self.last_servers())?
+        {
+            return Ok(self.last_servers());
+        }
+
+        let list = self.agency.lend_to(control.clone()).servers()?;
+        lock(&self.seen).update(list);
         Ok(self.last_servers())
+    }
+
+    fn listed_agents(&self) -> Option<Vec<Server>> {
+        let mut agents = self.last_servers();
+        agents.retain(|server| server.role == Role::Agent);
+        if self.harness.is_some() && agents.iter().all(Server::is_of_harness) {
+            Some(agents)
+        } else {
+            None
+        }
     }
 
     fn cached_server(&self, name: &str) -> Option<Server> {

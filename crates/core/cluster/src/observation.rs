@@ -17,7 +17,7 @@ use crate::{Capabilities, Cluster, ClusterError, Result, Role, Server, State};
 
 /// The time that a server gets to respond. It is less if the caller's timeout is near.
 const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(1);
-const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(200);
+pub(crate) const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The limits of a question that the agency can answer too, only at a higher cost.
 const COORDINATOR_TIMEOUT: Duration = Duration::from_millis(500);
@@ -165,6 +165,8 @@ impl Cluster {
 
     /// The capabilities of the backend, completed with what the servers say about themselves.
     pub fn capabilities(&self) -> Capabilities {
+        // A discovered cluster has the capabilities of the servers that it has last listed.
+        let listed = self.backend().given_agency().map(|_| self.servers());
         let mut capabilities = self.backend().capabilities();
         if self.backend().is_single() {
             capabilities.supervision = Some(false);
@@ -174,7 +176,7 @@ impl Cluster {
         }
 
         // The first server that answers a question settles it. If none does, the capability stays unknown.
-        for server in self.servers().unwrap_or_default() {
+        for server in listed.unwrap_or_else(|| self.servers()).unwrap_or_default() {
             if capabilities.real_servers.is_none() {
                 let Some(version) = self.get_json(&server, "/_api/version?details=true") else {
                     continue;

@@ -121,7 +121,7 @@ pub(crate) struct Harness {
     actions: Vec<Action>,
     /// The servers that it controls.
     listed: Vec<Server>,
-    probe: HarnessProbe,
+    pub(crate) probe: HarnessProbe,
     /// The servers that the cluster had when it was attached. Scripts need no permission to reach them. That does not
     /// hold for later ones, because a script could register any address.
     pub(crate) initial_urls: Vec<String>,

@@ -149,9 +149,8 @@ pub mod natives {
     ///
     /// Its servers are started on first use. If the run has only the endpoint of an agent or a coordinator, the servers
     /// are the ones that this endpoint lists now: they have ids, health, requests and waits, but cannot be controlled.
-    /// If it does not list them within 2 s, for example without a quorum, its last list applies. A single server is
-    /// listed alone, with the role "single". If the process was started with a snapshot in `INSTANCEINFO` that has this
-    /// endpoint and process ids, the result is that cluster, as from `cluster::adopt`.
+    /// A single server is listed alone, with the role "single". If the process was started with a snapshot in
+    /// `INSTANCEINFO` that has this endpoint and process ids, the result is that cluster, as from `cluster::adopt`.
     /// Errors: `cluster.not_ours` (11) when the run has neither a cluster nor an agency; those of `agency.config`.
     /// arangosh equivalent: `global.instanceManager`.
     ///
