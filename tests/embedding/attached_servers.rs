@@ -428,3 +428,34 @@ fn the_last_list_applies_only_while_the_agency_is_down() {
     assert_eq!(cluster.servers().unwrap().len(), 5);
     assert!(fails(&without_harness));
 }
+
+#[test]
+fn a_server_is_the_same_at_another_address() {
+    let harness = Harness::new(ALL);
+    let mut watch = ServerWatch::start(&harness.attach());
+    let url = |name| {
+        harness
+            .servers
+            .find(name)
+            .unwrap()
+            .url
+            .replace("127.0.0.1", "localhost")
+    };
+    let listed = json!({ "agents": [url("agent1")], "dbservers": [url("dbserver1")] });
+    let cluster = Cluster::from(attach_described(&listed, harness.clone(), TIMEOUT).unwrap());
+
+    cluster.kill("dbserver1").unwrap();
+    assert_eq!(watch.end_test(), [""; 0]);
+}
+
+#[test]
+fn a_server_that_joins_during_a_test_is_watched_once_it_was_seen() {
+    let harness = Harness::new(ALL);
+    let cluster = harness.attach();
+    let mut watch = ServerWatch::start(&cluster);
+
+    harness.servers.add_dbserver().unwrap();
+    assert_eq!(state(&cluster, "dbserver2"), State::Running);
+    harness.servers.kill("dbserver2").unwrap();
+    assert_eq!(watch.end_test().len(), 1);
+}

@@ -6,6 +6,7 @@ use std::time::Duration;
 use agencysh::{
     Action, Cluster, Harness, Host, HostError, LaunchOptions, Permissions, Role, RunningServers, ServerControl,
 };
+use agencysh_test_support::server::{MockServer, respond};
 use serde_json::{Value, json};
 
 const SECRET: &str = "known-only-in-memory";
@@ -239,5 +240,40 @@ fn a_user_can_restart_servers_that_have_no_users() {
     let cluster = attach(&own, &servers, 60).unwrap();
     for name in ["dbserver1", "agent1"] {
         cluster.act(name, &Action::Restart(Vec::new())).unwrap();
+    }
+}
+
+#[test]
+fn servers_that_scripts_cannot_observe_are_watched() {
+    let own = launch(
+        json!({"agents": 1, "dbservers": 1, "coordinators": 1, "jwt_secret": SECRET,
+        "program": env!("CARGO_BIN_EXE_agencysh"), "dump_agency_on_shutdown": false}),
+    );
+    let coordinators = endpoints(&own, Role::Coordinator);
+    let attach = |servers| agencysh_cluster::Cluster::from(attach(&own, &servers, 60).unwrap());
+    let clusters = [
+        attach(json!({"coordinators": coordinators, "username": "root"})),
+        attach(json!({"coordinators": coordinators, "jwt_secret": SECRET})).restrict_hosts(Some(Default::default())),
+    ];
+    agencysh_cluster::Cluster::from(own.clone()).add_dbserver().unwrap();
+
+    // Any script could register this address.
+    let stranger = MockServer::start(|_| respond(401, &[], ""));
+    let agency = agencysh_cluster::Cluster::from(own.clone()).agency().unwrap();
+    let entry = json!({"endpoint": stranger.url});
+    agency.set("Current/ServersRegistered/CRDN-x", entry).unwrap();
+    agency.set("Plan/Coordinators/CRDN-x", json!("none")).unwrap();
+    agencysh_cluster::ServerWatch::start(&clusters[1]);
+    assert_eq!(stranger.requests().len(), 1);
+    assert_eq!(stranger.requests()[0].header("authorization"), None);
+
+    let watches = clusters.map(|cluster| {
+        let late = cluster.observe(cluster.find("dbserver2").unwrap()).unwrap();
+        assert_eq!(late.state, agencysh::State::Unknown);
+        agencysh_cluster::ServerWatch::start(&cluster)
+    });
+    own.act("dbserver2", &Action::KILL).unwrap();
+    for mut watch in watches {
+        assert_eq!(watch.end_test().len(), 1);
     }
 }

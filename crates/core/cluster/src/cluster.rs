@@ -17,7 +17,6 @@ use agencysh_os::{OwnerProcess, POLL_INTERVAL, lock};
 use serde_json::Value;
 
 use crate::backend::no_faults;
-use crate::server_watch::watch_action;
 use crate::{Action, Backend, BackendKind, ClusterError, Crash, Fault, Result, Role, Server, State};
 
 /// Number of the newest cluster in this process. Names of dumps contain it, so that they are unique.
@@ -65,9 +64,9 @@ pub struct Cluster {
     agency: Arc<Mutex<Option<AgencyClient>>>,
     /// The short names that have been read so far, by server id. They outlast the removal of a server.
     short_names: Arc<Mutex<BTreeMap<String, String>>>,
-    /// The servers that were stopped or suspended on request, and have not been seen running since. This is not their
-    /// actual state: it only marks them as expected to be down.
-    pub(crate) taken_down: Arc<Mutex<BTreeSet<String>>>,
+    /// The servers that were stopped or suspended on request, and have not been seen running since, each with the
+    /// requested state. That need not be its actual one.
+    pub(crate) taken_down: Arc<Mutex<BTreeMap<String, State>>>,
     /// Held during each change of its servers.
     turn: Arc<RunLock>,
 }
@@ -327,7 +326,7 @@ impl Cluster {
     /// Omits the servers that are down and were removed from the Plan. If the agency does not respond, it omits none.
     pub fn without_removed(&self, mut servers: Vec<Server>) -> Vec<Server> {
         let is_down = |server: &Server| {
-            let was_taken_down = server.state == State::Unknown && lock(&self.taken_down).contains(&server.name);
+            let was_taken_down = server.state == State::Unknown && lock(&self.taken_down).contains_key(&server.name);
             server.role != Role::Agent && (was_taken_down || !server.state.is_alive())
         };
         if servers.iter().any(is_down)
@@ -475,27 +474,13 @@ impl Cluster {
 
         // A suspended server would not answer, and a restart is possible in any state.
         let brings_back = matches!(action, Action::Resume | Action::Restart(_));
-        let name = server.name.clone();
         let state = if brings_back {
             server.state
         } else {
             self.observe(server.clone())?.state
         };
-        action.check(&name, state)?;
-
-        let act = || self.backend.act(&name, action, &self.control);
-        if self.backend.kind() == BackendKind::Attached {
-            watch_action(&server.url, action, act)?;
-        } else {
-            act()?;
-        }
-
-        if brings_back {
-            lock(&self.taken_down).remove(&name);
-        } else {
-            lock(&self.taken_down).insert(name);
-        }
-        Ok(())
+        action.check(&server.name, state)?;
+        self.act_watched(&server, action)
     }
 
     /// Suspends a server, as SIGSTOP does a process: it sends nothing, and requests wait.

@@ -7,16 +7,14 @@ use std::io::ErrorKind;
 use std::time::Duration;
 
 use agencysh_client::connection::{PATH_SEGMENT, with_database};
-use agencysh_client::http::{Endpoint, HttpError, Request};
-use agencysh_os::lock;
+use agencysh_client::http::{Endpoint, HttpError, Request, Response};
 use percent_encoding::utf8_percent_encode;
 use serde_json::Value;
 
-use crate::server_watch::note_running;
 use crate::{Capabilities, Cluster, ClusterError, Result, Role, Server, State};
 
 /// The time that a server gets to respond. It is less if the caller's timeout is near.
-const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(1);
+pub(crate) const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The limits of a question that the agency can answer too, only at a higher cost.
@@ -102,27 +100,27 @@ impl Cluster {
         let result = self.send_to(&server, self.probe_request("/_api/version"));
         self.control().check()?;
         server.state = match result {
-            // Bad Gateway and Gateway Timeout come from a proxy, not from the server.
-            Ok(response) if matches!(response.status, 502 | 504) => State::Unreachable,
-            Ok(_) => State::Running,
-            Err(ClusterError::Request { source, .. }) => self.state_after(&source, &server)?,
+            Ok(response) => self.state_after(Ok(response), &server)?,
+            Err(ClusterError::Request { source, .. }) => self.state_after(Err(source), &server)?,
             Err(error) => return Err(error),
         };
 
         if server.state == State::Running {
-            lock(&self.taken_down).remove(&server.name);
-            note_running(&server.url);
+            self.note_state(&server, State::Running);
         }
         Ok(server)
     }
 
-    /// Concludes the state of a server from a failed probe.
+    /// Concludes the state of a server from a probe.
     ///
     /// Only a refused connection proves that it has stopped. Errors that say nothing about the server, such as our own
     /// lack of time, leave the state unknown. After any other error it counts as unreachable.
-    fn state_after(&self, error: &HttpError, server: &Server) -> Result<State> {
-        Ok(match error {
-            HttpError::Unreachable { source, .. } if source.kind() == ErrorKind::ConnectionRefused => {
+    pub(crate) fn state_after(&self, probe: Result<Response, HttpError>, server: &Server) -> Result<State> {
+        Ok(match probe {
+            // Bad Gateway and Gateway Timeout come from a proxy, not from the server.
+            Ok(response) if matches!(response.status, 502 | 504) => State::Unreachable,
+            Ok(_) => State::Running,
+            Err(HttpError::Unreachable { source, .. }) if source.kind() == ErrorKind::ConnectionRefused => {
                 // A learnt or mapped address may not lead to the machine of the server at all.
                 let access = self.backend().access()?;
                 let finds_servers = self.backend().given_agency().is_some();
@@ -133,9 +131,9 @@ impl Cluster {
                     State::Stopped
                 }
             }
-            HttpError::Unidentified { .. } | HttpError::NoTimeLeft { .. } => State::Unknown,
-            _ if error.is_permanent() => State::Unknown,
-            _ => State::Unreachable,
+            Err(HttpError::Unidentified { .. } | HttpError::NoTimeLeft { .. }) => State::Unknown,
+            Err(error) if error.is_permanent() => State::Unknown,
+            Err(_) => State::Unreachable,
         })
     }
 
@@ -156,7 +154,7 @@ impl Cluster {
         let mut missing = Vec::new();
         for server in observed {
             let server = server?;
-            if server.state.is_down() && !lock(&self.taken_down).contains(&server.name) {
+            if server.state.is_down() && !self.is_down_on_purpose(&server) {
                 missing.push(server);
             }
         }

@@ -3,22 +3,28 @@
 //! We cannot see how the process of another owner ends. But a server that responded before a test, and no longer does
 //! although nobody has asked for that, has crashed or hangs. A test may restart such a server before it ends, so the
 //! cluster has the same check made before each action.
+//!
+//! A watch remembers only which servers were running. Which ones are down on purpose is known to its cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
-use agencysh_client::http::Request;
+use agencysh_client::http::{Endpoint, HttpClient, HttpError, HttpOptions, Request, Response};
 use agencysh_os::lock;
 
-use crate::{Action, BackendKind, Cluster, Result, Server, State};
+use crate::observation::MAX_PROBE_TIMEOUT;
+use crate::{Action, BackendKind, Cluster, ClusterError, Result, Server, State};
 
 /// The time that a server gets to show that it was only slow.
 const SECOND_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The URLs of the servers that their owner is going to stop. They are kept for the whole process, because a test, its
-/// harness and the runner may each have their own handle of the same servers.
-static EXPECTED_DOWN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+/// The time to look for servers that have joined the cluster. Those that are known are checked in any case.
+const LISTING_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The servers that their owner is going to stop. They are kept for the whole process, because a test, its harness and
+/// the runner may each have their own handle of the same servers.
+static EXPECTED_DOWN: Mutex<Vec<Server>> = Mutex::new(Vec::new());
 
 /// The watches of all running tests. An action may come through any handle, so these belong to the process too.
 static WATCHES: Mutex<Vec<Weak<Watch>>> = Mutex::new(Vec::new());
@@ -27,30 +33,72 @@ fn all_watches() -> Vec<Arc<Watch>> {
     lock(&WATCHES).iter().filter_map(Weak::upgrade).collect()
 }
 
-/// Tells the watches that a server has responded. Its owner may have brought it back.
-pub(crate) fn note_running(url: &str) {
-    for watch in all_watches() {
-        if let Some(server) = watch.server_at(url) {
-            watch.record(server, State::Running);
+impl Cluster {
+    /// Notes that a server is running, or that it is in another state on purpose, and tells the watches.
+    pub(crate) fn note_state(&self, server: &Server, state: State) {
+        self.set_intended_state(&server.name, state);
+        if self.backend().kind() != BackendKind::Attached {
+            return;
+        }
+
+        for watch in all_watches() {
+            if let Some(server) = watch.find(server) {
+                watch.cluster.set_intended_state(&server.name, state);
+                if state == State::Running {
+                    lock(&watch.were_running).insert(server.name);
+                }
+            }
         }
     }
-}
 
-/// Runs `act`, which performs an action on the server at `url`, and tells the watches of that server.
-pub(crate) fn watch_action(url: &str, action: &Action, act: impl FnOnce() -> Result<()>) -> Result<()> {
-    let mut watches = all_watches();
-    watches.retain(|watch| {
-        watch.server_at(url).is_some() || watch.cluster.backend().known_urls().iter().any(|known| known == url)
-    });
+    fn set_intended_state(&self, name: &str, state: State) {
+        if state == State::Running {
+            lock(&self.taken_down).remove(name);
+        } else {
+            lock(&self.taken_down).insert(name.to_owned(), state);
+        }
+    }
 
-    for watch in &watches {
-        watch.before_action(url, action);
+    /// Returns whether a server is in its observed state on request. A suspended one looks unreachable.
+    pub(crate) fn is_down_on_purpose(&self, server: &Server) -> bool {
+        match lock(&self.taken_down).get(&server.name) {
+            Some(State::Suspended) => server.state == State::Unreachable,
+            intended => intended.is_some(),
+        }
     }
-    let result = act();
-    for watch in &watches {
-        watch.after_action(url, action, result.is_ok());
+
+    /// Has the backend perform an action, after the watches have looked for a crash that it would hide.
+    pub(crate) fn act_watched(&self, server: &Server, action: &Action) -> Result<()> {
+        let is_attached = self.backend().kind() == BackendKind::Attached;
+        let watches = if is_attached { all_watches() } else { Vec::new() };
+
+        // A probe would prolong a suspension. If the server has died meanwhile, it will be missing afterwards.
+        let is_suspended = lock(&self.taken_down).get(&server.name) == Some(&State::Suspended);
+        let ends_suspension = is_suspended && *action == Action::Resume;
+        if !ends_suspension {
+            for watch in &watches {
+                watch.before_action(server);
+            }
+        }
+
+        if let Err(error) = self.backend().act(&server.name, action, self.control()) {
+            if !ends_suspension {
+                for watch in &watches {
+                    watch.after_failed_action(server);
+                }
+            }
+            return Err(error);
+        }
+
+        match action {
+            Action::Kill(_) | Action::PowerOff | Action::Stop => self.note_state(server, State::Stopped),
+            Action::Suspend => self.note_state(server, State::Suspended),
+            // An owner may accept this for a server that is dead.
+            Action::Resume if !ends_suspension => drop(self.observe(server.clone())),
+            Action::Resume | Action::Restart(_) => self.note_state(server, State::Running),
+        }
+        Ok(())
     }
-    result
 }
 
 /// Compares the states of attached servers with those that it has last seen.
@@ -63,21 +111,22 @@ impl ServerWatch {
         let watch = Arc::new(Watch {
             cluster: cluster.with_control(cluster.control().independent()),
             servers: Mutex::default(),
+            were_running: Mutex::default(),
             lost: Mutex::default(),
         });
-        watch.check_all();
 
         if cluster.backend().kind() == BackendKind::Attached {
             let mut watches = lock(&WATCHES);
             watches.retain(|watch| watch.strong_count() > 0);
             watches.push(Arc::downgrade(&watch));
         }
+        watch.check_all();
         Self(watch)
     }
 
     /// Accepts that a server is down at the end of the current test, or of the next one if none is running.
     pub fn expect_down(server: &Server) {
-        lock(&EXPECTED_DOWN).insert(server.url.clone());
+        lock(&EXPECTED_DOWN).push(server.clone());
     }
 
     /// Returns a message for each server that has stopped responding since the last call, although nobody has asked
@@ -90,8 +139,7 @@ impl ServerWatch {
     /// As [`Self::lost_servers`], and ends the effect of [`Self::expect_down`].
     pub fn end_test(&mut self) -> Vec<String> {
         let lost = self.lost_servers();
-        let servers = lock(&self.0.servers);
-        lock(&EXPECTED_DOWN).retain(|url| servers.values().all(|server| server.url != *url));
+        lock(&EXPECTED_DOWN).retain(|server| self.0.find(server).is_none());
         lost
     }
 }
@@ -100,53 +148,39 @@ impl ServerWatch {
 #[derive(Debug)]
 struct Watch {
     cluster: Cluster,
-    /// The servers by their names, with the states in which they were last seen, or which an action has given them.
+    /// The servers whose processes the backend does not see, by their names.
     servers: Mutex<BTreeMap<String, Server>>,
+    /// The names of those that have been seen running, and have not been lost since.
+    were_running: Mutex<BTreeSet<String>>,
     /// The messages that have not been returned yet.
     lost: Mutex<Vec<String>>,
 }
 
 impl Watch {
-    fn server_at(&self, url: &str) -> Option<Server> {
-        lock(&self.servers).values().find(|server| server.url == url).cloned()
+    /// Finds our entry for the server of any handle. That may be a server which has joined during the test.
+    fn find(&self, other: &Server) -> Option<Server> {
+        let mut servers = lock(&self.servers);
+        if let Some(listed) = self.cluster.backend().cached_server(&other.name) {
+            servers.insert(listed.name.clone(), listed);
+        }
+        servers.values().find(|server| is_same(server, other)).cloned()
     }
 
-    /// Looks for a crash, which the action would hide.
-    fn before_action(&self, url: &str, action: &Action) {
-        let Some(server) = self.server_at(url) else {
+    fn before_action(&self, server: &Server) {
+        if let Some(server) = self.find(server) {
+            self.check(server);
+        } else if self.cluster.backend().known_urls().contains(&server.url) {
             // `cluster up` sees this process. The cluster remembers the crashes that it reports.
             drop(self.cluster.crashes());
-            return;
-        };
-
-        // A probe would prolong a suspension. If the server has died meanwhile, it will be missing afterwards.
-        let needs_probe = match server.state {
-            State::Running => true,
-            State::Suspended => *action != Action::Resume,
-            _ => false,
-        };
-        if needs_probe && !is_expected_down(&server) {
-            let state = self.state_of(server.clone());
-            self.record(server, state);
         }
     }
 
-    /// Notes the state that a server should have from now on.
-    fn after_action(&self, url: &str, action: &Action, has_succeeded: bool) {
-        let Some(mut server) = self.server_at(url) else { return };
-        server.state = match (action, has_succeeded) {
-            (Action::Kill(_) | Action::PowerOff | Action::Stop, true) => State::Stopped,
-            (Action::Suspend, true) => State::Suspended,
-            (Action::Restart(_), true) => State::Running,
-            (Action::Resume, true) if server.state == State::Suspended => State::Running,
-            (Action::Resume, false) => return,
-            // The action may or may not have had an effect.
-            _ => self.state_of(Server {
-                state: State::Unknown,
-                ..server.clone()
-            }),
-        };
-        lock(&self.servers).insert(server.name.clone(), server);
+    /// The action may or may not have taken the server down, so this starts afresh.
+    fn after_failed_action(&self, server: &Server) {
+        if let Some(server) = self.find(server) {
+            lock(&self.were_running).remove(&server.name);
+            self.check(server);
+        }
     }
 
     /// Checks all servers, including those that have joined the cluster since the last call.
@@ -154,53 +188,84 @@ impl Watch {
         if self.cluster.backend().kind() != BackendKind::Attached {
             return;
         }
-        for server in self.cluster.servers().unwrap_or_default() {
+        let control = self.cluster.control();
+        let listed = control.with_timeout(LISTING_TIMEOUT, || self.cluster.servers());
+        for server in listed.unwrap_or_default() {
             if server.state == State::Unknown {
-                lock(&self.servers).entry(server.name.clone()).or_insert(server);
+                lock(&self.servers).insert(server.name.clone(), server);
             }
         }
 
         let servers: Vec<_> = lock(&self.servers).values().cloned().collect();
-        let environment = self.cluster.control().environment();
-        let states = environment.map_concurrently(servers.clone(), |server| self.state_of(server));
-        for (server, state) in servers.into_iter().zip(states) {
-            self.record(server, state);
-        }
+        control
+            .environment()
+            .map_concurrently(servers, |server| self.check(server));
     }
 
-    /// Replaces the last state of a server, and notes if it is lost.
-    fn record(&self, server: Server, state: State) {
-        if server.state == State::Suspended && state == State::Unreachable {
-            return;
-        }
-        let was_alive = matches!(server.state, State::Running | State::Suspended);
-        if was_alive && state.is_down() && !is_expected_down(&server) {
-            lock(&self.lost).push(format!(
-                "{} was {} and then {state}, although nobody has asked for that; if the test or its harness \
-                 stops it on purpose, call `server.expect_down()`",
-                server.name, server.state
-            ));
-        }
-        lock(&self.servers).insert(server.name.clone(), Server { state, ..server });
-    }
+    /// Probes a server, and notes if it is lost.
+    fn check(&self, mut server: Server) {
+        let is_missing = |server: &Server| server.state.is_down() && !self.cluster.is_down_on_purpose(server);
+        let is_expected_down = lock(&EXPECTED_DOWN).iter().any(|other| is_same(&server, other));
+        let has_to_run = lock(&self.were_running).contains(&server.name) && !is_expected_down;
 
-    fn state_of(&self, mut server: Server) -> State {
-        let was_running = std::mem::replace(&mut server.state, State::Unknown) == State::Running;
-        let Ok(server) = self.cluster.observe(server) else {
-            return State::Unknown;
-        };
+        server.state = self.probe(&server, MAX_PROBE_TIMEOUT);
+        if has_to_run && is_missing(&server) {
+            server.state = self.probe(&server, SECOND_PROBE_TIMEOUT);
+        }
 
-        if was_running && server.state == State::Unreachable {
-            let request = Request::new("GET", "/_api/version").timeout(SECOND_PROBE_TIMEOUT);
-            let response = self.cluster.send_to(&server, request);
-            if response.is_ok_and(|response| response.status < 500) {
-                return State::Running;
+        if server.state == State::Running {
+            self.cluster.note_state(&server, State::Running);
+        } else if is_missing(&server) {
+            lock(&self.were_running).remove(&server.name);
+            if has_to_run {
+                lock(&self.lost).push(format!(
+                    "{} was running and then {}, although nobody has asked for that; if the test or its harness \
+                     stops it on purpose, call `server.expect_down()`",
+                    server.name, server.state
+                ));
             }
         }
-        server.state
+    }
+
+    /// Unlike [`Cluster::observe`], this needs no proof of who responds: what matters is whether the responses end.
+    fn probe(&self, server: &Server, timeout: Duration) -> State {
+        let request = Request::new("GET", "/_api/version").timeout(timeout);
+        let result = match self.cluster.send_to(server, request) {
+            Ok(response) => Ok(response),
+            Err(ClusterError::Request { source, .. }) => match source {
+                // Agents and DB-servers do not show their ids to a user.
+                HttpError::Unidentified { answer, .. } => Ok(*answer),
+                HttpError::HostNotAllowed { .. } => self.probe_anonymously(server, timeout).unwrap_or(Err(source)),
+                _ => Err(source),
+            },
+            Err(_) => return State::Unknown,
+        };
+        self.cluster.state_after(result, server).unwrap_or(State::Unknown)
+    }
+
+    /// Probes a server that scripts may not reach. A script may have registered its address, so it gets no credentials.
+    /// Returns `None` if the whole run may not use the address, as under `--no-net`.
+    fn probe_anonymously(&self, server: &Server, timeout: Duration) -> Option<Result<Response, HttpError>> {
+        let agency = self.cluster.backend().given_agency()?;
+        let address = Endpoint::parse(&server.url).ok()?;
+        if !agency.may_use(&address) || agency.http().check_host(&address).is_err() {
+            return None;
+        }
+
+        let options = HttpOptions {
+            // It has the credentials for requests that ask for an id.
+            known: Default::default(),
+            ..agency.options().access.http_options()
+        };
+        let request = Request::new("GET", format!("{}/_api/version", server.url)).timeout(timeout);
+        Some(HttpClient::new(options).and_then(|http| http.send(request, self.cluster.control())))
     }
 }
 
-fn is_expected_down(server: &Server) -> bool {
-    lock(&EXPECTED_DOWN).contains(&server.url)
+/// Two handles may have different names and addresses for a server, and need not know its id.
+fn is_same(server: &Server, other: &Server) -> bool {
+    match (&server.id, &other.id) {
+        (Some(id), Some(other_id)) => id == other_id,
+        _ => server.url == other.url,
+    }
 }

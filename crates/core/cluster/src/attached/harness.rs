@@ -108,8 +108,9 @@ impl Cluster {
 
         // Servers that were down from the beginning must not be reported as missing later.
         let cluster = Self::from(backend);
-        let down = cluster.missing_servers()?.into_iter().map(|server| server.name);
-        agencysh_os::lock(&cluster.taken_down).extend(down);
+        for server in cluster.missing_servers()? {
+            agencysh_os::lock(&cluster.taken_down).insert(server.name, State::Stopped);
+        }
         Ok(cluster)
     }
 }
