@@ -33,10 +33,11 @@ from typing import TYPE_CHECKING, Any, Optional
 
 import pytest
 
-from agencysh._pytest import options, unsupported
+from agencysh._pytest import options, private_api, unsupported
 
 if TYPE_CHECKING:
     from agencysh import Agency, Cluster, Shell
+    from agencysh._agencysh import ServerWatch
     from agencysh._pytest.servers import Servers
 
 # Error in the markers of a test.
@@ -137,8 +138,6 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> Generator[None, Any, Non
     with contextlib.ExitStack() as stack:
         # these cannot name `agency_cluster` as a parameter, as that would start a cluster for every test
         if "_agencysh_servers" in metafunc.fixturenames or "_agencysh_script" in metafunc.fixturenames:
-            from agencysh._pytest import private_api
-
             stack.enter_context(private_api.as_if_requesting_cluster(metafunc))
         yield
 
@@ -233,16 +232,23 @@ def agency_shell(
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
-    # not loaded means not used
-    if "agencysh._cluster" not in sys.modules:
-        yield
-        return
-    from agencysh._pytest import clusters, harnesses
+    watches: dict[int, ServerWatch] = {}
 
-    # the runner watches the servers of a script itself
-    watches = [] if item.path.suffix in _SCRIPT_SUFFIXES else harnesses.watch_servers(item)
-    outcome = yield
-    lost = [message for watch in watches for message in watch.end_test()]
+    def watch_servers() -> None:
+        # not loaded means not used, and the runner watches the servers of a script itself
+        if "agencysh._cluster" in sys.modules and item.path.suffix not in _SCRIPT_SUFFIXES:
+            from agencysh._pytest import harnesses
+
+            harnesses.watch_servers(item, watches)
+
+    watch_servers()
+    with private_api.after_getfixturevalue(item, watch_servers):
+        outcome = yield
+    if "agencysh._cluster" not in sys.modules:
+        return
+    from agencysh._pytest import clusters
+
+    lost = [message for watch in watches.values() for message in watch.end_test()]
     message = "\n".join([*lost, clusters.crash_message(clusters.crashes_of(item))]).strip()
     if not message:
         return

@@ -65,7 +65,7 @@ def watch(request: pytest.FixtureRequest, cluster: object) -> None:
 
 
 def _clusters_of(item: pytest.Item) -> list[Cluster]:
-    """Returns the clusters of a test's fixtures, each once."""
+    """Returns the clusters of a test's fixtures."""
     from agencysh import Cluster
 
     values = private_api.fixture_values(item)
@@ -74,20 +74,20 @@ def _clusters_of(item: pytest.Item) -> list[Cluster]:
         servers, _ = values["_agencysh_servers"]
         if isinstance(servers, RunningServers):
             found.append(servers.cluster)
-    return list({cluster._script_value.cluster_number: cluster for cluster in found}.values())
+    return found
 
 
-def watch_servers(item: pytest.Item) -> list[ServerWatch]:
-    """Starts to watch the attached servers of a test."""
+def watch_servers(item: pytest.Item, watches: dict[int, ServerWatch]) -> None:
+    """Starts to watch each cluster of a test whose number is not in `watches` yet."""
     from agencysh import AgencyshError
     from agencysh._agencysh import ServerWatch
 
-    watches = []
     for cluster in _clusters_of(item):
-        # an earlier test may have closed it
-        with contextlib.suppress(AgencyshError):
-            watches.append(ServerWatch(cluster))
-    return watches
+        number = cluster._script_value.cluster_number
+        if number is not None and number not in watches:
+            # an earlier test may have closed it
+            with contextlib.suppress(AgencyshError):
+                watches[number] = ServerWatch(cluster)
 
 
 def check_marker(item: pytest.Item) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -22,11 +22,32 @@ def used_fixtures(item: pytest.Item) -> Collection[str]:
 
 
 def fixture_values(item: Any) -> dict[str, Any]:
-    """The values of a test's fixtures by name, with ``agency_cluster`` even if that was requested later."""
+    """The values of a test's fixtures by name, including those from ``request.getfixturevalue``."""
     values = dict(getattr(item, "funcargs", None) or {})
-    if "agency_cluster" in used_fixtures(item) and "agency_cluster" not in values:
-        values["agency_cluster"] = item._request.getfixturevalue("agency_cluster")
+    for name, fixture in getattr(getattr(item, "_request", None), "_fixture_defs", {}).items():
+        if fixture.cached_result is not None:
+            values.setdefault(name, fixture.cached_result[0])
     return values
+
+
+@contextlib.contextmanager
+def after_getfixturevalue(item: Any, callback: Callable[[], None]) -> Iterator[None]:
+    """Calls `callback` whenever the body of a test has requested a fixture. pytest has no hook for a cached one."""
+    request = (getattr(item, "funcargs", None) or {}).get("request")
+    if request is None:
+        yield
+        return
+    original = request.getfixturevalue
+
+    def getfixturevalue(argname: str) -> Any:
+        __tracebackhide__ = True
+        value = original(argname)
+        callback()
+        return value
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(request, "getfixturevalue", getfixturevalue)
+        yield
 
 
 def parameters_of(item: pytest.Item) -> dict[str, int]:

@@ -186,3 +186,17 @@ def test_a_server_that_is_gone_fails_the_test_unless_that_is_intended(suite):
     suite.passes("-k", "crash", passed=0, failed=2).stdout.fnmatch_lines(
         ["*dbserver1 was running and then stopped*"] * 2
     )
+
+
+def test_a_cluster_that_the_body_of_a_test_requests_is_watched(suite):
+    suite.python(ATTACHED.replace("@pytest.fixture", "@pytest.fixture(scope='session')"), "conftest.py")
+    suite.python("""
+        def test_new_fixture(request):
+            request.getfixturevalue("agency")
+            request.getfixturevalue("own").find("dbserver1").kill()
+        def test_cached_fixture(request, own):
+            own.find("dbserver1").restart()
+            request.getfixturevalue("agency_cluster")
+            own.find("dbserver1").kill()
+    """)
+    suite.passes(passed=0, failed=2).stdout.fnmatch_lines(["*dbserver1 was running and then stopped*"] * 2)
