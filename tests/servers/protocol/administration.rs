@@ -1,7 +1,7 @@
 //! The general administration endpoints of an agent: log levels and shutdown.
 
 use agencysh_client::JwtSecret;
-use agencysh_client::auth::sign;
+use agencysh_client::auth::{TOKEN_LIFETIME, sign};
 use agencysh_emulator::agent::JwtSecrets;
 use serde_json::{Value, json};
 
@@ -122,7 +122,7 @@ fn a_shutdown_request_needs_a_token() {
     let (url, _) = agency.members().remove(0);
     let shutdown_url = format!("{url}/_admin/shutdown");
     send("DELETE", &shutdown_url, &[], b"").assert_error(401, 11);
-    let authorization = format!("bearer {}", sign(&secret(), "test", None).unwrap());
+    let authorization = format!("bearer {}", sign(&secret(), "test", TOKEN_LIFETIME).unwrap());
     send("DELETE", &shutdown_url, &[("authorization", &authorization)], b"").assert_json(200, json!("OK"));
     wait_for("shutdown of the agent", || {
         try_send("GET", &shutdown_url, &[], b"").err()

@@ -1,7 +1,7 @@
 //! Authentication (agency-protocol.md §11).
 
 use agencysh_client::JwtSecret;
-use agencysh_client::auth::sign;
+use agencysh_client::auth::{TOKEN_LIFETIME, sign};
 use agencysh_emulator::agent::JwtSecrets;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::{Value, json};
@@ -46,7 +46,7 @@ fn superuser_tokens_are_accepted() {
 
     // Agents need tokens for each other, too, to elect a leader.
     wait_until("a successful write", || {
-        let authorization = format!("bearer {}", sign(&secret(ACTIVE), "test", None).unwrap());
+        let authorization = format!("bearer {}", sign(&secret(ACTIVE), "test", TOKEN_LIFETIME).unwrap());
         agency.members().iter().any(|(url, _)| {
             let url = format!("{url}/_api/agency/write");
             let response = send("POST", &url, &[("authorization", &authorization)], br#"[[{"a":1}]]"#);
@@ -170,7 +170,7 @@ fn options_and_public_paths_need_no_token() {
 fn secrets_are_never_returned() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
-    let authorization = format!("bearer {}", sign(&secret(ACTIVE), "x", None).unwrap());
+    let authorization = format!("bearer {}", sign(&secret(ACTIVE), "x", TOKEN_LIFETIME).unwrap());
     for path in ["config", "state", "stores"] {
         let response = get(&format!("{url}/_api/agency/{path}"), &authorization);
         assert!(!String::from_utf8_lossy(&response.body).contains("s3cret"), "{path}");
@@ -184,7 +184,7 @@ fn secrets_are_never_returned() {
 fn without_a_secret_all_tokens_are_rejected() {
     let agency = Agency::start_configured(1, |config| config.authentication = Some(JwtSecrets::new(vec![])));
     let (url, _) = &agency.members()[0];
-    let authorization = format!("bearer {}", sign(&secret(b"x"), "x", None).unwrap());
+    let authorization = format!("bearer {}", sign(&secret(b"x"), "x", TOKEN_LIFETIME).unwrap());
     let response = try_send(
         "GET",
         &format!("{url}/_api/version"),

@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 
 use agencysh_client::JwtSecret;
-use agencysh_client::auth::sign;
+use agencysh_client::auth::{TOKEN_LIFETIME, sign};
 use agencysh_emulator::agent::JwtSecrets;
 use serde_json::{Value, json};
 
@@ -70,7 +70,7 @@ fn malformed_requests_change_nothing() {
 #[test]
 fn a_smuggled_request_is_not_authenticated_by_the_outer_one() {
     let secret = JwtSecret::new(b"s3cret").unwrap();
-    let token = sign(&secret, "test", None).unwrap();
+    let token = sign(&secret, "test", TOKEN_LIFETIME).unwrap();
     let agency = Agency::start_configured(1, move |config| {
         config.authentication = Some(JwtSecrets::new(vec![secret.clone()]));
     });

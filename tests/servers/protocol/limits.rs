@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use agencysh_client::JwtSecret;
-use agencysh_client::auth::sign;
+use agencysh_client::auth::{TOKEN_LIFETIME, sign};
 use agencysh_emulator::agent::raft::network::{RAFT_ADDRESS, raft_address};
 use agencysh_emulator::agent::raft::types::node_id;
 use agencysh_emulator::agent::{AgentConfig, JwtSecrets, ServerLimits};
@@ -333,7 +333,7 @@ fn http2_clients_have_the_same_limits() {
 /// authorization header.
 fn with_authentication() -> (Agency, String, String) {
     let secret = JwtSecret::new(b"s3cret").unwrap();
-    let authorization = format!("bearer {}", sign(&secret, "test", None).unwrap());
+    let authorization = format!("bearer {}", sign(&secret, "test", TOKEN_LIFETIME).unwrap());
     let agency = Agency::start_configured(1, move |config: &mut AgentConfig| {
         config.authentication = Some(JwtSecrets::new(vec![secret.clone()]));
         config.limits.max_clients = 1;

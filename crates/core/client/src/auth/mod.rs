@@ -16,4 +16,6 @@ pub use key::{JwtKey, KeyError, is_der_public_key, is_pem};
 pub use secret::{JwtSecret, JwtSecretError};
 pub use signature::{create_signature, is_valid_signature};
 pub(crate) use token::token_problem;
-pub use token::{Claims, TokenError, TokenSource, remaining_lifetime, sign, sign_session, verify, verify_session};
+pub use token::{
+    Claims, TOKEN_LIFETIME, TokenError, TokenSource, remaining_lifetime, sign, sign_session, verify, verify_session,
+};

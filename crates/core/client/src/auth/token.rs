@@ -17,8 +17,8 @@ use super::{JwtSecret, create_signature, is_valid_signature};
 
 /// `iss` claim of all ArangoDB tokens.
 const ISSUER: &str = "arangodb";
-/// Lifetime of a signed token.
-const TOKEN_LIFETIME: Duration = Duration::from_secs(3600);
+/// Lifetime of the tokens that a client signs, and of session tokens.
+pub const TOKEN_LIFETIME: Duration = Duration::from_secs(3600);
 /// A token is replaced once it has less than this time left.
 const RENEW_BEFORE: Duration = Duration::from_secs(600);
 
@@ -58,11 +58,11 @@ pub enum TokenError {
     NotSigned,
 }
 
-/// Signs a superuser token that is valid for `lifetime`; `None` means it never expires.
+/// Signs a superuser token that is valid for `lifetime`.
 ///
 /// # Errors
 /// [`TokenError::NotSigned`] for a public or unusable key.
-pub fn sign(secret: &JwtSecret, server_id: &str, lifetime: Option<Duration>) -> Result<String, TokenError> {
+pub fn sign(secret: &JwtSecret, server_id: &str, lifetime: Duration) -> Result<String, TokenError> {
     sign_claims(secret, json!({"server_id": server_id}), lifetime)
 }
 
@@ -71,17 +71,15 @@ pub fn sign(secret: &JwtSecret, server_id: &str, lifetime: Option<Duration>) -> 
 /// # Errors
 /// As [`sign`].
 pub fn sign_session(secret: &JwtSecret, user: &str) -> Result<String, TokenError> {
-    sign_claims(secret, json!({"preferred_username": user}), Some(TOKEN_LIFETIME))
+    sign_claims(secret, json!({"preferred_username": user}), TOKEN_LIFETIME)
 }
 
 /// Adds the issuer and the timestamps to the object `claims`, and encodes it as `header.claims.signature`.
-fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Option<Duration>) -> Result<String, TokenError> {
+fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Duration) -> Result<String, TokenError> {
     let now = unix_now().as_secs();
     claims["iss"] = ISSUER.into();
     claims["iat"] = now.into();
-    if let Some(lifetime) = lifetime {
-        claims["exp"] = now.saturating_add(lifetime.as_secs()).into();
-    }
+    claims["exp"] = now.saturating_add(lifetime.as_secs()).into();
 
     let key = secret.key.signing.as_ref().ok_or(TokenError::NotSigned)?;
     let header = json!(Header::new(secret.key.algorithm));
@@ -232,7 +230,7 @@ impl TokenSource {
             return Ok(token.clone());
         }
 
-        let token = sign(&self.secret, &self.server_id, Some(TOKEN_LIFETIME))?;
+        let token = sign(&self.secret, &self.server_id, TOKEN_LIFETIME)?;
         *current = Some((token.clone(), SystemTime::now() + TOKEN_LIFETIME));
         Ok(token)
     }
@@ -256,7 +254,7 @@ mod tests {
     /// Spec: AU1
     #[test]
     fn a_signed_token_is_accepted_and_names_its_maker() {
-        let token = sign(&secret("s3cret"), "agencysh", Some(Duration::from_secs(60))).unwrap();
+        let token = sign(&secret("s3cret"), "agencysh", Duration::from_secs(60)).unwrap();
         let claims = verify(&token, &[secret("s3cret")]).unwrap();
         assert_eq!(claims.server_id, "agencysh");
         assert!(claims.allows("/_api/agency/read"));
@@ -268,14 +266,14 @@ mod tests {
         let session = sign_session(&secrets[0], "root").unwrap();
         assert_eq!(verify_session(&session, &secrets).unwrap(), "root");
         assert!(verify(&session, &secrets).is_err());
-        let superuser = sign(&secrets[0], "x", None).unwrap();
+        let superuser = sign(&secrets[0], "x", TOKEN_LIFETIME).unwrap();
         assert!(verify_session(&superuser, &secrets).is_err());
         assert!(verify_session(&session, &[secret("other")]).is_err());
     }
 
     #[test]
     fn the_remaining_lifetime_comes_from_the_exp_claim() {
-        let token = sign(&secret("s3cret"), "x", Some(Duration::from_secs(60))).unwrap();
+        let token = sign(&secret("s3cret"), "x", Duration::from_secs(60)).unwrap();
         let left = remaining_lifetime(&token).unwrap();
         assert!(
             left <= Duration::from_secs(60) && left > Duration::from_secs(50),
@@ -290,7 +288,7 @@ mod tests {
     /// Spec: AU2
     #[test]
     fn wrong_secret_issuer_expiry_and_user_tokens_are_rejected() {
-        let token = sign(&secret("other"), "x", None).unwrap();
+        let token = sign(&secret("other"), "x", TOKEN_LIFETIME).unwrap();
         assert_eq!(verify(&token, &[secret("s3cret")]), Err(TokenError::Invalid));
         let known = [secret("s3cret")];
 

@@ -224,7 +224,7 @@ mod tests {
     #[test]
     fn rejected_tokens_have_a_reason() {
         let secret = JwtSecret::new(b"s").unwrap();
-        let token = |lifetime| crate::auth::sign(&secret, "x", Some(lifetime)).unwrap();
+        let token = |lifetime| crate::auth::sign(&secret, "x", lifetime).unwrap();
         for (token, reason) in [
             (token(Duration::ZERO), "expired"),
             (token(Duration::from_secs(60)), "another secret"),

@@ -201,7 +201,7 @@ fn a_token_of_a_login_is_reused_until_shortly_before_it_expires() {
 
     for (seconds, is_reused) in [(600, true), (200, false)] {
         let secret = JwtSecret::new(b"k").unwrap();
-        let token = sign(&secret, "x", Some(Duration::from_secs(seconds))).unwrap();
+        let token = sign(&secret, "x", Duration::from_secs(seconds)).unwrap();
         assert!(store_login(200, &json!({ "jwt": token }).to_string()).unwrap());
         let expected = if is_reused { Some(Auth::Bearer(token)) } else { None };
         assert_eq!(login.current(), expected);

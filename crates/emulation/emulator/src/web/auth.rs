@@ -209,7 +209,7 @@ mod tests {
     /// Spec: AU1
     #[test]
     fn the_scheme_is_read_in_any_case() {
-        let token = auth::sign(&JwtSecret::new(b"s3cret").unwrap(), "x", None).unwrap();
+        let token = auth::sign(&JwtSecret::new(b"s3cret").unwrap(), "x", auth::TOKEN_LIFETIME).unwrap();
         for scheme in ["bearer", "Bearer", "BEARER"] {
             let authorization = format!("{scheme} {token}");
             for path in ["/_api/version", "/"] {

@@ -7,7 +7,7 @@ use rustls::pki_types::SubjectPublicKeyInfoDer;
 use rustls::pki_types::pem::PemObject;
 use serde_json::json;
 
-use super::{JwtSecret, JwtSecretError, KeyError, TokenError, sign, verify};
+use super::{JwtSecret, JwtSecretError, KeyError, TOKEN_LIFETIME, TokenError, sign, verify};
 
 const EC: &[u8] = include_bytes!("ec.pem");
 const EC_SEC1: &[u8] = include_bytes!("ec-sec1.pem");
@@ -31,7 +31,7 @@ fn a_private_key_signs_and_its_public_key_verifies() {
         (EC_SEC1, EC_PUBLIC, Algorithm::ES256),
         (RSA, RSA_PUBLIC, Algorithm::RS256),
     ] {
-        let token = sign(&secret(private), "me", None).unwrap();
+        let token = sign(&secret(private), "me", TOKEN_LIFETIME).unwrap();
         assert_eq!(algorithm(&token), expected);
         for key in [private, public] {
             let claims = verify(&token, &[secret(b"shared"), secret(key)]).unwrap();
@@ -54,7 +54,7 @@ fn a_private_key_signs_and_its_public_key_verifies() {
 
 #[test]
 fn a_key_of_another_pair_verifies_nothing() {
-    let token = sign(&secret(RSA_PKCS1), "me", None).unwrap();
+    let token = sign(&secret(RSA_PKCS1), "me", TOKEN_LIFETIME).unwrap();
     assert!(verify(&token, &[secret(RSA_PKCS1)]).is_ok());
     assert_eq!(verify(&token, &[secret(RSA_PUBLIC)]), Err(TokenError::Invalid));
 }
@@ -102,7 +102,7 @@ fn a_token_without_a_signature_is_rejected() {
 fn a_public_key_cannot_sign() {
     for pem in [EC_PUBLIC, RSA_PUBLIC] {
         assert!(!secret(pem).can_sign());
-        assert_eq!(sign(&secret(pem), "me", None), Err(TokenError::NotSigned));
+        assert_eq!(sign(&secret(pem), "me", TOKEN_LIFETIME), Err(TokenError::NotSigned));
     }
     assert!(secret(EC).can_sign() && secret(RSA).can_sign() && secret(b"shared").can_sign());
 }
@@ -130,14 +130,14 @@ fn other_keys_are_rejected_and_never_used_as_shared_secret() {
 
 #[test]
 fn of_several_keys_in_a_file_the_first_private_one_signs_and_all_verify() {
-    let of_rsa = sign(&secret(RSA), "me", None).unwrap();
+    let of_rsa = sign(&secret(RSA), "me", TOKEN_LIFETIME).unwrap();
     for keys in [
         [EC, EC_PUBLIC, RSA_PUBLIC],
         [RSA_PUBLIC, EC_PUBLIC, EC_SEC1],
         [EC_PUBLIC, EC, RSA],
     ] {
         let bundle = secret(&keys.concat());
-        let token = sign(&bundle, "me", None).unwrap();
+        let token = sign(&bundle, "me", TOKEN_LIFETIME).unwrap();
         assert!(verify(&token, &[secret(EC_PUBLIC)]).is_ok());
         assert!(verify(&of_rsa, &[bundle]).is_ok());
     }
