@@ -96,7 +96,7 @@ fn the_suggested_translation_uses_the_variables_of_the_session() {
 #[test]
 fn pasted_lines_each_show_their_value_and_go_on_after_an_error() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
-    repl.run(":language javascript");
+    repl.run(":language js");
     repl.enter("\u{1b}[200~arangosh> 7 / 2\narangosh> null.x;\narangosh> [1,\n........> 2].join('-')\u{1b}[201~");
 
     for output in ["3.5\r\n", "of null (reading 'x')", "\"1-2\"\r\n", READY] {
