@@ -122,6 +122,28 @@ fn an_interrupted_run_undoes_its_faults_on_shared_servers() {
 }
 
 #[test]
+fn a_server_that_a_file_leaves_down_is_good_again_after_the_run() {
+    let script = r#"
+        fn test_outage() {
+            let server = cluster::current().find("dbserver1");
+            server.kill();
+            server.wait_until_failed();
+        }
+    "#;
+    let folder = folder(&[("a_test.rhai", script)]);
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 1, 0)).unwrap();
+    let host = Host::builder().target(cluster).build().unwrap();
+
+    let report = run(&host, folder.path()).to_json().to_string();
+    assert!(
+        report.contains("during cleanup, the runner restarted dbserver1"),
+        "{report}"
+    );
+    let health = host.eval(r#"cluster::current().find("dbserver1").health()"#).unwrap();
+    assert_eq!(health.to_json().unwrap(), "GOOD");
+}
+
+#[test]
 fn results_have_failures_with_location_and_output() {
     let folder = folder(&[("a_test.rhai", SCRIPT)]);
     let run = run(&Host::builder().build().unwrap(), folder.path());

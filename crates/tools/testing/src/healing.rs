@@ -92,21 +92,27 @@ pub(crate) enum HealingError {
 
 /// Ends all faults that did not exist `before`, and waits until the servers are GOOD. Returns what was done to servers.
 pub(crate) fn heal(host: &TestHost, before: &ActiveFaults) -> Result<Vec<String>, HealingError> {
-    let control = host.context().control.independent_after(HEALING_TIMEOUT);
     let (servers, actions) = end_faults(host, before)?;
+    wait_until_good(host, &servers)?;
+    Ok(actions)
+}
+
+/// Waits until the supervision sees these servers as GOOD.
+pub(crate) fn wait_until_good(host: &TestHost, servers: &[Server]) -> Result<(), HealingError> {
     let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
-        return Ok(actions);
+        return Ok(());
     };
     if servers.is_empty() {
-        return Ok(actions);
+        return Ok(());
     }
 
-    while let Err(error) = check_health(&agency, &servers) {
+    let control = host.context().control.independent_after(HEALING_TIMEOUT);
+    while let Err(error) = check_health(&agency, servers) {
         if host.is_cancelled() || control.sleep(POLL_INTERVAL).is_err() {
             return Err(error);
         }
     }
-    Ok(actions)
+    Ok(())
 }
 
 /// Restores faults and maintenance to their state `before`. If one cannot be undone, the others still are. Returns the

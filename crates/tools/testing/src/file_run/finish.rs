@@ -60,7 +60,7 @@ impl FileRun<'_> {
     }
 
     /// Undoes the faults and the maintenance of a file, however it has ended, if its servers outlast the run. Unlike
-    /// the healing after a test, this includes the faults of its hooks, and does not wait for the servers to be GOOD.
+    /// the healing after a test, this includes the faults of its hooks.
     pub(super) fn undo_faults(&mut self, host: &FileHost<'_>) {
         if self.is_kept || !self.runner.hosts.shares_servers() {
             return;
@@ -76,12 +76,25 @@ impl FileRun<'_> {
             self.result.notes.push(note.to_owned());
             return;
         };
-        let note = match healing::end_faults(&host.test_host, &before.faults) {
+        let (servers, actions) = match healing::end_faults(&host.test_host, &before.faults) {
             Ok((_, actions)) if actions.is_empty() => return,
-            Ok((_, actions)) => format!("during cleanup, the runner {}", actions.join(", ")),
-            Err(error) => format!("the runner could not undo all faults: {}", with_causes(&error)),
+            Ok(ended) => ended,
+            Err(error) => {
+                let note = format!("the runner could not undo all faults: {}", with_causes(&error));
+                self.result.notes.push(note);
+                return;
+            }
         };
+        let note = format!("during cleanup, the runner {}", actions.join(", "));
         self.result.notes.push(note);
+
+        // The next file or run needs healthy servers, but an interrupted run has to end soon.
+        if self.runner.interruption().is_none()
+            && let Err(error) = healing::wait_until_good(&host.test_host, &servers)
+        {
+            let note = format!("the cluster has not recovered from the file: {}", with_causes(&error));
+            self.result.notes.push(note);
+        }
     }
 
     /// Stops the server processes of a file, and reports their leaks and crashes. `is_needed` says that other files
