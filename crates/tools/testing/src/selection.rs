@@ -123,6 +123,15 @@ fn path_suffixes(path: &str) -> impl Iterator<Item = &str> {
     path.match_indices('/').map(|(slash, _)| &path[slash + 1..])
 }
 
+/// Compares names without regard to case and punctuation. A translation renames `testIndexCRUD` to `test_index_crud`.
+fn is_same_name(first: &str, second: &str) -> bool {
+    let letters = |name: &str| {
+        name.replace(|letter: char| !letter.is_alphanumeric(), "")
+            .to_lowercase()
+    };
+    letters(first) == letters(second)
+}
+
 /// Selects tests by the rules of another test program, including those that only running a file reveals.
 pub trait TestFilter: std::fmt::Debug + Send + Sync {
     /// Returns whether a test is selected. An empty name stands for the file as a whole.
@@ -133,7 +142,8 @@ pub trait TestFilter: std::fmt::Debug + Send + Sync {
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
     /// Patterns for `file::test` or the test name alone; tests must match one of them, if there are any. A plain
-    /// word matches any part of the test's name or of its file's name (without the directories).
+    /// word matches any part of the test's name or of its file's name (without the directories), or the whole name
+    /// that the test has in JavaScript.
     pub filters: Vec<Glob>,
     /// Only these tests, as `file::test`, or `file` for all tests of a file.
     pub only: Option<BTreeSet<String>>,
@@ -161,7 +171,7 @@ impl Selection {
 
         let file_name = file.rsplit('/').next().unwrap_or(file);
         let matches_filter = self.filters.iter().any(|glob| match glob.word() {
-            Some(word) => test.contains(&word) || file_name.contains(&word),
+            Some(word) => test.contains(&word) || file_name.contains(&word) || is_same_name(test, &word),
             None => {
                 glob.matches(test) || glob.matches(&name) || path_suffixes(&name).any(|suffix| glob.matches(suffix))
             }
@@ -254,11 +264,18 @@ mod tests {
             assert!(selects(filter), "{filter}");
         }
 
-        for word in ["m1", "test_m1", "a_test.rhai"] {
+        for word in ["m1", "test_m1", "a_test.rhai", "testM1X", "test: m1 x"] {
             assert!(selects(word), "{word}");
         }
 
-        for filter in ["m2", "tests", "m1*", "a_test.rhai::test_m1", "est.rhai::test_m1_x"] {
+        for filter in [
+            "m2",
+            "tests",
+            "testM1",
+            "m1*",
+            "a_test.rhai::test_m1",
+            "est.rhai::test_m1_x",
+        ] {
             assert!(!selects(filter), "{filter}");
         }
     }
