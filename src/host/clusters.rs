@@ -8,6 +8,7 @@ use std::path::Path;
 
 use agencysh_client::ClientOptions;
 use agencysh_client::http::Endpoint;
+use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
@@ -20,9 +21,6 @@ use serde_json::{Map as JsonMap, Value};
 
 use crate::host::backends::{self, StartHook};
 use crate::host::target_settings::SharedTargetSettings;
-
-/// The variable in which a harness describes its servers.
-const INSTANCE_INFO_VARIABLE: &str = "INSTANCEINFO";
 
 impl SharedTargetSettings {
     /// Creates a cluster; its servers are started on first use.

@@ -45,6 +45,7 @@ pub use process_cluster::ProcessCluster;
 pub(crate) use process_cluster::parse_signal;
 pub use rename::{ServerRename, ServerRenameError, rename_servers};
 pub use server::{UnexpectedExit, log_tail};
+pub use topology::INSTANCE_INFO_VARIABLE;
 
 /// Time between two checks of the processes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

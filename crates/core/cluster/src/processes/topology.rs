@@ -38,7 +38,8 @@ impl Topology {
     }
 }
 
-pub(super) const INSTANCE_INFO_VARIABLE: &str = "INSTANCEINFO";
+/// The environment variable in which a harness describes its servers.
+pub const INSTANCE_INFO_VARIABLE: &str = "INSTANCEINFO";
 
 /// Snapshot of these servers. Without secrets and pids, so that restarted servers get the same text.
 pub(super) fn instance_info(root: &Path, servers: &[TopologyServer], supervision: bool) -> String {
