@@ -421,8 +421,20 @@ fn the_last_list_applies_only_while_the_agency_is_down() {
     assert_eq!(cluster.servers().unwrap().len(), 5);
     assert_eq!(without_harness.servers().unwrap().len(), 5);
 
+    // Two seconds of silence may be a slow link, unless we have caused them.
+    let list_quickly = || {
+        cluster
+            .control()
+            .with_timeout(Duration::from_secs(2), || cluster.servers())
+    };
     own.suspend("agent2").unwrap();
+    own.suspend("agent3").unwrap();
+    assert!(list_quickly().is_err());
     assert_eq!(cluster.servers().unwrap().len(), 5);
+    own.resume("agent2").unwrap();
+    cluster.suspend("agent2").unwrap();
+    assert_eq!(list_quickly().unwrap().len(), 5);
+
     own.kill("agent2").unwrap();
     own.kill("agent3").unwrap();
     assert_eq!(cluster.servers().unwrap().len(), 5);

@@ -147,8 +147,8 @@ pub trait Backend: Send + Sync {
     /// All servers: agents, DB-servers, coordinators, each in start order.
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>>;
 
-    /// The agents, if a harness has listed them all. Unlike [`Self::servers`], this needs no leader.
-    fn listed_agents(&self) -> Option<Vec<Server>> {
+    /// The last result of [`Self::servers`], if that needs the agency although a harness may take it down.
+    fn last_list(&self) -> Option<Vec<Server>> {
         None
     }
 

@@ -281,9 +281,16 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClusterError::Forked`], the servers do not start, their owner or agency does not respond, or the deadline
-    /// passes. The cluster of a harness returns its last list while most agents or all its endpoints are down.
+    /// passes. The cluster of a harness returns its last list while the agency is unusable because listed servers are
+    /// down.
     pub fn servers(&self) -> Result<Vec<Server>> {
         self.check_owner()?;
+        // A test that has taken the quorum away still needs the servers, to bring them back.
+        if let Some(last) = self.backend.last_list()
+            && self.is_agency_down(&last)?
+        {
+            return Ok(last);
+        }
         self.backend.servers(&self.control)
     }
 
@@ -293,10 +300,14 @@ impl Cluster {
     /// As [`Self::servers`].
     pub fn servers_with(&self, role: Role) -> Result<Vec<Server>> {
         self.check_owner()?;
+        // A test needs the agents during an election too. If its harness has listed them all, they cannot change.
         if role == Role::Agent
-            && let Some(agents) = self.backend.listed_agents()
+            && let Some(mut agents) = self.backend.last_list()
         {
-            return Ok(agents);
+            agents.retain(|server| server.role == Role::Agent);
+            if agents.iter().all(Server::is_of_harness) {
+                return Ok(agents);
+            }
         }
         Ok(self
             .servers()?

@@ -253,32 +253,18 @@ impl Backend for DiscoveredCluster {
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
-        if self.is_single() {
-            return Ok(self.last_servers());
+        if !self.is_single() {
+            let list = self.agency.lend_to(control.clone()).servers()?;
+            lock(&self.seen).update(list);
         }
-        // A test that has taken the quorum away still needs the servers, to bring them back.
-        if let Some(harness) = &self.harness
-            && harness
-                .probe
-                .with_control(control)
-                .is_agency_down(&self.last_servers())?
-        {
-            return Ok(self.last_servers());
-        }
-
-        let list = self.agency.lend_to(control.clone()).servers()?;
-        lock(&self.seen).update(list);
         Ok(self.last_servers())
     }
 
-    fn listed_agents(&self) -> Option<Vec<Server>> {
-        let mut agents = self.last_servers();
-        agents.retain(|server| server.role == Role::Agent);
-        if self.harness.is_some() && agents.iter().all(Server::is_of_harness) {
-            Some(agents)
-        } else {
-            None
+    fn last_list(&self) -> Option<Vec<Server>> {
+        if self.harness.is_none() || self.is_single() {
+            return None;
         }
+        Some(self.last_servers())
     }
 
     fn cached_server(&self, name: &str) -> Option<Server> {

@@ -15,7 +15,10 @@ use crate::{Capabilities, Cluster, ClusterError, Result, Role, Server, State};
 
 /// The time that a server gets to respond. It is less if the caller's timeout is near.
 pub(crate) const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(1);
-pub(crate) const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(200);
+const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(200);
+
+/// The time that a server gets to show that it was only slow.
+pub(crate) const SECOND_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The limits of a question that the agency can answer too, only at a higher cost.
 const COORDINATOR_TIMEOUT: Duration = Duration::from_millis(500);
@@ -92,12 +95,15 @@ impl Cluster {
     ///
     /// # Errors
     /// The run was stopped.
-    pub fn observe(&self, mut server: Server) -> Result<Server> {
+    pub fn observe(&self, server: Server) -> Result<Server> {
         if server.state != State::Unknown {
             return Ok(server);
         }
+        self.observe_within(server, self.probe_timeout())
+    }
 
-        let result = self.send_to(&server, self.probe_request("/_api/version"));
+    fn observe_within(&self, mut server: Server, timeout: Duration) -> Result<Server> {
+        let result = self.send_to(&server, Request::new("GET", "/_api/version").timeout(timeout));
         self.control().check()?;
         server.state = match result {
             Ok(response) => self.state_after(Ok(response), &server)?,
@@ -137,6 +143,48 @@ impl Cluster {
         })
     }
 
+    /// Returns whether a request to the agency has to fail, because most agents or all our endpoints are down. An
+    /// agency that holds an election is not down.
+    pub(crate) fn is_agency_down(&self, servers: &[Server]) -> Result<bool> {
+        let endpoints = self.agent_urls()?;
+        let agents = servers.iter().filter(|server| server.role == Role::Agent).count();
+        let is_outage = |down: &[Server]| {
+            let down_agents = down.iter().filter(|server| server.role == Role::Agent).count();
+            let is_down = |url: &String| down.iter().any(|server| server.url == *url);
+            (down_agents > 0 && 2 * down_agents >= agents) || endpoints.iter().all(is_down)
+        };
+
+        // The other addresses need not work from here.
+        let mut asked = servers.to_vec();
+        asked
+            .retain(|server| endpoints.contains(&server.url) || (server.role == Role::Agent && server.is_of_harness()));
+
+        // The first round is short, so that one suspended agent does not hold up each listing.
+        let suspects = self.down_among(asked, MIN_PROBE_TIMEOUT)?;
+        if !is_outage(&suspects) {
+            return Ok(false);
+        }
+
+        // A server that is merely silent may be behind a slow link. It counts only after a complete second probe.
+        let (mut down, silent): (Vec<_>, Vec<_>) = suspects
+            .into_iter()
+            .partition(|server| server.state == State::Stopped || self.is_down_on_purpose(server));
+        let remaining = self.control().operation_remaining().unwrap_or(Duration::MAX);
+        if !is_outage(&down) && remaining > SECOND_PROBE_TIMEOUT {
+            down.extend(self.down_among(silent, SECOND_PROBE_TIMEOUT)?);
+        }
+        Ok(is_outage(&down))
+    }
+
+    /// Probes these servers at the same time, and returns those that are down.
+    fn down_among(&self, servers: Vec<Server>, timeout: Duration) -> Result<Vec<Server>> {
+        let environment = self.control().environment();
+        let observed = environment.map_concurrently(servers, |server| self.observe_within(server, timeout));
+        let mut down = observed.into_iter().collect::<Result<Vec<_>>>()?;
+        down.retain(|server| server.state.is_down());
+        Ok(down)
+    }
+
     /// The attached servers that are down, apart from those that were taken down through this cluster.
     ///
     /// # Errors
@@ -148,22 +196,14 @@ impl Cluster {
         let mut unknown = self.servers()?;
         unknown.retain(|server| server.state == State::Unknown);
 
-        let environment = self.control().environment();
-        let observed = environment.map_concurrently(unknown, |server| self.observe(server));
-
-        let mut missing = Vec::new();
-        for server in observed {
-            let server = server?;
-            if server.state.is_down() && !self.is_down_on_purpose(&server) {
-                missing.push(server);
-            }
-        }
+        let mut missing = self.down_among(unknown, self.probe_timeout())?;
+        missing.retain(|server| !self.is_down_on_purpose(server));
         Ok(missing)
     }
 
     /// The capabilities of the backend, completed with what the servers say about themselves.
     pub fn capabilities(&self) -> Capabilities {
-        // A discovered cluster has the capabilities of the servers that it has last listed.
+        // A discovered cluster has the capabilities of the servers that it has last listed, so it lists them first.
         let listed = self.backend().given_agency().map(|_| self.servers());
         let mut capabilities = self.backend().capabilities();
         if self.backend().is_single() {
@@ -194,16 +234,17 @@ impl Cluster {
     }
 
     pub(crate) fn get_json(&self, server: &Server, path: &str) -> Option<Value> {
-        let response = self.send_to(server, self.probe_request(path)).ok()?;
+        let request = Request::new("GET", path).timeout(self.probe_timeout());
+        let response = self.send_to(server, request).ok()?;
         serde_json::from_slice(&response.body).ok()
     }
 
-    /// A GET request whose timeout is a quarter of the caller's remaining time, within fixed bounds.
-    fn probe_request(&self, path: &str) -> Request {
+    /// A quarter of the caller's remaining time, within fixed bounds.
+    fn probe_timeout(&self) -> Duration {
         let share = self
             .control()
             .operation_remaining()
             .map_or(MAX_PROBE_TIMEOUT, |remaining| remaining / 4);
-        Request::new("GET", path).timeout(share.clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT))
+        share.clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT)
     }
 }

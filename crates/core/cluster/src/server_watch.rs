@@ -13,11 +13,8 @@ use std::time::Duration;
 use agencysh_client::http::{Endpoint, HttpClient, HttpError, HttpOptions, Request, Response};
 use agencysh_os::lock;
 
-use crate::observation::MAX_PROBE_TIMEOUT;
+use crate::observation::{MAX_PROBE_TIMEOUT, SECOND_PROBE_TIMEOUT};
 use crate::{Action, BackendKind, Cluster, ClusterError, Result, Server, State};
-
-/// The time that a server gets to show that it was only slow.
-const SECOND_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The time to look for servers that have joined the cluster. Those that are known are checked in any case.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(10);
@@ -51,7 +48,7 @@ impl Cluster {
         }
     }
 
-    fn set_intended_state(&self, name: &str, state: State) {
+    pub(crate) fn set_intended_state(&self, name: &str, state: State) {
         if state == State::Running {
             lock(&self.taken_down).remove(name);
         } else {

@@ -109,7 +109,7 @@ impl Cluster {
         // Servers that were down from the beginning must not be reported as missing later.
         let cluster = Self::from(backend);
         for server in cluster.missing_servers()? {
-            agencysh_os::lock(&cluster.taken_down).insert(server.name, State::Stopped);
+            cluster.set_intended_state(&server.name, State::Stopped);
         }
         Ok(cluster)
     }
@@ -122,7 +122,7 @@ pub(crate) struct Harness {
     actions: Vec<Action>,
     /// The servers that it controls.
     listed: Vec<Server>,
-    pub(crate) probe: HarnessProbe,
+    probe: HarnessProbe,
     /// The servers that the cluster had when it was attached. Scripts need no permission to reach them. That does not
     /// hold for later ones, because a script could register any address.
     pub(crate) initial_urls: Vec<String>,

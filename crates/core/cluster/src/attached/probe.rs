@@ -14,7 +14,6 @@ use agencysh_os::with_causes;
 use serde_json::Value;
 
 use crate::discovered::DiscoveredCluster;
-use crate::observation::MIN_PROBE_TIMEOUT;
 use crate::readiness::member_problem;
 use crate::{Backend, Cluster, ClusterError, Result, Role, Server};
 
@@ -57,7 +56,7 @@ impl SeenProcess {
 }
 
 /// Polls the servers of a harness until they are ready, after their first start or a restart.
-pub(crate) struct HarnessProbe {
+pub(super) struct HarnessProbe {
     /// The cluster without its harness.
     pub(super) cluster: Cluster,
     timeout: Duration,
@@ -69,47 +68,11 @@ impl HarnessProbe {
         Self { cluster, timeout }
     }
 
-    pub(crate) fn with_control(&self, control: &RunControl) -> Self {
+    pub(super) fn with_control(&self, control: &RunControl) -> Self {
         Self {
             cluster: self.cluster.with_control(control.clone()),
             timeout: self.timeout,
         }
-    }
-
-    /// Returns whether a request to the agency has to fail, because most agents or all our endpoints are down. An
-    /// agency that is only slow, or holds an election, is not down.
-    pub(crate) fn is_agency_down(&self, servers: &[Server]) -> Result<bool> {
-        let endpoints = self.cluster.agent_urls()?;
-        let agents = servers.iter().filter(|server| server.role == Role::Agent).count();
-        let is_outage = |down: &[Server]| {
-            let down_agents = down.iter().filter(|server| server.role == Role::Agent).count();
-            let is_down = |url: &String| down.iter().any(|server| server.url == *url);
-            (down_agents > 0 && 2 * down_agents >= agents) || endpoints.iter().all(is_down)
-        };
-
-        // The other addresses need not work from here.
-        let asked = servers
-            .iter()
-            .filter(|server| endpoints.contains(&server.url) || (server.role == Role::Agent && server.is_of_harness()));
-
-        // The first round is short, so that one suspended agent does not hold up each listing.
-        let environment = self.cluster.control().environment();
-        let silent = environment.map_concurrently(asked, |server| {
-            let request = Request::new("GET", VERSION).timeout(MIN_PROBE_TIMEOUT);
-            match self.cluster.send_to(server, request) {
-                Ok(response) if response.status < 500 => None,
-                _ => Some(server.clone()),
-            }
-        });
-        let silent: Vec<_> = silent.into_iter().flatten().collect();
-        if !is_outage(&silent) {
-            return Ok(false);
-        }
-
-        let observed = environment.map_concurrently(silent, |server| self.cluster.observe(server));
-        let mut down = observed.into_iter().collect::<Result<Vec<_>>>()?;
-        down.retain(|server| server.state.is_down());
-        Ok(is_outage(&down))
     }
 
     /// Waits until each listed server is ready or known to be down, and sets their ids. Returns their cluster.

@@ -316,7 +316,8 @@ pub mod natives {
     /// start order. A `Server` has the properties `name` (such as `dbserver1`), `role`, `id` (such as `PRMR-…`; `()`
     /// until it is known), `short_name` (such as `DBServer0001`; `()` for agents), `url`, `endpoint`, `port`,
     /// `data_dir`, `log_file` and `cluster`. It equals each of its names. A server that is down and has been removed
-    /// from the agency is omitted. While most agents of a harness or all its endpoints are down, its last list applies.
+    /// from the agency is omitted. While the agency is unusable because servers that a harness has listed are down,
+    /// the last list applies.
     /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not
     /// start; those of `agency.read` for the servers of a harness or behind an endpoint.
     /// arangosh equivalent: `agencyMgr.getDbServers`, `global.instanceManager.arangods`.
