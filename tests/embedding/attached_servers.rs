@@ -471,3 +471,14 @@ fn a_server_that_joins_during_a_test_is_watched_once_it_was_seen() {
     harness.servers.kill("dbserver2").unwrap();
     assert_eq!(watch.end_test().len(), 1);
 }
+
+#[test]
+fn an_announced_stop_holds_for_all_watches_of_a_test() {
+    let harness = Harness::new(ALL);
+    let mut watches = [harness.attach(), harness.attach()].map(|cluster| ServerWatch::start(&cluster));
+    ServerWatch::expect_down(&harness.attach().find("dbserver1").unwrap());
+    harness.servers.kill("dbserver1").unwrap();
+    for watch in &mut watches {
+        assert_eq!(watch.end_test(), Vec::<String>::new());
+    }
+}

@@ -212,6 +212,9 @@ impl Watch {
 
         if server.state == State::Running {
             self.cluster.note_state(&server, State::Running);
+        } else if is_missing(&server) && is_expected_down {
+            // The announcement ends with the first watch of a test, so the others have to hear of its outcome.
+            self.cluster.note_state(&server, State::Stopped);
         } else if is_missing(&server) {
             lock(&self.were_running).remove(&server.name);
             if has_to_run {
