@@ -144,6 +144,24 @@ fn a_server_that_a_file_leaves_down_is_good_again_after_the_run() {
 }
 
 #[test]
+fn a_crash_behind_an_endpoint_fails_the_test_although_no_dbserver_is_in_reach() {
+    let own = Cluster::launch(LaunchOptions::embedded(3, 0, 0)).unwrap();
+    let endpoints = endpoints_of(&Host::builder().target(own.clone()).build().unwrap());
+    let mut harness = agencysh::rhai::Module::new();
+    harness.set_native_fn("crash", move || {
+        own.act("agent2", &agencysh::Action::KILL).unwrap();
+        Ok(())
+    });
+
+    let folder = folder(&[("a_test.rhai", "fn test_crash() { harness::crash(); }")]);
+    let builder = Host::builder().target(RunningServers::new(endpoints).unwrap());
+    let run = run(&builder.module("harness", harness).build().unwrap(), folder.path());
+    let report = run.to_json().to_string();
+    assert_eq!(run.count(Verdict::Failed), 1, "{report}");
+    assert!(report.contains("was running and then"), "{report}");
+}
+
+#[test]
 fn results_have_failures_with_location_and_output() {
     let folder = folder(&[("a_test.rhai", SCRIPT)]);
     let run = run(&Host::builder().build().unwrap(), folder.path());

@@ -88,7 +88,7 @@ impl ClusterRecord {
         let is_checked = hosts.shares_servers() && !skipped_checks.any(|check| check == "servers");
         // Under ArangoDB's framework, suites stop servers by their process ids, and the framework watches them.
         let watched = host
-            .cluster()
+            .deployment()
             .filter(|cluster| is_checked && (cluster.backend().has_harness() || !script.is_ported));
 
         Self {
