@@ -17,6 +17,7 @@ use agencysh_natives::agency::current_client;
 use agencysh_natives::with_causes;
 use serde_json::Value;
 
+use crate::TestSettings;
 use crate::cluster_checks::{FailurePointsError, POLL_INTERVAL, PROBE_TIMEOUT, failure_points};
 use crate::test_host::TestHost;
 
@@ -91,14 +92,22 @@ pub(crate) enum HealingError {
 }
 
 /// Ends all faults that did not exist `before`, and waits until the servers are GOOD. Returns what was done to servers.
-pub(crate) fn heal(host: &TestHost, before: &ActiveFaults) -> Result<Vec<String>, HealingError> {
+pub(crate) fn heal(
+    host: &TestHost,
+    before: &ActiveFaults,
+    settings: &TestSettings,
+) -> Result<Vec<String>, HealingError> {
     let (servers, actions) = end_faults(host, before)?;
-    wait_until_good(host, &servers)?;
+    wait_until_good(host, &servers, settings)?;
     Ok(actions)
 }
 
-/// Waits until the supervision sees these servers as GOOD.
-pub(crate) fn wait_until_good(host: &TestHost, servers: &[Server]) -> Result<(), HealingError> {
+/// Waits until the supervision sees these servers as GOOD, but not beyond the end of the run.
+pub(crate) fn wait_until_good(
+    host: &TestHost,
+    servers: &[Server],
+    settings: &TestSettings,
+) -> Result<(), HealingError> {
     let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
         return Ok(());
     };
@@ -108,7 +117,7 @@ pub(crate) fn wait_until_good(host: &TestHost, servers: &[Server]) -> Result<(),
 
     let control = host.context().control.independent_after(HEALING_TIMEOUT);
     while let Err(error) = check_health(&agency, servers) {
-        if host.is_cancelled() || control.sleep(POLL_INTERVAL).is_err() {
+        if host.is_cancelled() || settings.has_ended() || control.sleep(POLL_INTERVAL).is_err() {
             return Err(error);
         }
     }

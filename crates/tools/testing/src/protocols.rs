@@ -249,7 +249,7 @@ pub(crate) fn run_setup(
 
     // This only waits until the servers are healthy: failure points set by their options stay active.
     let faults = cluster_checks::take_snapshot(host).unwrap_or_default().faults;
-    healing::heal(host, &faults).map_err(|error| failed_restart(with_causes(&error)))?;
+    healing::heal(host, &faults, settings).map_err(|error| failed_restart(with_causes(&error)))?;
 
     // The tests run in the same host, so leave any database that the setup has switched to.
     if script.is_ported && cluster.frontend().is_ok_and(|server| server.role.is_frontend()) {

@@ -108,7 +108,7 @@ impl FileHost<'_> {
             .as_ref()
             .map(|last| last.faults.clone())
             .unwrap_or_default();
-        let healed = healing::heal(&self.test_host, &before);
+        let healed = healing::heal(&self.test_host, &before, self.settings);
         match &healed {
             Ok(actions) if actions.is_empty() => {}
             Ok(actions) => result

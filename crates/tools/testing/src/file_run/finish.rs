@@ -90,9 +90,9 @@ impl FileRun<'_> {
 
         // The next file or run needs healthy servers, but an interrupted run has to end soon.
         if self.runner.interruption().is_none()
-            && let Err(error) = healing::wait_until_good(&host.test_host, &servers)
+            && let Err(error) = healing::wait_until_good(&host.test_host, &servers, host.settings)
         {
-            let note = format!("the cluster has not recovered from the file: {}", with_causes(&error));
+            let note = format!("the cluster is not healthy after the cleanup: {}", with_causes(&error));
             self.result.notes.push(note);
         }
     }
