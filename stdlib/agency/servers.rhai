@@ -131,20 +131,21 @@ fn revive_all(options) {
         operation::controlled_cluster_in(options, actions)
     };
 
-    // No other server starts without the agency.
+    // No other server starts without the agency. The wait comes last, as a user needs a coordinator for it.
     operation::run_steps("the revival", options, check, |cluster| {
-        let agents = revive(cluster, ["agent"], options.timeout);
-        agents + revive(cluster, ["dbserver", "coordinator", "single"], options.timeout)
+        let agents = revive(cluster, ["agent"]);
+        let revived = agents + revive(cluster, ["dbserver", "coordinator", "single"]);
+        cluster.wait_until_healthy(#{ servers: revived, timeout: options.timeout });
+        revived
     })
 }
 
-/// Brings back the servers with these roles that are down, waits once for all of them, and returns them.
-private fn revive(cluster, roles, timeout) {
+/// Brings back the servers with these roles that are down, and returns them.
+private fn revive(cluster, roles) {
     let down = roles.map(|role| cluster.servers(role)).flat().filter(|server| server.state() != "running");
     for server in down {
         operation::bring_back(server, server.state());
     }
-    cluster.wait_until_healthy(#{ servers: down, timeout: timeout });
     down
 }
 

@@ -277,3 +277,23 @@ fn servers_that_scripts_cannot_observe_are_watched() {
         assert_eq!(watch.end_test().len(), 1);
     }
 }
+
+#[test]
+fn a_user_can_revive_all_servers() {
+    let own = launch(
+        json!({"agents": 1, "dbservers": 1, "coordinators": 1, "jwt_secret": SECRET,
+        "program": env!("CARGO_BIN_EXE_agencysh"), "dump_agency_on_shutdown": false}),
+    );
+    let servers = json!({
+        "agents": endpoints(&own, Role::Agent),
+        "dbservers": endpoints(&own, Role::DbServer),
+        "coordinators": endpoints(&own, Role::Coordinator),
+        "username": "root",
+    });
+    let host = Host::builder()
+        .target(attach(&own, &servers, 60).unwrap())
+        .build()
+        .unwrap();
+    let code = "for server in cluster::current().servers() { server.kill(); } servers::revive_all().len()";
+    assert_eq!(crate::eval_json(&host, code), json!(3));
+}
