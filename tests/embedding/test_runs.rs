@@ -5,6 +5,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use agencysh::{Cluster, Host, LaunchOptions, RunningServers, Target, TestOptions, TestRun, Verdict};
+use agencysh_test_support::server::{MockServer, respond};
 
 use crate::{TIMEOUT, endpoints_of};
 
@@ -159,6 +160,30 @@ fn a_crash_behind_an_endpoint_fails_the_test_although_no_dbserver_is_in_reach() 
     let report = run.to_json().to_string();
     assert_eq!(run.count(Verdict::Failed), 1, "{report}");
     assert!(report.contains("was running and then"), "{report}");
+}
+
+#[test]
+fn the_servers_that_a_served_dump_names_are_not_asked_for_each_test() {
+    let original = MockServer::start(|_| respond(401, &[], ""));
+    let copy = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = copy.agency().unwrap();
+    agency.set("Plan/DBServers/PRMR-x", "none".into()).unwrap();
+    agency
+        .set("Current/ServersRegistered/PRMR-x/endpoint", original.url.clone().into())
+        .unwrap();
+
+    let mut harness = agencysh::rhai::Module::new();
+    harness.set_native_fn("requests", move || Ok(original.requests().len().to_string()));
+    let script = "
+        const before = cell::create(());
+        fn test_first() { global::before.set(harness::requests()); }
+        fn test_second() { assert::equal(harness::requests(), global::before.get()); }
+    ";
+    let folder = folder(&[("a_test.rhai", script)]);
+    let endpoints = endpoints_of(&Host::builder().target(copy.clone()).build().unwrap());
+    let builder = Host::builder().target(RunningServers::new(endpoints).unwrap());
+    let run = run(&builder.module("harness", harness).build().unwrap(), folder.path());
+    assert_eq!(run.count(Verdict::Passed), 2, "{}", run.to_json());
 }
 
 #[test]

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use agencysh_client::ClientAuth;
 use agencysh_client::http::{Endpoint, HttpClient, HttpError, HttpOptions, Request, Response};
 use agencysh_os::lock;
 
@@ -100,7 +101,11 @@ impl Cluster {
 
 /// Compares the states of attached servers with those that it has last seen.
 #[derive(Debug)]
-pub struct ServerWatch(Arc<Watch>);
+pub struct ServerWatch {
+    watch: Arc<Watch>,
+    /// Whether each check looks for servers that have joined the cluster.
+    finds_servers: bool,
+}
 
 impl ServerWatch {
     /// Starts to watch the servers of a cluster, unless its backend sees their processes itself.
@@ -117,8 +122,20 @@ impl ServerWatch {
             watches.retain(|watch| watch.strong_count() > 0);
             watches.push(Arc::downgrade(&watch));
         }
+        watch.add_new_servers();
         watch.check_all();
-        Self(watch)
+        Self {
+            watch,
+            finds_servers: true,
+        }
+    }
+
+    /// Watches only those servers that have responded so far. This is for a cluster whose other addresses may not work
+    /// from here, where each probe would cost its whole timeout.
+    pub fn keep_responding(&mut self) {
+        let were_running = lock(&self.watch.were_running).clone();
+        lock(&self.watch.servers).retain(|name, _| were_running.contains(name));
+        self.finds_servers = false;
     }
 
     /// Accepts that a server is down at the end of the current test, or of the next one if none is running.
@@ -129,14 +146,17 @@ impl ServerWatch {
     /// Returns a message for each server that has stopped responding since the last call, although nobody has asked
     /// for that or has announced it.
     pub fn lost_servers(&mut self) -> Vec<String> {
-        self.0.check_all();
-        std::mem::take(&mut lock(&self.0.lost))
+        if self.finds_servers {
+            self.watch.add_new_servers();
+        }
+        self.watch.check_all();
+        std::mem::take(&mut lock(&self.watch.lost))
     }
 
     /// As [`Self::lost_servers`], and ends the effect of [`Self::expect_down`].
     pub fn end_test(&mut self) -> Vec<String> {
         let lost = self.lost_servers();
-        lock(&EXPECTED_DOWN).retain(|server| self.0.find(server).is_none());
+        lock(&EXPECTED_DOWN).retain(|server| self.watch.find(server).is_none());
         lost
     }
 }
@@ -180,8 +200,8 @@ impl Watch {
         }
     }
 
-    /// Checks all servers, including those that have joined the cluster since the last call.
-    fn check_all(&self) {
+    /// Adds the servers that have joined the cluster since the last call, and updates the addresses of the others.
+    fn add_new_servers(&self) {
         if self.cluster.backend().kind() != BackendKind::Attached {
             return;
         }
@@ -192,11 +212,12 @@ impl Watch {
                 lock(&self.servers).insert(server.name.clone(), server);
             }
         }
+    }
 
+    fn check_all(&self) {
         let servers: Vec<_> = lock(&self.servers).values().cloned().collect();
-        control
-            .environment()
-            .map_concurrently(servers, |server| self.check(server));
+        let environment = self.cluster.control().environment();
+        environment.map_concurrently(servers, |server| self.check(server));
     }
 
     /// Probes a server, and notes if it is lost.
@@ -227,14 +248,18 @@ impl Watch {
         }
     }
 
-    /// Unlike [`Cluster::observe`], this needs no proof of who responds: what matters is whether the responses end.
+    /// Unlike [`Cluster::observe`], this accepts the response of a server that cannot show its id to us.
     fn probe(&self, server: &Server, timeout: Duration) -> State {
+        let auth = self.cluster.backend().access().map(|access| access.auth);
+        let may_be_user = matches!(auth, Ok(ClientAuth::Basic { .. } | ClientAuth::Token { .. }));
+
         let request = Request::new("GET", "/_api/version").timeout(timeout);
         let result = match self.cluster.send_to(server, request) {
             Ok(response) => Ok(response),
             Err(ClusterError::Request { source, .. }) => match source {
-                // Agents and DB-servers do not show their ids to a user.
-                HttpError::Unidentified { answer, .. } => Ok(*answer),
+                // Agents and DB-servers do not show their ids to a user. One that refuses anybody else is not ours: it
+                // may belong to the cluster whose dump our agency serves.
+                HttpError::Unidentified { answer, .. } if may_be_user => Ok(*answer),
                 HttpError::HostNotAllowed { .. } => self.probe_anonymously(server, timeout).unwrap_or(Err(source)),
                 _ => Err(source),
             },

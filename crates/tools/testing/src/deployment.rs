@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_cluster::{Cluster, ClusterError, Role, State};
+use agencysh_cluster::{Cluster, ClusterError, Role, ServerWatch, State};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster_error;
 use agencysh_runtime::script::ScriptError;
@@ -85,6 +85,15 @@ impl TestHost {
         } else {
             None
         }
+    }
+
+    /// Starts to watch those servers of the deployment that are in reach.
+    pub(crate) fn watch(&self, deployment: &Cluster) -> ServerWatch {
+        let mut watch = ServerWatch::start(deployment);
+        if self.cluster().is_none() {
+            watch.keep_responding();
+        }
+        watch
     }
 
     /// A client for reads with this timeout; `None` unless there are agents that the runner can use.

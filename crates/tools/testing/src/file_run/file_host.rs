@@ -92,7 +92,7 @@ impl ClusterRecord {
             .filter(|cluster| is_checked && (cluster.backend().has_harness() || !script.is_ported));
 
         Self {
-            watch: watched.as_ref().map(ServerWatch::start),
+            watch: watched.map(|cluster| host.watch(&cluster)),
             state_before_file,
             tree_before_file,
             state_before_test: None,
