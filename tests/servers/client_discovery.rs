@@ -255,3 +255,18 @@ fn a_failure_is_remembered_by_the_next_operation() {
     assert_eq!(client.get("x").unwrap_err().kind(), "agency.timeout");
     client.get("x").unwrap();
 }
+
+#[test]
+fn only_the_first_listing_waits_long_for_a_health_report() {
+    let cluster = simulated::launch(simulated::options(3, 1, 1), EmulatorSettings::default());
+    let agents = cluster.agency().unwrap().agents().unwrap();
+    let follower = agents.iter().find(|agent| !agent.is_leader).unwrap();
+    let client = client_of(&cluster.find("coordinator1").unwrap().url);
+    cluster.suspend(&follower.id).unwrap();
+
+    // These times are virtual.
+    let (_, first) = simulated::timed(|| client.servers().unwrap());
+    let (list, second) = simulated::timed(|| client.with_control(simulated::control()).servers().unwrap());
+    assert_eq!((list.agents.len(), list.members.len()), (3, 2));
+    assert!(second * 4 < first, "{first:?}, then {second:?}");
+}

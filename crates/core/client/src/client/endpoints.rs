@@ -31,8 +31,10 @@ pub(super) struct Endpoints {
     coordinator: Mutex<Option<Endpoint>>,
     /// The leader with the highest term that has sent its configuration.
     leadership: Mutex<Option<Leadership>>,
-    /// When the pool was last read. Unlike the other fields, this is shared with forks.
+    /// When the pool was last read. This is shared with forks.
     pool_read_at: Arc<Mutex<Option<Instant>>>,
+    /// Whether the last listing of the servers got no health report from the coordinator. This is shared too.
+    pub(super) lacks_report: Arc<Mutex<bool>>,
 }
 
 impl Endpoints {
@@ -46,6 +48,7 @@ impl Endpoints {
             coordinator: Mutex::default(),
             leadership: Mutex::default(),
             pool_read_at: Arc::default(),
+            lacks_report: Arc::default(),
         }
     }
 
@@ -58,6 +61,7 @@ impl Endpoints {
             coordinator: Mutex::new(lock(&self.coordinator).clone()),
             leadership: Mutex::new(self.latest_leadership()),
             pool_read_at: Arc::clone(&self.pool_read_at),
+            lacks_report: Arc::clone(&self.lacks_report),
         }
     }
 

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use agencysh_model::{AgentState, Agents, Role, Tree, paths};
+use agencysh_os::lock;
 use agencysh_store::recorded::extract_tree;
 use serde_json::{Value as Json, json};
 
@@ -21,6 +22,9 @@ pub(super) const REPORT_PATH: &str = "/_admin/cluster/health";
 
 /// The longest wait for a health report. With a dead agent, it takes up to three seconds.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The wait of a listing if the last one got no report. The agent probably still hangs, and a test needs many listings.
+const SHORT_REPORT_TIMEOUT: Duration = Duration::from_millis(500);
 
 const SERVER_PATHS: [&str; 5] = [
     paths::PLAN_DB_SERVERS,
@@ -74,7 +78,16 @@ impl AgencyClient {
             }
         };
 
-        let list = match self.ask_coordinator(not_an_agent)? {
+        let lacks_report = &self.inner.endpoints.lacks_report;
+        let report_timeout = if *lock(lacks_report) {
+            SHORT_REPORT_TIMEOUT
+        } else {
+            REPORT_TIMEOUT
+        };
+        let answer = self.ask_coordinator(not_an_agent, report_timeout)?;
+        *lock(lacks_report) = matches!(answer, CoordinatorAnswer::Tree(_));
+
+        let list = match answer {
             CoordinatorAnswer::Report(report) => reported_servers(&report),
             CoordinatorAnswer::Tree(tree) => ServerList {
                 agents: self.pool_in(&tree)?,
@@ -105,7 +118,7 @@ impl AgencyClient {
     /// The states of the agents behind a coordinator; none if it does not name them with their leader. `not_an_agent`
     /// is the error for other servers.
     pub(super) fn agents_of_coordinator(&self, not_an_agent: ClientError) -> Result<Agents> {
-        let report = match self.ask_coordinator(not_an_agent)? {
+        let report = match self.ask_coordinator(not_an_agent, REPORT_TIMEOUT)? {
             CoordinatorAnswer::Report(report) => report,
             CoordinatorAnswer::Tree(tree) => return self.ask_pool(self.pool_in(&tree)?),
         };
@@ -121,9 +134,9 @@ impl AgencyClient {
         Ok(Agents::indirect(states.collect(), Some(leader)))
     }
 
-    fn ask_coordinator(&self, not_an_agent: ClientError) -> Result<CoordinatorAnswer> {
+    fn ask_coordinator(&self, not_an_agent: ClientError, report_timeout: Duration) -> Result<CoordinatorAnswer> {
         // Half of the time has to remain for the tree.
-        let timeout = REPORT_TIMEOUT.min(self.control().clamp(self.budget().remaining()) / 2);
+        let timeout = report_timeout.min(self.control().clamp(self.budget().remaining()) / 2);
         let call = ApiCall::get_within(REPORT_PATH, timeout);
         let report_error = match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
             Ok(response) => return Ok(CoordinatorAnswer::Report(response.json()?)),
