@@ -163,27 +163,59 @@ fn a_crash_behind_an_endpoint_fails_the_test_although_no_dbserver_is_in_reach() 
 }
 
 #[test]
-fn the_servers_that_a_served_dump_names_are_not_asked_for_each_test() {
-    let original = MockServer::start(|_| respond(401, &[], ""));
-    let copy = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
-    let agency = copy.agency().unwrap();
+fn a_dbserver_that_is_out_of_reach_is_not_asked_for_each_test() {
+    let stranger = MockServer::start(|_| respond(401, &[], ""));
+    let agents = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = agents.agency().unwrap();
     agency.set("Plan/DBServers/PRMR-x", "none".into()).unwrap();
     agency
-        .set("Current/ServersRegistered/PRMR-x/endpoint", original.url.clone().into())
+        .set("Current/ServersRegistered/PRMR-x/endpoint", stranger.url.clone().into())
         .unwrap();
+    let owner = Host::builder().target(agents.clone()).build().unwrap();
+    let heartbeat = r#"agency::current().transient([[#{ "Sync/ServerStates/PRMR-x/status": "SERVING" }]])"#;
+    owner.eval(heartbeat).unwrap();
 
     let mut harness = agencysh::rhai::Module::new();
-    harness.set_native_fn("requests", move || Ok(original.requests().len().to_string()));
+    harness.set_native_fn("requests", move || Ok(stranger.requests().len().to_string()));
     let script = "
         const before = cell::create(());
         fn test_first() { global::before.set(harness::requests()); }
         fn test_second() { assert::equal(harness::requests(), global::before.get()); }
     ";
     let folder = folder(&[("a_test.rhai", script)]);
-    let endpoints = endpoints_of(&Host::builder().target(copy.clone()).build().unwrap());
+    let endpoints = endpoints_of(&owner);
     let builder = Host::builder().target(RunningServers::new(endpoints).unwrap());
     let run = run(&builder.module("harness", harness).build().unwrap(), folder.path());
     assert_eq!(run.count(Verdict::Passed), 2, "{}", run.to_json());
+}
+
+#[test]
+fn a_run_on_a_served_dump_neither_cleans_up_nor_watches_the_original_servers() {
+    let original = Cluster::launch(LaunchOptions::embedded(1, 2, 0)).unwrap();
+    let copy = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let tree = original.agency().unwrap().get("/arango").unwrap().unwrap();
+    copy.agency().unwrap().set("/arango", tree).unwrap();
+
+    let on_original = move |code: &str| {
+        let builder = Host::builder().permissions(agencysh::Permissions::all());
+        let host = builder.target(original.clone()).build().unwrap();
+        host.eval(code).unwrap().to_json().unwrap()
+    };
+    let during_test = on_original.clone();
+    let mut harness = agencysh::rhai::Module::new();
+    harness.set_native_fn("use_original", move || {
+        during_test(r#"cluster::current().find("dbserver1").fail_at("ofTheOwner")"#);
+        during_test(r#"cluster::current().find("dbserver2").kill()"#);
+        Ok(())
+    });
+    let folder = folder(&[("a_test.rhai", "fn test_a() { harness::use_original(); }")]);
+    let endpoints = endpoints_of(&Host::builder().target(copy.clone()).build().unwrap());
+    let builder = Host::builder().target(RunningServers::new(endpoints).unwrap());
+    let run = run(&builder.module("harness", harness).build().unwrap(), folder.path());
+
+    let points = on_original(r#"cluster::current().find("dbserver1").fail_points()"#);
+    assert_eq!(points, serde_json::json!(["ofTheOwner"]));
+    assert!(run.succeeded(), "{}", run.to_json());
 }
 
 #[test]

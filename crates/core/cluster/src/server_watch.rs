@@ -10,12 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
-use agencysh_client::ClientAuth;
 use agencysh_client::http::{Endpoint, HttpClient, HttpError, HttpOptions, Request, Response};
+use agencysh_client::{AgencyClient, ClientAuth};
 use agencysh_os::lock;
 
 use crate::observation::{MAX_PROBE_TIMEOUT, SECOND_PROBE_TIMEOUT};
-use crate::{Action, BackendKind, Cluster, ClusterError, Result, Server, State};
+use crate::{Action, BackendKind, Cluster, ClusterError, Result, Role, Server, State};
 
 /// The time to look for servers that have joined the cluster. Those that are known are checked in any case.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(10);
@@ -207,11 +207,27 @@ impl Watch {
         }
         let control = self.cluster.control();
         let listed = control.with_timeout(LISTING_TIMEOUT, || self.cluster.servers());
-        for server in listed.unwrap_or_default() {
+        let mut listed = listed.unwrap_or_default();
+        if self.has_foreign_members(&listed) {
+            listed.retain(|server| server.role == Role::Agent);
+        }
+
+        for server in listed {
             if server.state == State::Unknown {
                 lock(&self.servers).insert(server.name.clone(), server);
             }
         }
+    }
+
+    /// Returns whether the DB-servers and coordinators of this list come from a dump that the agency serves.
+    fn has_foreign_members(&self, listed: &[Server]) -> bool {
+        let is_member = |server: &Server| server.role != Role::Agent;
+        let backend = self.cluster.backend();
+        let watches_members = lock(&self.servers).values().any(is_member);
+        if watches_members || backend.has_harness() || !listed.iter().any(is_member) {
+            return false;
+        }
+        backend.given_agency().is_some_and(AgencyClient::is_standalone)
     }
 
     fn check_all(&self) {
@@ -257,8 +273,7 @@ impl Watch {
         let result = match self.cluster.send_to(server, request) {
             Ok(response) => Ok(response),
             Err(ClusterError::Request { source, .. }) => match source {
-                // Agents and DB-servers do not show their ids to a user. One that refuses anybody else is not ours: it
-                // may belong to the cluster whose dump our agency serves.
+                // Agents and DB-servers do not show their ids to a user. One that refuses anybody else is not ours.
                 HttpError::Unidentified { answer, .. } if may_be_user => Ok(*answer),
                 HttpError::HostNotAllowed { .. } => self.probe_anonymously(server, timeout).unwrap_or(Err(source)),
                 _ => Err(source),

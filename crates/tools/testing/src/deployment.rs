@@ -43,12 +43,12 @@ impl TestHost {
             let agency = cluster.agency().ok().filter(|agency| agency.config(None).is_ok());
             let is_agent_endpoint = client.config(None).is_ok();
             let reaches_all = if is_agent_endpoint {
-                // The endpoint of an agent may be a forwarded port, or serve a dump. A DB-server that shows its id
-                // rules that out.
+                // The endpoint of an agent may be a forwarded port. A DB-server that shows its id rules that out.
                 let servers = cluster.observed_servers().unwrap_or_default();
-                servers
+                let reaches_dbserver = servers
                     .iter()
-                    .any(|server| server.role == Role::DbServer && server.state == State::Running)
+                    .any(|server| server.role == Role::DbServer && server.state == State::Running);
+                reaches_dbserver && !client.is_standalone()
             } else {
                 agency.is_some() || cluster.backend().is_single()
             };

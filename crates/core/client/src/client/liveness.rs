@@ -35,6 +35,9 @@ const MISSED_HEARTBEATS: u32 = 3;
 /// The same limit for when heartbeats are the only evidence. By default, the supervision tolerates as many.
 const MISSED_HEARTBEATS_ALONE: u32 = 5;
 
+/// The time for the first heartbeat to reach a new leader: twice the usual interval.
+const FIRST_HEARTBEAT_WAIT: Duration = Duration::from_secs(2);
+
 /// The heartbeat interval of a cluster whose tree does not specify one.
 const DEFAULT_HEARTBEAT_INTERVAL_MS: u64 = 5000;
 
@@ -305,6 +308,20 @@ impl AgencyClient {
             }
         }
         Ok(())
+    }
+
+    /// Returns whether this agency is known to run without members, like one that serves a dump. The DB-servers and
+    /// coordinators in its tree then belong to another agency, although they show the expected ids.
+    ///
+    /// It has no supervision and gets no heartbeats. A new leader starts without any, so that answer takes 2 seconds.
+    pub fn is_standalone(&self) -> bool {
+        let probe = self.probe(PROBE_TIMEOUT);
+        let config = probe.config(None).unwrap_or_default();
+        let lacks_heartbeats = || matches!(probe.heartbeats(), Ok(Some(Json::Null)));
+        if config["configuration"]["supervision"] != false || !lacks_heartbeats() {
+            return false;
+        }
+        probe.control().sleep(FIRST_HEARTBEAT_WAIT).is_ok() && lacks_heartbeats()
     }
 
     /// The latest heartbeat of each server, by id, or null if the leader has had none. `None` if they cannot be read.
