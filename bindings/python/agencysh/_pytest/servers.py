@@ -113,7 +113,7 @@ class RunningServers(Servers):
         from agencysh import Shell
 
         self._settings = target.shell()
-        self._shell = Shell(**self._settings)
+        self._shell = Shell(permissions="all", **self._settings)
         try:
             (self.agency if deadline is None else self.agency.within(deadline)).leader()
         except BaseException:

@@ -62,6 +62,23 @@ def test_keys_of_other_clients_are_not_removed(suite):
         assert cluster.agency.get("Tests") == {"other": 1}
 
 
+def test_the_endpoint_of_a_follower_leads_to_the_other_servers(suite):
+    suite.python("""
+        def test_agency(agency):
+            agency.set("x", 1)
+
+        def test_cluster(agency_cluster):
+            assert agency_cluster.find("dbserver1").state() == "running"
+
+        def test_shell(agency_shell):
+            agency_shell.eval('agency::current().set("x", 1)')
+    """)
+    with agencysh.Cluster(agents=3, dbservers=1) as cluster:
+        leader = cluster.leader().name
+        follower = cluster.find("agent2" if leader == "agent1" else "agent1")
+        suite.passes("--agencysh-endpoint", follower.url, passed=3)
+
+
 def test_a_fresh_agency_is_not_shared(suite):
     suite.python("""
         @pytest.mark.agency(fresh=True)
