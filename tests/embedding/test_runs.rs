@@ -175,8 +175,18 @@ fn a_dbserver_that_is_out_of_reach_is_not_asked_for_each_test() {
     let heartbeat = r#"agency::current().transient([[#{ "Sync/ServerStates/PRMR-x/status": "SERVING" }]])"#;
     owner.eval(heartbeat).unwrap();
 
+    // Watches hear of all servers that the process observes, and another cluster has one of the same name.
+    let other = Cluster::launch(LaunchOptions::embedded(1, 1, 0)).unwrap();
+    let other_endpoints = endpoints_of(&Host::builder().target(other.clone()).build().unwrap());
     let mut harness = agencysh::rhai::Module::new();
-    harness.set_native_fn("requests", move || Ok(stranger.requests().len().to_string()));
+    harness.set_native_fn("requests", move || {
+        let builder = Host::builder().target(RunningServers::new(other_endpoints.clone()).unwrap());
+        let observer = builder.permissions(agencysh::Permissions::all()).build().unwrap();
+        observer
+            .eval(r#"cluster::current().find("dbserver1").state()"#)
+            .unwrap();
+        Ok(stranger.requests().len().to_string())
+    });
     let script = "
         const before = cell::create(());
         fn test_first() { global::before.set(harness::requests()); }

@@ -177,7 +177,9 @@ impl Watch {
     /// Finds our entry for the server of any handle. That may be a server which has joined during the test.
     fn find(&self, other: &Server) -> Option<Server> {
         let mut servers = lock(&self.servers);
-        if let Some(listed) = self.cluster.backend().cached_server(&other.name) {
+        if let Some(listed) = self.cluster.backend().cached_server(&other.name)
+            && is_same(&listed, other)
+        {
             servers.insert(listed.name.clone(), listed);
         }
         servers.values().find(|server| is_same(server, other)).cloned()
