@@ -297,3 +297,16 @@ fn a_user_can_revive_all_servers() {
     let code = "for server in cluster::current().servers() { server.kill(); } servers::revive_all().len()";
     assert_eq!(crate::eval_json(&host, code), json!(3));
 }
+
+#[test]
+fn scripts_without_permissions_reach_the_leader_through_any_listed_agent() {
+    let own = launch(json!({"agents": 3, "backend": "embedded"}));
+    for agent in endpoints(&own, Role::Agent) {
+        let cluster = attach(&own, &json!({"agents": [agent]}), 60).unwrap();
+        let host = Host::builder().target(cluster).build().unwrap();
+        for agency in ["agency::current()", "cluster::current().agency()"] {
+            let code = format!("{agency}.set(`x`, 1); {agency}.leader(); {agency}.get(`x`)");
+            assert_eq!(crate::eval_json(&host, &code), json!(1));
+        }
+    }
+}

@@ -235,10 +235,10 @@ impl Cluster {
             }
             None => self.new_agency_client()?,
         };
+        let urls = self.backend.known_urls();
+        client = client.with_own_servers(urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect());
         if let Some(hosts) = &self.hosts {
-            let urls = self.backend.known_urls();
-            let servers: Vec<_> = urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect();
-            client = client.restrict_hosts(&hosts.with_endpoints(&servers));
+            client = client.restrict_hosts(hosts);
         }
         Ok(agency.insert(client).clone())
     }

@@ -106,6 +106,8 @@ pub struct AgencyClient {
     last_leader: Arc<Mutex<Option<Endpoint>>>,
     /// Answers all reads instead of a server.
     recorded: Option<Arc<Snapshot>>,
+    /// See [`Self::with_own_servers`].
+    own_servers: Arc<[Endpoint]>,
 }
 
 /// State that the clones of a client share.
@@ -156,6 +158,7 @@ impl AgencyClient {
             timeout: None,
             last_leader: Arc::default(),
             recorded: None,
+            own_servers: Arc::default(),
         })
     }
 
@@ -187,12 +190,20 @@ impl AgencyClient {
         self
     }
 
-    /// Allows connections only to the client's own endpoints, to the other servers that the user has given, and to
-    /// `hosts`, even after redirects. Hosts in the client's options take precedence.
+    /// Names the servers of the client's cluster, which no later [`Self::restrict_hosts`] excludes.
+    #[must_use]
+    pub fn with_own_servers(mut self, servers: Vec<Endpoint>) -> Self {
+        self.own_servers = servers.into();
+        self
+    }
+
+    /// Allows connections only to the client's own endpoints and servers, to the others that the user has given, and to
+    /// `hosts`, even after redirects. It replaces an earlier call. Hosts in the client's options take precedence.
     pub fn restrict_hosts(mut self, hosts: &AllowedHosts) -> Self {
         if self.inner.options.hosts.is_none() {
             let hosts = hosts
                 .with_endpoints(&self.inner.options.endpoints)
+                .with_endpoints(&self.own_servers)
                 .with_endpoints(&self.known_servers().given());
             self.http = self.http.restrict_hosts(hosts);
         }
