@@ -218,9 +218,16 @@ fn a_run_on_a_served_dump_neither_cleans_up_nor_watches_the_original_servers() {
         during_test(r#"cluster::current().find("dbserver2").kill()"#);
         Ok(())
     });
-    let folder = folder(&[("a_test.rhai", "fn test_a() { harness::use_original(); }")]);
+    let script = r#"
+        fn test_a() {
+            assert::equal(cluster::current().find("dbserver2").state(), "running");
+            harness::use_original();
+        }
+    "#;
+    let folder = folder(&[("a_test.rhai", script)]);
     let endpoints = endpoints_of(&Host::builder().target(copy.clone()).build().unwrap());
-    let builder = Host::builder().target(RunningServers::new(endpoints).unwrap());
+    let builder = Host::builder().permissions(agencysh::Permissions::all());
+    let builder = builder.target(RunningServers::new(endpoints).unwrap());
     let run = run(&builder.module("harness", harness).build().unwrap(), folder.path());
 
     let points = on_original(r#"cluster::current().find("dbserver1").fail_points()"#);

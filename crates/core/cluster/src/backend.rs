@@ -182,6 +182,12 @@ pub trait Backend: Send + Sync {
         false
     }
 
+    /// Returns whether the listed DB-servers and coordinators belong to another agency, because this one serves a dump.
+    /// The first call may take two seconds.
+    fn has_foreign_members(&self) -> bool {
+        false
+    }
+
     /// Fails if an action is known to be impossible on all servers. Changes nothing.
     fn check_action(&self, _action: &Action) -> Result<()> {
         Ok(())

@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use agencysh_client::ClientAuth;
 use agencysh_client::http::{Endpoint, HttpClient, HttpError, HttpOptions, Request, Response};
-use agencysh_client::{AgencyClient, ClientAuth};
 use agencysh_os::lock;
 
 use crate::observation::{MAX_PROBE_TIMEOUT, SECOND_PROBE_TIMEOUT};
@@ -176,13 +176,15 @@ struct Watch {
 impl Watch {
     /// Finds our entry for the server of any handle. That may be a server which has joined during the test.
     fn find(&self, other: &Server) -> Option<Server> {
-        let mut servers = lock(&self.servers);
         if let Some(listed) = self.cluster.backend().cached_server(&other.name)
             && is_same(&listed, other)
         {
-            servers.insert(listed.name.clone(), listed);
+            self.add(listed);
         }
-        servers.values().find(|server| is_same(server, other)).cloned()
+        lock(&self.servers)
+            .values()
+            .find(|server| is_same(server, other))
+            .cloned()
     }
 
     fn before_action(&self, server: &Server) {
@@ -209,27 +211,18 @@ impl Watch {
         }
         let control = self.cluster.control();
         let listed = control.with_timeout(LISTING_TIMEOUT, || self.cluster.servers());
-        let mut listed = listed.unwrap_or_default();
-        if self.has_foreign_members(&listed) {
-            listed.retain(|server| server.role == Role::Agent);
-        }
-
-        for server in listed {
+        for server in listed.unwrap_or_default() {
             if server.state == State::Unknown {
-                lock(&self.servers).insert(server.name.clone(), server);
+                self.add(server);
             }
         }
     }
 
-    /// Returns whether the DB-servers and coordinators of this list come from a dump that the agency serves.
-    fn has_foreign_members(&self, listed: &[Server]) -> bool {
-        let is_member = |server: &Server| server.role != Role::Agent;
-        let backend = self.cluster.backend();
-        let watches_members = lock(&self.servers).values().any(is_member);
-        if watches_members || backend.has_harness() || !listed.iter().any(is_member) {
-            return false;
+    /// Adds or updates a server, unless it belongs to the cluster whose dump our agency serves.
+    fn add(&self, server: Server) {
+        if server.role == Role::Agent || !self.cluster.backend().has_foreign_members() {
+            lock(&self.servers).insert(server.name.clone(), server);
         }
-        backend.given_agency().is_some_and(AgencyClient::is_standalone)
     }
 
     fn check_all(&self) {

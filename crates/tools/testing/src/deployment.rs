@@ -48,7 +48,7 @@ impl TestHost {
                 let reaches_dbserver = servers
                     .iter()
                     .any(|server| server.role == Role::DbServer && server.state == State::Running);
-                reaches_dbserver && !client.is_standalone()
+                reaches_dbserver && !cluster.backend().has_foreign_members()
             } else {
                 agency.is_some() || cluster.backend().is_single()
             };
