@@ -145,6 +145,20 @@ fn a_server_that_a_file_leaves_down_is_good_again_after_the_run() {
 }
 
 #[test]
+fn a_server_that_hangs_does_not_keep_the_others_from_being_checked() {
+    let own = Cluster::launch(LaunchOptions::embedded(1, 2, 0)).unwrap();
+    let endpoints = endpoints_of(&Host::builder().target(own.clone()).build().unwrap());
+    own.act("dbserver1", &agencysh::Action::Suspend).unwrap();
+
+    let folder = folder(&[("a_test.rhai", "fn test_nothing() {}")]);
+    let builder = Host::builder().permissions(agencysh::Permissions::all());
+    let host = builder.target(RunningServers::new(endpoints).unwrap()).build().unwrap();
+    let report = run(&host, folder.path()).to_json().to_string();
+    assert!(report.contains("failure points of dbserver1 are unknown"), "{report}");
+    assert!(!report.contains("failure points of dbserver2"), "{report}");
+}
+
+#[test]
 fn a_crash_behind_an_endpoint_fails_the_test_although_no_dbserver_is_in_reach() {
     let own = Cluster::launch(LaunchOptions::embedded(3, 0, 0)).unwrap();
     let endpoints = endpoints_of(&Host::builder().target(own.clone()).build().unwrap());

@@ -90,45 +90,49 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
     let reaches_all = host.cluster().is_some();
     let reaches_frontend = reaches_all || host.probe_agency(PROBE_TIMEOUT).is_none();
     if reaches_frontend && let Some(cluster) = host.deployment() {
-        let cluster = cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT));
+        let listing = cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT));
         let servers = if reaches_all {
-            cluster.servers_for_diagnosis()
+            listing.servers_for_diagnosis()
         } else {
-            cluster.frontend().map(|frontend| vec![frontend])
+            listing.frontend().map(|frontend| vec![frontend])
         };
-        for server in servers.unwrap_or_default() {
-            add_server_faults(&mut snapshot, &cluster, server);
-        }
+        add_server_faults(&mut snapshot, &cluster, servers.unwrap_or_default());
     }
     Some(snapshot)
 }
 
-/// Records whether a server is down, and otherwise its failure points.
-fn add_server_faults(snapshot: &mut StateSnapshot, cluster: &Cluster, server: Server) {
-    if matches!(server.state, State::Suspended | State::Unreachable) {
-        snapshot.add(
-            "servers",
-            format!("the server {}, which is {}", server.name, server.state),
-        );
-    }
-    if server.state.is_down() {
+/// Records which servers are down, and the failure points of the others.
+fn add_server_faults(snapshot: &mut StateSnapshot, cluster: &Cluster, servers: Vec<Server>) {
+    let (down, others): (Vec<_>, Vec<_>) = servers.into_iter().partition(|server| server.state.is_down());
+    for server in down {
+        if matches!(server.state, State::Suspended | State::Unreachable) {
+            snapshot.add(
+                "servers",
+                format!("the server {}, which is {}", server.name, server.state),
+            );
+        }
         snapshot.faults.down.insert(server.name);
-        return;
     }
 
-    let points = match failure_points(cluster, &server.name) {
-        Ok(points) => points,
-        Err(error) => {
-            snapshot.faults.unknown_points.insert(server.name, error);
-            return;
+    // Each server has its own timeout, so one that hangs does not keep the others from being checked.
+    let cluster = cluster.with_control(cluster.control().independent());
+    let environment = cluster.control().environment();
+    let results = environment.map_concurrently(&others, |server| failure_points(&cluster, &server.name));
+    for (server, result) in others.into_iter().zip(results) {
+        let points = match result {
+            Ok(points) => points,
+            Err(error) => {
+                snapshot.faults.unknown_points.insert(server.name, error);
+                continue;
+            }
+        };
+        if server.role != Role::Agent {
+            for point in &points {
+                snapshot.add("failurepoints", format!("the failure point {point} on {}", server.name));
+            }
         }
-    };
-    if server.role != Role::Agent {
-        for point in &points {
-            snapshot.add("failurepoints", format!("the failure point {point} on {}", server.name));
-        }
+        snapshot.faults.failure_points.insert(server.name, points);
     }
-    snapshot.faults.failure_points.insert(server.name, points);
 }
 
 /// The agency's tree without the keys that servers update constantly; `None` if the agency does not respond.
