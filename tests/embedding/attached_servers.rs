@@ -367,6 +367,8 @@ fn our_own_actions_hide_no_crash() {
         ("kill restart crash restart", 1),
         ("kill restart suspend resume", 0),
         ("announce crash restart", 0),
+        ("announce crash restart crash restart", 1),
+        ("announce crash restart announce crash restart", 0),
         ("suspend crash restart", 1),
         ("kill revive crash restart", 1),
         ("suspend", 0),

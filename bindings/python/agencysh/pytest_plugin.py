@@ -260,6 +260,15 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
         item.add_report_section("call", "agencysh", message)
 
 
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_teardown() -> Generator[None, Any, None]:
+    yield
+    # not loaded means not used
+    extension = sys.modules.get("agencysh._agencysh")
+    if extension is not None:
+        extension.ServerWatch.end_cleanup()
+
+
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
     # Before pluggy 1.1, the wrapper of the call cannot change its outcome.

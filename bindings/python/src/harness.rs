@@ -109,6 +109,12 @@ impl ServerWatch {
         };
         signals::run_interruptible(py, || (), end)
     }
+
+    /// Keeps the stops that fixtures have announced in their teardown from applying to the next test.
+    #[staticmethod]
+    fn end_cleanup(py: Python<'_>) {
+        py.detach(agencysh::unstable::ServerWatch::end_cleanup);
+    }
 }
 
 /// The crashes that a `cluster up` has seen. The plugin itself checks the clusters that it has started.

@@ -188,6 +188,23 @@ def test_a_server_that_is_gone_fails_the_test_unless_that_is_intended(suite):
     )
 
 
+def test_a_stop_that_a_fixture_announces_in_its_teardown_hides_no_crash_of_the_next_test(suite):
+    recycle = """
+    @pytest.fixture(autouse=True)
+    def recycle(agency_cluster, own):
+        yield
+        agency_cluster.find("dbserver1").expect_down()
+        own.find("dbserver1").restart()
+    """
+    suite.python(ATTACHED.replace("@pytest.fixture", "@pytest.fixture(scope='session')") + recycle, "conftest.py")
+    suite.python("""
+        def test_first(): pass
+        def test_crash(own): own.find("dbserver1").kill()
+    """)
+    suite.script("fn test_a_first() {} fn test_b_crash() { rig::crash(); }")
+    suite.passes(passed=2, failed=2).stdout.fnmatch_lines(["*dbserver1 was running and then stopped*"] * 2)
+
+
 def test_a_cluster_that_the_body_of_a_test_requests_is_watched(suite):
     suite.python(ATTACHED.replace("@pytest.fixture", "@pytest.fixture(scope='session')"), "conftest.py")
     suite.python("""

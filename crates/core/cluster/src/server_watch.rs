@@ -93,7 +93,12 @@ impl Cluster {
             Action::Suspend => self.note_state(server, State::Suspended),
             // An owner may accept this for a server that is dead.
             Action::Resume if !ends_suspension => drop(self.observe(server.clone())),
-            Action::Resume | Action::Restart(_) => self.note_state(server, State::Running),
+            Action::Resume => self.note_state(server, State::Running),
+            Action::Restart(_) => {
+                // An announcement was about the former process.
+                lock(&EXPECTED_DOWN).retain(|other| !is_same(server, other));
+                self.note_state(server, State::Running);
+            }
         }
         Ok(())
     }
@@ -138,9 +143,21 @@ impl ServerWatch {
         self.finds_servers = false;
     }
 
-    /// Accepts that a server is down at the end of the current test, or of the next one if none is running.
+    /// Accepts that a server is down during the current test, or the next one if none is running. A restart through its
+    /// cluster ends that.
     pub fn expect_down(server: &Server) {
         lock(&EXPECTED_DOWN).push(server.clone());
+    }
+
+    /// Keeps the calls of [`Self::expect_down`] so far from applying to the next test. This is for a framework whose
+    /// cleanup follows [`Self::end_test`]. Those servers may stay down until they are seen running.
+    pub fn end_cleanup() {
+        let announced = std::mem::take(&mut *lock(&EXPECTED_DOWN));
+        for watch in all_watches() {
+            for server in announced.iter().filter_map(|server| watch.find(server)) {
+                watch.cluster.set_intended_state(&server.name, State::Stopped);
+            }
+        }
     }
 
     /// Returns a message for each server that has stopped responding since the last call, although nobody has asked

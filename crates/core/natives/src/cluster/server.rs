@@ -157,8 +157,9 @@ pub mod natives {
     /// `server.expect_down() -> ()`
     ///
     /// Otherwise, a test fails with `cluster.crashed` if such a server stops responding, even if `restart` follows.
-    /// The call applies to the current test, or to the next one if none is running. `kill`, `stop` and `suspend` do not
-    /// need it, and it has no effect on servers that agencysh has started.
+    /// The call applies to the current test, or to the next one if none is running, until `restart` is called. Under
+    /// pytest, a test includes its fixtures. `kill`, `stop` and `suspend` do not need the call, and it has no effect on
+    /// servers that agencysh has started.
     ///
     /// ```rhai
     /// cluster::current().find("dbserver1").expect_down();
