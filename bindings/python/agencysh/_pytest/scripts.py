@@ -285,7 +285,7 @@ class ScriptFile(pytest.Module):
                 unsupported.record(self.config, test["unsupported"])
 
         if outside:
-            unsupported.keep_failure(self.config)
+            unsupported.keep_failure(self.config, is_crash=_has_crash(outside))
         return outside
 
     def teardown(self) -> None:
@@ -311,6 +311,10 @@ def end_run_with(request: pytest.FixtureRequest) -> None:
     request.addfinalizer(end_run)
 
 
+def _has_crash(failed: list[dict[str, Any]]) -> bool:
+    return any(failure["kind"] in ("cluster.crashed", "cluster.sanitizer") for failure in failed)
+
+
 def _report(item: pytest.Item, result: dict[str, Any], outside: list[dict[str, Any]]) -> None:
     """Turns the result of a test, and failures outside of tests, into the outcome of an item."""
     if result["output"]:
@@ -327,7 +331,7 @@ def _report(item: pytest.Item, result: dict[str, Any], outside: list[dict[str, A
     if result["verdict"] == "unsupported":
         unsupported.record(item.config, result["unsupported"])
     elif result["verdict"] == "failed":
-        unsupported.keep_failure(item.config)
+        unsupported.keep_failure(item.config, is_crash=_has_crash(result["failures"]))
 
     failed = outside if result["verdict"] == "flaky" else [*result["failures"], *outside]
     if failed and all(failure["kind"] == "python.XFailed" for failure in failed):

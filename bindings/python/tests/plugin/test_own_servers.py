@@ -188,6 +188,19 @@ def test_a_server_that_is_gone_fails_the_test_unless_that_is_intended(suite):
     )
 
 
+def test_a_crash_in_a_script_is_not_the_failure_that_xfail_expects(suite):
+    marking = """
+    def pytest_itemcollected(item):
+        item.add_marker(pytest.mark.xfail)
+    """
+    suite.python(ATTACHED + marking, "conftest.py")
+    suite.script("fn test_crash() { rig::crash(); } fn test_wrong() { assert(false); }")
+    suite.passes(passed=0, failed=1, xfailed=1)
+
+    suite.script("fn test_a() {} fn tear_down_all() { rig::crash(); }")
+    assert suite.run().ret == pytest.ExitCode.TESTS_FAILED
+
+
 def test_a_stop_that_a_fixture_announces_in_its_teardown_hides_no_crash_of_the_next_test(suite):
     recycle = """
     @pytest.fixture(autouse=True)
