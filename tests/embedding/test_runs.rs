@@ -159,6 +159,22 @@ fn a_server_that_hangs_does_not_keep_the_others_from_being_checked() {
 }
 
 #[test]
+fn the_cleanup_does_not_wait_for_a_server_that_was_dead_before() {
+    let own = Cluster::launch(LaunchOptions::embedded(1, 2, 0)).unwrap();
+    let owner = Host::builder().target(own).build().unwrap();
+    let kill = r#"let server = cluster::current().find("dbserver1"); server.kill(); server.wait_until_failed();"#;
+    owner.eval(kill).unwrap();
+
+    let script = r#"fn test_a() { cluster::current().find("dbserver2").fail_at("point"); }"#;
+    let folder = folder(&[("a_test.rhai", script)]);
+    let builder = Host::builder().permissions(agencysh::Permissions::all());
+    let builder = builder.target(RunningServers::new(endpoints_of(&owner)).unwrap());
+    let report = run(&builder.build().unwrap(), folder.path()).to_json().to_string();
+    assert!(report.contains("cleared the failure point point"), "{report}");
+    assert!(!report.contains("not healthy"), "{report}");
+}
+
+#[test]
 fn a_crash_behind_an_endpoint_fails_the_test_although_no_dbserver_is_in_reach() {
     let own = Cluster::launch(LaunchOptions::embedded(3, 0, 0)).unwrap();
     let endpoints = endpoints_of(&Host::builder().target(own.clone()).build().unwrap());

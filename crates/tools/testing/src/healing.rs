@@ -242,6 +242,9 @@ fn revive_servers(
     if !remaining.is_empty() {
         return Err(HealingError::Remaining(remaining));
     }
+
+    // The state of a discovered server is unknown. If it could not be asked `before` either, it may be down for good.
+    servers.retain(|server| server.state != State::Unknown || !before.unknown_points.contains_key(&server.name));
     Ok(servers)
 }
 
