@@ -123,13 +123,20 @@ fn path_suffixes(path: &str) -> impl Iterator<Item = &str> {
     path.match_indices('/').map(|(slash, _)| &path[slash + 1..])
 }
 
-/// Compares names without regard to case and punctuation. A translation renames `testIndexCRUD` to `test_index_crud`.
-fn is_same_name(first: &str, second: &str) -> bool {
+/// Returns whether `word` is the name of a test in JavaScript, or a part of it with a capital letter. A translation
+/// renames `testIndexCRUD` to `test_index_crud`, so case and punctuation are ignored.
+fn matches_original_name(test: &str, word: &str) -> bool {
     let letters = |name: &str| {
         name.replace(|letter: char| !letter.is_alphanumeric(), "")
             .to_lowercase()
     };
-    letters(first) == letters(second)
+    if word.contains(char::is_uppercase) {
+        // `SSL` is not a part of `test_access_log`.
+        let mut starts = test.match_indices('_').map(|(index, _)| index).chain([0]);
+        starts.any(|start| letters(&test[start..]).starts_with(&letters(word)))
+    } else {
+        letters(test) == letters(word)
+    }
 }
 
 /// Selects tests by the rules of another test program, including those that only running a file reveals.
@@ -142,8 +149,8 @@ pub trait TestFilter: std::fmt::Debug + Send + Sync {
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
     /// Patterns for `file::test` or the test name alone; tests must match one of them, if there are any. A plain
-    /// word matches any part of the test's name or of its file's name (without the directories), or the whole name
-    /// that the test has in JavaScript.
+    /// word matches any part of the test's name or of its file's name (without the directories). It may be spelt
+    /// as in the JavaScript from which the test was translated.
     pub filters: Vec<Glob>,
     /// Only these tests, as `file::test`, or `file` for all tests of a file.
     pub only: Option<BTreeSet<String>>,
@@ -171,7 +178,7 @@ impl Selection {
 
         let file_name = file.rsplit('/').next().unwrap_or(file);
         let matches_filter = self.filters.iter().any(|glob| match glob.word() {
-            Some(word) => test.contains(&word) || file_name.contains(&word) || is_same_name(test, &word),
+            Some(word) => test.contains(&word) || file_name.contains(&word) || matches_original_name(test, &word),
             None => {
                 glob.matches(test) || glob.matches(&name) || path_suffixes(&name).any(|suffix| glob.matches(suffix))
             }
@@ -264,14 +271,15 @@ mod tests {
             assert!(selects(filter), "{filter}");
         }
 
-        for word in ["m1", "test_m1", "a_test.rhai", "testM1X", "test: m1 x"] {
+        for word in ["m1", "test_m1", "a_test.rhai", "testM1X", "testM1", "M1", "test: m1 x"] {
             assert!(selects(word), "{word}");
         }
 
         for filter in [
             "m2",
             "tests",
-            "testM1",
+            "testM2",
+            "TM1",
             "m1*",
             "a_test.rhai::test_m1",
             "est.rhai::test_m1_x",
