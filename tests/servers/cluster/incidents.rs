@@ -334,7 +334,7 @@ fn a_running_server_is_cut_off_from_the_agency() {
     let groups = [vec![&*shop.holder], vec!["agent1", "agent2", "agent3"]];
     shop.cluster.control.partition(&groups).unwrap();
     shop.advance(FAILOVER_SECONDS);
-    shop.assert_status("to the agency (the server is running)");
+    shop.assert_status("to the agency (the server is running, and may just have started)");
 }
 
 #[test]

@@ -160,7 +160,7 @@ fn advice_if_running(snapshot: &Snapshot, server: &Server<'_>) -> Option<String>
         return None;
     }
     Some(format!(
-        "check the connection from {name} to the agency (the server is running)"
+        "check the connection from {name} to the agency (the server is running, and may just have started)"
     ))
 }
 
