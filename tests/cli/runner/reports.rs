@@ -527,7 +527,7 @@ fn existing_servers_are_shared_and_must_be_sufficient() {
     let result = test(&folder, &["--endpoint", &endpoint, "--no-dump"]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
     assert_contains(&result.stdout, "left behind: the job 9 in ToDo (since test_a)");
-    assert_contains(&result.stdout, "a_test.rhai left the cluster unusable");
+    assert_contains(&result.stdout, "a_test.rhai did not leave the cluster as it found it");
     assert_contains(&result.stdout, "3 tests: 1 passed, 2 skipped, 1 failed outside");
 }
 

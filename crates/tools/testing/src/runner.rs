@@ -241,7 +241,10 @@ impl<'a> Runner<'a> {
             .iter()
             .find(|failure| lasting_kinds.contains(&failure.error.kind.as_str()));
         if let Some(failure) = lasting {
-            let reason = format!("{file} left the cluster unusable: {}", failure.error.message);
+            let reason = format!(
+                "{file} did not leave the cluster as it found it: {}",
+                failure.error.message
+            );
             self.give_up_cluster(reason);
         }
     }
