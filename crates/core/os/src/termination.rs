@@ -9,14 +9,15 @@ use crate::POLL_INTERVAL;
 use crate::foreign_process::ForeignProcess;
 use crate::proc_stat::ProcessStat;
 
-/// Sends SIGTERM to a child and to its descendants, and SIGKILL to those that are left after `grace`.
+/// Sends SIGTERM to children and to their descendants, and SIGKILL to those that are left after `grace`.
 ///
-/// A shell does not pass a signal on to the command for which it waits, and the child's process group is usually our
+/// A shell does not pass a signal on to the command for which it waits, and a child's process group is usually our
 /// own. So the descendants are looked up one by one, which needs Linux. Those with a session of their own are spared.
-/// The caller must not reap the child meanwhile, so that its id cannot be reused.
-pub fn terminate_tree(child: Pid, grace: Duration) {
-    let mut running: Vec<_> = tree_of(child)
-        .into_iter()
+/// The caller must not reap the children meanwhile, so that their ids cannot be reused.
+pub fn terminate_trees(children: &[Pid], grace: Duration) {
+    let mut running: Vec<_> = children
+        .iter()
+        .flat_map(|child| tree_of(*child))
         .filter_map(|pid| Some((pid, ForeignProcess::find(pid)?)))
         .collect();
 

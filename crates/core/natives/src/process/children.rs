@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use agencysh_control::RunControl;
 use agencysh_os::POLL_INTERVAL;
-use agencysh_os::termination::terminate_tree;
+use agencysh_os::termination::terminate_trees;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
@@ -229,7 +229,7 @@ impl Children {
         self.with_child(pid, |child| {
             if !child.state.has_ended() {
                 child.accept_failure();
-                terminate_tree(Pid::from_raw(child.pid), TERMINATION_GRACE);
+                terminate_trees(&[Pid::from_raw(child.pid)], TERMINATION_GRACE);
                 child.update_state();
             }
         });
@@ -307,10 +307,12 @@ pub fn kill_children(run: &Run) -> Vec<String> {
 
     let killed_tools = crate::cluster::tools::kill_tools(run);
     let mut killed = Vec::new();
+    let mut pids = Vec::new();
     for child in table.iter().filter(|child| !child.state.has_ended()) {
-        terminate_tree(Pid::from_raw(child.pid), TERMINATION_GRACE);
+        pids.push(Pid::from_raw(child.pid));
         killed.push(format!("{} (process {})", child.argv.join(" "), child.pid));
     }
+    terminate_trees(&pids, TERMINATION_GRACE);
     killed.extend(killed_tools);
 
     while table.update_states() {
