@@ -79,8 +79,12 @@ fn a_read_only_run_changes_a_cluster_neither_through_a_script_nor_by_signals() {
         "cluster::current().leader().kill()",
         "cluster::current().shutdown()",
         "process::suspend(cluster::current().leader().status().pid)",
+        "process::set_priority(cluster::current().leader().status().pid, 19)",
     ] {
         let result = agencysh_in(&folder, &[&topology, "--read-only", "eval", script]);
         assert_exit(&result, 1, "permission.agency_writes");
     }
+
+    let own_priority = "process::set_priority(process::id(), 19)";
+    assert_prints(&agencysh_in(&folder, &["--read-only", "eval", own_priority]), "");
 }

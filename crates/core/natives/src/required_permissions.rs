@@ -258,7 +258,6 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
             "close_pipe",
             "monitor",
             "read_pipe",
-            "set_priority",
             "signal_name",
             "status",
             "unmonitor",
@@ -270,7 +269,7 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
     },
     FunctionGroup {
         namespace: "process",
-        functions: &["kill", "resume", "suspend"],
+        functions: &["kill", "resume", "set_priority", "suspend"],
         always: &[Processes],
         sometimes: &[AgencyWrites],
     },

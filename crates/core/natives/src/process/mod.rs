@@ -212,6 +212,11 @@ pub(super) mod natives {
         let Some(target) = target else {
             return Err(unknown_process(pid));
         };
+        // A process that the script has not started may be a server.
+        let is_child = run.extension::<Children>().with_child(pid, |_| ()).is_some();
+        if !is_child && pid != INT::from(std::process::id()) {
+            run.require(Permission::AgencyWrites)?;
+        }
 
         setpriority_process(Some(target), nice).map_err(|errno| match errno {
             Errno::SRCH => unknown_process(pid),
