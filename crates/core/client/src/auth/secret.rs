@@ -3,8 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use zeroize::Zeroizing;
-
 use super::key::{self, JwtKey, KeyError};
 use crate::CredentialFile;
 
@@ -17,7 +15,7 @@ const MAX_SECRET_BYTES: usize = 64;
 pub struct JwtSecret {
     pub(super) key: Arc<JwtKey>,
     /// The bytes from which a child process creates the same key.
-    pub(crate) source: Arc<Zeroizing<Vec<u8>>>,
+    pub(crate) source: Arc<[u8]>,
 }
 
 /// An unusable secret.
@@ -78,7 +76,7 @@ impl JwtSecret {
         if key::is_pem(bytes) {
             return Ok(Self {
                 key: JwtKey::from_pem(bytes)?.into(),
-                source: Arc::new(bytes.to_vec().into()),
+                source: bytes.into(),
             });
         }
 
@@ -92,7 +90,7 @@ impl JwtSecret {
 
         Ok(Self {
             key: JwtKey::shared(trimmed).into(),
-            source: Arc::new(bytes.to_vec().into()),
+            source: bytes.into(),
         })
     }
 
@@ -181,7 +179,7 @@ impl JwtSecret {
         let bytes = hex::encode(rand::random::<[u8; 32]>()).into_bytes();
         Self {
             key: JwtKey::shared(&bytes).into(),
-            source: Arc::new(bytes.into()),
+            source: bytes.into(),
         }
     }
 
