@@ -484,3 +484,18 @@ fn an_announced_stop_holds_for_all_watches_of_a_test() {
         assert_eq!(watch.end_test(), Vec::<String>::new());
     }
 }
+
+#[test]
+fn an_agency_is_no_longer_standalone_once_it_gets_a_heartbeat() {
+    let own = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = own.agency().unwrap();
+    agency.set("Plan/DBServers/PRMR-x", json!("none")).unwrap();
+    let cluster = Cluster::discover(agency.clone()).unwrap();
+    cluster.servers().unwrap();
+    assert!(cluster.backend().has_foreign_members());
+
+    let builder = Host::builder().target(agencysh::RunningServers::new(agency.endpoints()).unwrap());
+    let heartbeat = r#"agency::current().transient([[#{ "Sync/ServerStates/PRMR-x/status": "SERVING" }]])"#;
+    builder.build().unwrap().eval(heartbeat).unwrap();
+    assert!(!cluster.backend().has_foreign_members());
+}

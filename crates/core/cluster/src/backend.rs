@@ -183,7 +183,7 @@ pub trait Backend: Send + Sync {
     }
 
     /// Returns whether the listed DB-servers and coordinators belong to another agency, because this one serves a dump.
-    /// The first call may take two seconds.
+    /// This asks the agency, and may take two seconds.
     fn has_foreign_members(&self) -> bool {
         false
     }

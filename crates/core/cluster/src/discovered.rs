@@ -5,7 +5,7 @@
 //! possible with the number in the short name (`DBServer0002`).
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
@@ -49,8 +49,6 @@ pub(crate) struct DiscoveredCluster {
     pub(crate) agency: AgencyClient,
     pub(crate) harness: Option<Harness>,
     seen: Mutex<SeenServers>,
-    /// The result of [`AgencyClient::is_standalone`].
-    is_standalone: OnceLock<bool>,
 }
 
 impl From<DiscoveredCluster> for Cluster {
@@ -70,7 +68,6 @@ impl DiscoveredCluster {
                 given,
                 ..SeenServers::default()
             }),
-            is_standalone: OnceLock::new(),
         }
     }
 
@@ -242,10 +239,7 @@ impl Backend for DiscoveredCluster {
 
     fn has_foreign_members(&self) -> bool {
         let lists_members = lock(&self.seen).found.iter().any(|server| server.role != Role::Agent);
-        if self.harness.is_some() || !lists_members {
-            return false;
-        }
-        *self.is_standalone.get_or_init(|| self.agency.is_standalone())
+        self.harness.is_none() && lists_members && self.agency.is_standalone()
     }
 
     fn jwt_secret_file(&self) -> Option<PathBuf> {

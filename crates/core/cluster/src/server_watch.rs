@@ -118,6 +118,7 @@ impl ServerWatch {
         let watch = Arc::new(Watch {
             cluster: cluster.with_control(cluster.control().independent()),
             servers: Mutex::default(),
+            has_foreign_members: Mutex::default(),
             were_running: Mutex::default(),
             lost: Mutex::default(),
         });
@@ -184,7 +185,9 @@ struct Watch {
     cluster: Cluster,
     /// The servers whose processes the backend does not see, by their names.
     servers: Mutex<BTreeMap<String, Server>>,
-    /// The names of those that have been seen running, and have not been lost since.
+    /// Whether the agency served a dump at the last listing.
+    has_foreign_members: Mutex<bool>,
+    /// The names of the servers that have been seen running, and have not been lost since.
     were_running: Mutex<BTreeSet<String>>,
     /// The messages that have not been returned yet.
     lost: Mutex<Vec<String>>,
@@ -228,7 +231,11 @@ impl Watch {
         }
         let control = self.cluster.control();
         let listed = control.with_timeout(LISTING_TIMEOUT, || self.cluster.servers());
-        for server in listed.unwrap_or_default() {
+        let Ok(listed) = listed else { return };
+        let has_foreign_members = self.cluster.backend().has_foreign_members();
+        *lock(&self.has_foreign_members) = has_foreign_members;
+
+        for server in listed {
             if server.state == State::Unknown {
                 self.add(server);
             }
@@ -237,7 +244,7 @@ impl Watch {
 
     /// Adds or updates a server, unless it belongs to the cluster whose dump our agency serves.
     fn add(&self, server: Server) {
-        if server.role == Role::Agent || !self.cluster.backend().has_foreign_members() {
+        if server.role == Role::Agent || !*lock(&self.has_foreign_members) {
             lock(&self.servers).insert(server.name.clone(), server);
         }
     }

@@ -35,6 +35,8 @@ pub(super) struct Endpoints {
     pool_read_at: Arc<Mutex<Option<Instant>>>,
     /// Whether the last listing of the servers got no health report from the coordinator. This is shared too.
     pub(super) lacks_report: Arc<Mutex<bool>>,
+    /// Whether the last check has found a standalone agency, so that the next one need not wait for heartbeats.
+    pub(super) was_standalone: Arc<Mutex<bool>>,
 }
 
 impl Endpoints {
@@ -49,6 +51,7 @@ impl Endpoints {
             leadership: Mutex::default(),
             pool_read_at: Arc::default(),
             lacks_report: Arc::default(),
+            was_standalone: Arc::default(),
         }
     }
 
@@ -62,6 +65,7 @@ impl Endpoints {
             leadership: Mutex::new(self.latest_leadership()),
             pool_read_at: Arc::clone(&self.pool_read_at),
             lacks_report: Arc::clone(&self.lacks_report),
+            was_standalone: Arc::clone(&self.was_standalone),
         }
     }
 

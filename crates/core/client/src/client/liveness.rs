@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use agencysh_model::bootstrap::is_bootstrapped;
 use agencysh_model::{LivenessReport, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, paths};
+use agencysh_os::lock;
 use serde_json::{Value as Json, json};
 
 use super::error::bad_argument;
@@ -313,15 +314,20 @@ impl AgencyClient {
     /// Returns whether this agency is known to run without members, like one that serves a dump. The DB-servers and
     /// coordinators in its tree then belong to another agency, although they show the expected ids.
     ///
-    /// It has no supervision and gets no heartbeats. A new leader starts without any, so that answer takes 2 seconds.
+    /// It has no supervision and gets no heartbeats. A new leader starts without any, so that answer takes 2 seconds,
+    /// unless the last call has given it too.
     pub fn is_standalone(&self) -> bool {
         let probe = self.probe(PROBE_TIMEOUT);
         let config = probe.config(None).unwrap_or_default();
         let lacks_heartbeats = || matches!(probe.heartbeats(), Ok(Some(Json::Null)));
-        if config["configuration"]["supervision"] != false || !lacks_heartbeats() {
-            return false;
+        let mut is_standalone = config["configuration"]["supervision"] == false && lacks_heartbeats();
+
+        let was_standalone = *lock(&self.inner.endpoints.was_standalone);
+        if is_standalone && !was_standalone {
+            is_standalone = probe.control().sleep(FIRST_HEARTBEAT_WAIT).is_ok() && lacks_heartbeats();
         }
-        probe.control().sleep(FIRST_HEARTBEAT_WAIT).is_ok() && lacks_heartbeats()
+        *lock(&self.inner.endpoints.was_standalone) = is_standalone;
+        is_standalone
     }
 
     /// The latest heartbeat of each server, by id, or null if the leader has had none. `None` if they cannot be read.
