@@ -335,6 +335,23 @@ fn the_certificates_of_the_machine_are_checked_like_those_of_a_ca_file() {
     assert_exit(&trusting(folder.path_of("missing.pem")), 4, "missing.pem");
     assert_exit(&trusting(folder.file("empty.pem", "")), 4, "empty.pem");
     assert_prints(&trusting(folder.file("own.pem", certificate.pem())), "200\n");
+
+    // The certificates of a directory do not take the place of a file that has none.
+    folder.file("directory/own.pem", certificate.pem());
+    let with_directory = |file: &str| {
+        let mut command = program();
+        command.env("SSL_CERT_DIR", folder.path_of("directory"));
+        output_of(command.env("SSL_CERT_FILE", file).args(["eval", &script]))
+    };
+    assert_prints(&with_directory(""), "200\n");
+    for file in [
+        folder.path_of("missing.pem"),
+        folder.path_of("empty.pem"),
+        folder.path_of("directory"),
+        folder.file("key.pem", key.serialize_pem()),
+    ] {
+        assert_exit(&with_directory(&file), 4, &format!("SSL_CERT_FILE={file}"));
+    }
 }
 
 /// The guide's recipe for Kubernetes, with relays in place of `kubectl port-forward`.

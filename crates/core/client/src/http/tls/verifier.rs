@@ -290,8 +290,8 @@ fn machine_authorities() -> Result<Vec<CertificateDer<'static>>, String> {
         let Some(path) = std::env::var_os(variable).filter(|path| !path.is_empty()) else {
             continue;
         };
-        let is_missing = variable == "SSL_CERT_FILE" && std::fs::metadata(&path).is_err();
-        if is_missing || loaded.certs.is_empty() {
+        let is_bad_file = variable == "SSL_CERT_FILE" && CertificateDer::from_pem_file(&path).is_err();
+        if is_bad_file || loaded.certs.is_empty() {
             return Err(format!("{variable}={}", path.display()));
         }
     }
