@@ -1,6 +1,7 @@
 """A harness that supplies its own servers and functions."""
 
 import shutil
+import sys
 from pathlib import Path
 
 import pytest
@@ -199,6 +200,25 @@ def test_a_crash_in_a_script_is_not_the_failure_that_xfail_expects(suite):
 
     suite.script("fn test_a() {} fn tear_down_all() { rig::crash(); }")
     assert suite.run().ret == pytest.ExitCode.TESTS_FAILED
+
+
+def test_a_report_of_a_sanitizer_is_not_the_failure_that_xfail_expects(suite):
+    # This server passes on where a sanitizer would write its report.
+    server = suite.path / "server"
+    server.write_text(f"""#!/bin/sh
+        log=$(echo "$ASAN_OPTIONS" | sed 's/.*log_path="\\([^"]*\\)".*/\\1/')
+        printf %s "$log.arangod.$$" > '{suite.path}/log_path'
+        exec '{sys.executable}' -m agencysh arangod "$@"
+    """)
+    server.chmod(0o755)
+    suite.python("def pytest_itemcollected(item): item.add_marker(pytest.mark.xfail)", "conftest.py")
+    suite.script("""
+        fn cluster() { #{ agents: 1 } }
+        fn test_report() { fs::write(fs::read("log_path"), "SUMMARY: AddressSanitizer: heap-use-after-free\\n"); }
+    """)
+
+    result = suite.passes("--agencysh-processes", f"--agencysh-arangod={server}", passed=0, failed=1)
+    result.stdout.fnmatch_lines(["*heap-use-after-free*"])
 
 
 def test_a_stop_that_a_fixture_announces_in_its_teardown_hides_no_crash_of_the_next_test(suite):
