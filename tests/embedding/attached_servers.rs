@@ -492,10 +492,10 @@ fn an_agency_is_no_longer_standalone_once_it_gets_a_heartbeat() {
     agency.set("Plan/DBServers/PRMR-x", json!("none")).unwrap();
     let cluster = Cluster::discover(agency.clone()).unwrap();
     cluster.servers().unwrap();
-    assert!(cluster.backend().has_foreign_members());
+    assert!(cluster.backend().has_foreign_members().unwrap());
 
     let builder = Host::builder().target(agencysh::RunningServers::new(agency.endpoints()).unwrap());
     let heartbeat = r#"agency::current().transient([[#{ "Sync/ServerStates/PRMR-x/status": "SERVING" }]])"#;
     builder.build().unwrap().eval(heartbeat).unwrap();
-    assert!(!cluster.backend().has_foreign_members());
+    assert!(!cluster.backend().has_foreign_members().unwrap());
 }

@@ -266,6 +266,33 @@ fn a_run_on_a_served_dump_neither_cleans_up_nor_watches_the_original_servers() {
 }
 
 #[test]
+fn servers_are_watched_from_their_first_heartbeat_on() {
+    let servers = Cluster::launch(LaunchOptions::embedded(1, 1, 0)).unwrap();
+    let silent = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let tree = servers.agency().unwrap().get("/arango").unwrap().unwrap();
+    silent.agency().unwrap().set("/arango", tree).unwrap();
+
+    let mut harness = agencysh::rhai::Module::new();
+    harness.set_native_fn("crash", move || {
+        let builder = Host::builder().permissions(agencysh::Permissions::all());
+        let host = builder.target(servers.clone()).build().unwrap();
+        host.eval(r#"cluster::current().find("dbserver1").kill()"#).unwrap();
+        Ok(())
+    });
+    let script = r#"
+        fn test_a() { agency::current().transient([[#{ "Sync/ServerStates/PRMR-x/status": "SERVING" }]]); }
+        fn test_b() { harness::crash(); }
+    "#;
+    let folder = folder(&[("a_test.rhai", script)]);
+    let endpoints = endpoints_of(&Host::builder().target(silent.clone()).build().unwrap());
+    let builder = Host::builder().target(RunningServers::new(endpoints).unwrap());
+    let run = run(&builder.module("harness", harness).build().unwrap(), folder.path());
+
+    let report = run.to_json().to_string();
+    assert!(report.contains("dbserver1 was running and then"), "{report}");
+}
+
+#[test]
 fn results_have_failures_with_location_and_output() {
     let folder = folder(&[("a_test.rhai", SCRIPT)]);
     let run = run(&Host::builder().build().unwrap(), folder.path());

@@ -184,8 +184,11 @@ pub trait Backend: Send + Sync {
 
     /// Returns whether the listed DB-servers and coordinators belong to another agency, because this one serves a dump.
     /// This asks the agency, and may take two seconds.
-    fn has_foreign_members(&self) -> bool {
-        false
+    ///
+    /// # Errors
+    /// The agency does not respond, so the answer is unknown.
+    fn has_foreign_members(&self) -> Result<bool> {
+        Ok(false)
     }
 
     /// Fails if an action is known to be impossible on all servers. Changes nothing.

@@ -237,9 +237,9 @@ impl Backend for DiscoveredCluster {
         self.harness.is_some()
     }
 
-    fn has_foreign_members(&self) -> bool {
+    fn has_foreign_members(&self) -> Result<bool> {
         let lists_members = lock(&self.seen).found.iter().any(|server| server.role != Role::Agent);
-        self.harness.is_none() && lists_members && self.agency.is_standalone()
+        Ok(self.harness.is_none() && lists_members && self.agency.is_standalone()?)
     }
 
     fn jwt_secret_file(&self) -> Option<PathBuf> {

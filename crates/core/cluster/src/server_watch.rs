@@ -185,7 +185,8 @@ struct Watch {
     cluster: Cluster,
     /// The servers whose processes the backend does not see, by their names.
     servers: Mutex<BTreeMap<String, Server>>,
-    /// Whether the agency served a dump at the last listing.
+    /// Whether the agency served a dump when it last answered that question. Until it has, all servers are watched: a
+    /// probe changes nothing, and a false alarm is better than an unnoticed crash.
     has_foreign_members: Mutex<bool>,
     /// The names of the servers that have been seen running, and have not been lost since.
     were_running: Mutex<BTreeSet<String>>,
@@ -232,8 +233,9 @@ impl Watch {
         let control = self.cluster.control();
         let listed = control.with_timeout(LISTING_TIMEOUT, || self.cluster.servers());
         let Ok(listed) = listed else { return };
-        let has_foreign_members = self.cluster.backend().has_foreign_members();
-        *lock(&self.has_foreign_members) = has_foreign_members;
+        if let Ok(has_foreign_members) = self.cluster.backend().has_foreign_members() {
+            *lock(&self.has_foreign_members) = has_foreign_members;
+        }
 
         for server in listed {
             if server.state == State::Unknown {

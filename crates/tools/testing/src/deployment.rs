@@ -8,7 +8,7 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use agencysh_client::AgencyClient;
+use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, ClusterError, Role, ServerWatch, State};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster_error;
@@ -30,6 +30,8 @@ struct DiscoveredDeployment {
     agency: Option<AgencyClient>,
     /// Whether the runner can expect to reach each server.
     reaches_all: bool,
+    /// Whether the agency serves a dump. The runner must not change the servers in its tree then.
+    has_foreign_members: bool,
 }
 
 impl TestHost {
@@ -41,21 +43,26 @@ impl TestHost {
         {
             let cluster = Cluster::discover(client.clone()).map_err(script_error)?;
             let agency = cluster.agency().ok().filter(|agency| agency.config(None).is_ok());
-            let is_agent_endpoint = client.config(None).is_ok();
+            let is_agent_endpoint = match client.config(None) {
+                Ok(_) => true,
+                Err(ClientError::NotAnAgent { .. }) => false,
+                Err(error) => return Err(script_error(error)),
+            };
             let reaches_all = if is_agent_endpoint {
                 // The endpoint of an agent may be a forwarded port. A DB-server that shows its id rules that out.
                 let servers = cluster.observed_servers().unwrap_or_default();
-                let reaches_dbserver = servers
+                servers
                     .iter()
-                    .any(|server| server.role == Role::DbServer && server.state == State::Running);
-                reaches_dbserver && !cluster.backend().has_foreign_members()
+                    .any(|server| server.role == Role::DbServer && server.state == State::Running)
             } else {
                 agency.is_some() || cluster.backend().is_single()
             };
+            let has_foreign_members = reaches_all && cluster.backend().has_foreign_members().map_err(script_error)?;
             let discovered = DiscoveredDeployment {
                 cluster,
                 agency,
                 reaches_all,
+                has_foreign_members,
             };
             self.context()
                 .extension::<DeploymentCache>()
@@ -73,14 +80,14 @@ impl TestHost {
         }
     }
 
-    /// The servers of the target, if the runner can expect to reach each of them.
+    /// The servers of the target, if they are its own and the runner can expect to reach each of them.
     pub(crate) fn cluster(&self) -> Option<Cluster> {
         let discovery = self.context().extension::<DeploymentCache>();
         let Some(discovered) = discovery.0.get() else {
             return self.own_cluster();
         };
 
-        if discovered.reaches_all {
+        if discovered.reaches_all && !discovered.has_foreign_members {
             Some(discovered.cluster.clone())
         } else {
             None
@@ -90,7 +97,9 @@ impl TestHost {
     /// Starts to watch those servers of the deployment that are in reach.
     pub(crate) fn watch(&self, deployment: &Cluster) -> ServerWatch {
         let mut watch = ServerWatch::start(deployment);
-        if self.cluster().is_none() {
+        // The watch leaves out foreign members by itself, and asks again for each test.
+        let discovery = self.context().extension::<DeploymentCache>();
+        if discovery.0.get().is_some_and(|discovered| !discovered.reaches_all) {
             watch.keep_responding();
         }
         watch

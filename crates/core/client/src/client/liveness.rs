@@ -39,6 +39,9 @@ const MISSED_HEARTBEATS_ALONE: u32 = 5;
 /// The time for the first heartbeat to reach a new leader: twice the usual interval.
 const FIRST_HEARTBEAT_WAIT: Duration = Duration::from_secs(2);
 
+/// Time for each request that finds out whether an agency is standalone. It outlasts an election.
+const STANDALONE_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// The heartbeat interval of a cluster whose tree does not specify one.
 const DEFAULT_HEARTBEAT_INTERVAL_MS: u64 = 5000;
 
@@ -79,7 +82,7 @@ impl AgencyClient {
         // Only the leader has the heartbeats. They are read first, so that the time of the probes counts as waiting.
         let has_asked_agents = agents.agents.iter().any(|agent| agent.term.is_some());
         let is_at_leader = has_asked_agents && gaps.is_empty();
-        let heartbeats = if is_at_leader { self.heartbeats()? } else { None };
+        let heartbeats = if is_at_leader { self.probe_heartbeats()? } else { None };
         // An agency without a supervision and without heartbeats is a copy, to which no server belongs.
         if agents.is_supervision_disabled() && heartbeats.as_ref().is_some_and(Json::is_null) {
             return Ok(servers.iter().map(|(server, _)| server.id.to_owned()).collect());
@@ -290,7 +293,7 @@ impl AgencyClient {
     ) -> Result<()> {
         while servers.iter().any(|(_, liveness)| liveness.is_in_doubt()) && finish(budget.backoff())? {
             let is_over = budget.elapsed() >= limit;
-            let Some(latest) = self.heartbeats()? else { break };
+            let Some(latest) = self.probe_heartbeats()? else { break };
 
             for (server, liveness) in servers.iter_mut().filter(|(_, liveness)| liveness.is_in_doubt()) {
                 let heartbeat = &latest[server.id];
@@ -315,33 +318,44 @@ impl AgencyClient {
     /// coordinators in its tree then belong to another agency, although they show the expected ids.
     ///
     /// It has no supervision and gets no heartbeats. A new leader starts without any, so that answer takes 2 seconds,
-    /// unless the last call has given it too.
-    pub fn is_standalone(&self) -> bool {
-        let probe = self.probe(PROBE_TIMEOUT);
-        let config = probe.config(None).unwrap_or_default();
-        let lacks_heartbeats = || matches!(probe.heartbeats(), Ok(Some(Json::Null)));
-        let mut is_standalone = config["configuration"]["supervision"] == false && lacks_heartbeats();
+    /// unless the last call has given it too. The agency of a coordinator is never standalone.
+    ///
+    /// # Errors
+    /// The agency refuses the requests, or has no leader in reach for 10 seconds, so the answer is unknown.
+    pub fn is_standalone(&self) -> Result<bool> {
+        let probe = self.probe(STANDALONE_TIMEOUT);
+        let config = match probe.config(None) {
+            Ok(config) => config,
+            Err(ClientError::NotAnAgent { .. }) => return Ok(false),
+            Err(error) => return Err(error),
+        };
+        let mut is_standalone = config["configuration"]["supervision"] == false && probe.heartbeats()?.is_null();
 
         let was_standalone = *lock(&self.inner.endpoints.was_standalone);
         if is_standalone && !was_standalone {
-            is_standalone = probe.control().sleep(FIRST_HEARTBEAT_WAIT).is_ok() && lacks_heartbeats();
+            probe.control().sleep(FIRST_HEARTBEAT_WAIT)?;
+            is_standalone = probe.heartbeats()?.is_null();
         }
         *lock(&self.inner.endpoints.was_standalone) = is_standalone;
-        is_standalone
+        Ok(is_standalone)
     }
 
-    /// The latest heartbeat of each server, by id, or null if the leader has had none. `None` if they cannot be read.
-    fn heartbeats(&self) -> Result<Option<Json>> {
-        let client = self.clone().with_timeout(self.timeout().min(PROBE_TIMEOUT));
-        let results = match client.transient(&[json!([paths::HEARTBEATS])]) {
-            Err(error @ ClientError::Stopped(_)) => return Err(error),
-            Err(_) => return Ok(None),
-            Ok(results) => results,
-        };
+    /// The latest heartbeat of each server, by id, or null if the leader has had none.
+    fn heartbeats(&self) -> Result<Json> {
+        let results = self.transient(&[json!([paths::HEARTBEATS])])?;
         let heartbeats = results.first().and_then(|tree| tree.pointer(paths::HEARTBEATS));
         match heartbeats {
-            Some(Json::Object(by_id)) if !by_id.is_empty() => Ok(Some(Json::Object(by_id.clone()))),
-            _ => Ok(Some(Json::Null)),
+            Some(Json::Object(by_id)) if !by_id.is_empty() => Ok(Json::Object(by_id.clone())),
+            _ => Ok(Json::Null),
+        }
+    }
+
+    /// As [`Self::heartbeats`], but returns `None` if they cannot be read within the time of a probe.
+    fn probe_heartbeats(&self) -> Result<Option<Json>> {
+        let client = self.clone().with_timeout(self.timeout().min(PROBE_TIMEOUT));
+        match client.heartbeats() {
+            Err(error @ ClientError::Stopped(_)) => Err(error),
+            result => Ok(result.ok()),
         }
     }
 }

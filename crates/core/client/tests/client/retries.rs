@@ -358,3 +358,30 @@ fn a_subscription_asks_again_for_entries_that_a_poll_has_left_out() {
     );
     assert!(changes.wait(default_timeout()).unwrap());
 }
+
+#[test]
+fn without_an_answer_it_is_unknown_whether_an_agency_is_standalone() {
+    let mocks = Mocks::new();
+    let is_standalone = |url: &str| mocks.client(&[url]).is_standalone();
+    // An agent without a supervision, which reads the heartbeats from this second on.
+    let agent_with_leader_from = |second: u64| {
+        let clock = mocks.clock.clone();
+        let elected = clock.elapsed() + Duration::from_secs(second);
+        mocks.agent(move |request| {
+            if request.target.ends_with("/config") {
+                json(200, r#"{"configuration":{"supervision":false}}"#)
+            } else if clock.elapsed() < elected {
+                json(503, NO_LEADER)
+            } else {
+                json(200, "[{}]")
+            }
+        })
+    };
+
+    assert!(is_standalone(&agent_with_leader_from(4).url).unwrap());
+    assert_eq!(
+        is_standalone(&agent_with_leader_from(60).url).unwrap_err().kind(),
+        "agency.no_leader"
+    );
+    assert_eq!(is_standalone(CLOSED_PORT).unwrap_err().kind(), "agency.unreachable");
+}
