@@ -201,7 +201,8 @@ fn the_overview_follows_the_slider_and_a_file_says_which_moment_it_has() {
 fn shards_are_not_called_healthy_in_a_part_of_a_tree_or_in_a_broken_collection() {
     let folder = Folder::new();
     let mut broken = planned(2, "broken", 1, &json!({ "s2": ["PRMR-1"] }));
-    broken["indexes"] = json!([]);
+    // This makes it an edge collection, which lacks its edge indexes.
+    broken["type"] = json!(3);
     let collections = json!({ "1": planned(1, "valid", 1, &json!({ "s1": ["PRMR-1"] })), "2": broken });
     let tree = json!({ "arango": { "Plan": {
         "DBServers": { "PRMR-1": "none" }, "Databases": { "shop": {} }, "Collections": { "shop": collections },
@@ -210,9 +211,9 @@ fn shards_are_not_called_healthy_in_a_part_of_a_tree_or_in_a_broken_collection()
     let page = RunningPage::start(&[&folder.file("plan.json", tree.to_string())]);
 
     browser.open(&format!("http://{}/#shards", page.address));
-    browser.wait_for("no primary index");
+    browser.wait_for("no edge index");
     let headings = "[...document.querySelectorAll('.heading .badge')].map(badge => badge.innerText)";
-    assert_eq!(browser.evaluate(headings), json!(["Unavailable", "Unknown"]));
+    assert_eq!(browser.evaluate(headings), json!(["Degraded", "Unknown"]));
 }
 
 fn no_view_is_wider_than_a_phone() {
