@@ -63,6 +63,16 @@ fn a_cluster_serves_an_empty_agency_and_cleans_up() {
 }
 
 #[test]
+fn a_server_option_turns_the_supervision_off_or_on() {
+    for (dbservers, supervision) in [("1", false), ("0", true)] {
+        let option = format!("--server-option=agency.supervision={supervision}");
+        let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", dbservers, &option]);
+        let capability = cluster.eval("print(cluster::current().capabilities().supervision)");
+        assert_eq!(capability, format!("{supervision}\n"));
+    }
+}
+
+#[test]
 fn sigterm_shuts_down_a_cluster() {
     let cluster = RunningCluster::start(&["--agents", "1"]);
     let agent = cluster.pid(0);

@@ -80,7 +80,7 @@ impl Capabilities {
     pub fn of_launch(options: &crate::LaunchOptions) -> Self {
         Self {
             real_servers: Some(options.arangod.is_some()),
-            supervision: Some(options.supervision && !options.single),
+            supervision: Some(options.is_supervised() && !options.single),
             control: true,
             ..Self::of_roles(|role| match role {
                 Role::Agent => options.agents > 0,

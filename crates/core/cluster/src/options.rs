@@ -89,7 +89,7 @@ pub struct LaunchOptions {
     pub default_program: Option<PathBuf>,
     /// True if the agency starts without the tree of a new cluster, as a real one does until a member registers.
     pub empty_agency: bool,
-    /// True if the agents supervise the cluster.
+    /// True if the agents supervise the cluster, unless `--agency.supervision` among their `arguments` says otherwise.
     pub supervision: bool,
     /// Seconds without a heartbeat after which a server counts as failed.
     pub supervision_grace_period: Option<f64>,
@@ -347,6 +347,16 @@ impl LaunchOptions {
         dbservers.chain(coordinators).collect()
     }
 
+    /// Returns whether the agents run the supervision. Their arguments override the option `supervision`.
+    pub(crate) fn is_supervised(&self) -> bool {
+        let arguments = self.arguments.get("agent").into_iter().flatten();
+        let words: Vec<&str> = arguments.flat_map(|argument| argument.splitn(2, '=')).collect();
+        let Some(position) = words.iter().rposition(|word| *word == "--agency.supervision") else {
+            return self.supervision;
+        };
+        !matches!(words.get(position + 1), Some(&("false" | "off" | "no" | "0")))
+    }
+
     /// Configuration of the supervision.
     pub fn supervision_config(&self) -> SupervisionConfig {
         let defaults = SupervisionConfig::default();
@@ -354,7 +364,7 @@ impl LaunchOptions {
         // The default has to stay below a short grace period.
         let ok_threshold = defaults.ok_threshold.min(grace_period / 2.0);
         SupervisionConfig {
-            enabled: self.supervision,
+            enabled: self.is_supervised(),
             grace_period,
             ok_threshold: self.supervision_ok_threshold.unwrap_or(ok_threshold),
             frequency: self.supervision_frequency.unwrap_or(defaults.frequency),
@@ -554,6 +564,20 @@ mod tests {
             let error = read(map.clone()).unwrap_err().to_string();
             assert!(error.contains(part), "{map}: {error}");
         }
+    }
+
+    #[test]
+    fn the_arguments_of_agents_decide_about_the_supervision() {
+        let is_supervised = |supervision: bool, arguments: &[&str]| {
+            let options = json!({ "supervision": supervision, "arguments": { "agent": arguments } });
+            read(options).unwrap().is_supervised()
+        };
+        assert!(is_supervised(true, &["--agency.supervision-frequency", "0"]));
+        assert!(!is_supervised(true, &["--agency.supervision", "false"]));
+        assert!(!is_supervised(true, &["--agency.supervision=off"]));
+        assert!(!is_supervised(false, &[]));
+        assert!(is_supervised(false, &["--agency.supervision=true"]));
+        assert!(is_supervised(false, &["--agency.supervision", "--a", "0"]));
     }
 
     #[test]

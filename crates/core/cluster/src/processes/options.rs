@@ -108,7 +108,7 @@ impl ClusterOptions {
         } else {
             None
         };
-        let supervision = if self.launch.supervision {
+        let supervision = if self.launch.is_supervised() {
             Some(self.launch.supervision_config())
         } else {
             None

@@ -45,7 +45,7 @@ impl ProcessCluster {
             control: Some(self.control.path.clone()),
             launch: Some(crate::TopologyLaunch {
                 arangod: self.options.launch.arangod.clone(),
-                supervision: self.options.launch.supervision,
+                supervision: self.options.launch.is_supervised(),
                 wait_for_sync: self.options.launch.wait_for_sync,
             }),
         }

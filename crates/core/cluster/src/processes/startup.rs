@@ -278,7 +278,7 @@ impl ProcessCluster {
             .server_command(&self.installation, server, &endpoint, agents);
 
         let servers = self.servers_known_to(&command.server, agents);
-        let supervision = self.options.launch.supervision;
+        let supervision = self.options.launch.is_supervised();
         let info = topology::instance_info(&self.options.data, &servers, supervision);
         command
             .environment
@@ -385,7 +385,7 @@ impl ProcessCluster {
         } else {
             Some(self.client(PROBE_TIMEOUT)?)
         };
-        ReadinessProbe::new(agency, self.options.launch.supervision, self.access()?)
+        ReadinessProbe::new(agency, self.options.launch.is_supervised(), self.access()?)
     }
 
     /// The endpoints of the agents that have been started.
