@@ -335,6 +335,9 @@ fn the_certificates_of_the_machine_are_checked_like_those_of_a_ca_file() {
     assert_exit(&trusting(folder.path_of("missing.pem")), 4, "missing.pem");
     assert_exit(&trusting(folder.file("empty.pem", "")), 4, "empty.pem");
     assert_prints(&trusting(folder.file("own.pem", certificate.pem())), "200\n");
+    let mut piped = program();
+    piped.env("SSL_CERT_FILE", "/dev/stdin").write_stdin(certificate.pem());
+    assert_prints(&output_of(piped.args(["eval", &script])), "200\n");
 
     // The certificates of a directory do not take the place of a file that has none.
     folder.file("directory/own.pem", certificate.pem());

@@ -13,6 +13,7 @@ use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, TrustAnchor, UnixTime};
 use rustls::{DigitallySignedStruct, Error, SignatureScheme};
+use rustls_native_certs::{load_certs_from_paths, load_native_certs};
 use webpki::{EndEntityCert, KeyUsage, RawPublicKeyEntity, VerifiedPath, anchor_from_trusted_cert};
 
 use super::TlsOptions;
@@ -284,18 +285,31 @@ impl ServerCertVerifier for ServerVerifier {
 
 /// The authorities of the operating system, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
 fn machine_authorities() -> Result<Vec<CertificateDer<'static>>, String> {
-    let loaded = rustls_native_certs::load_native_certs();
-    // Other authorities must not silently take the place of those that the user has chosen.
-    for variable in ["SSL_CERT_FILE", "SSL_CERT_DIR"] {
-        let Some(path) = std::env::var_os(variable).filter(|path| !path.is_empty()) else {
-            continue;
-        };
-        let is_bad_file = variable == "SSL_CERT_FILE" && CertificateDer::from_pem_file(&path).is_err();
-        if is_bad_file || loaded.certs.is_empty() {
-            return Err(format!("{variable}={}", path.display()));
+    let variable = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
+    let file = variable("SSL_CERT_FILE");
+    let directories = variable("SSL_CERT_DIR");
+    if file.is_none() && directories.is_none() {
+        return Ok(load_native_certs().certs);
+    }
+
+    // Other authorities must not silently take the place of those that the user has chosen. So the file is loaded on
+    // its own, and only once, since it may be a pipe.
+    let mut certificates = Vec::new();
+    if let Some(file) = file {
+        certificates = load_certs_from_paths(Some(file.as_ref()), None).certs;
+        if certificates.is_empty() {
+            return Err(format!("SSL_CERT_FILE={}", file.display()));
         }
     }
-    Ok(loaded.certs)
+    if let Some(directories) = directories {
+        for directory in std::env::split_paths(&directories) {
+            certificates.extend(load_certs_from_paths(None, Some(&directory)).certs);
+        }
+        if certificates.is_empty() {
+            return Err(format!("SSL_CERT_DIR={}", directories.display()));
+        }
+    }
+    Ok(certificates)
 }
 
 /// Reads the certificates of a PEM file, which has to have at least one.
