@@ -354,7 +354,9 @@ impl LaunchOptions {
         let Some(position) = words.iter().rposition(|word| *word == "--agency.supervision") else {
             return self.supervision;
         };
-        !matches!(words.get(position + 1), Some(&("false" | "off" | "no" | "0")))
+        // Without a value, the option means true.
+        let value = words.get(position + 1).unwrap_or(&"true").to_lowercase();
+        !["false", "f", "no", "n", "off", "0"].contains(&value.as_str())
     }
 
     /// Configuration of the supervision.
@@ -575,6 +577,7 @@ mod tests {
         assert!(is_supervised(true, &["--agency.supervision-frequency", "0"]));
         assert!(!is_supervised(true, &["--agency.supervision", "false"]));
         assert!(!is_supervised(true, &["--agency.supervision=off"]));
+        assert!(!is_supervised(true, &["--agency.supervision=False"]));
         assert!(!is_supervised(false, &[]));
         assert!(is_supervised(false, &["--agency.supervision=true"]));
         assert!(is_supervised(false, &["--agency.supervision", "--a", "0"]));
