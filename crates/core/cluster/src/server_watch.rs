@@ -185,8 +185,8 @@ struct Watch {
     cluster: Cluster,
     /// The servers whose processes the backend does not see, by their names.
     servers: Mutex<BTreeMap<String, Server>>,
-    /// Whether the agency served a dump when it last answered that question. Until it has, all servers are watched: a
-    /// probe changes nothing, and a false alarm is better than an unnoticed crash.
+    /// Whether the agency served a dump when it last answered that question. Servers that were listed before its first
+    /// answer remain watched: a probe changes nothing, and a false alarm is better than an unnoticed crash.
     has_foreign_members: Mutex<bool>,
     /// The names of the servers that have been seen running, and have not been lost since.
     were_running: Mutex<BTreeSet<String>>,
