@@ -356,7 +356,7 @@ impl LaunchOptions {
         };
         // Without a value, the option means true.
         let value = words.get(position + 1).unwrap_or(&"true").to_lowercase();
-        !["false", "f", "no", "n", "off", "0"].contains(&value.as_str())
+        !["false", "no", "n", "off", "0"].contains(&value.as_str())
     }
 
     /// Configuration of the supervision.
