@@ -83,6 +83,22 @@ fn sigterm_shuts_down_a_cluster() {
 }
 
 #[test]
+fn servers_that_know_nothing_of_their_owner_end_when_it_is_killed() {
+    // Like a real arangod, these servers do not watch their parent.
+    let folder = Folder::new();
+    let agencysh = env!("CARGO_BIN_EXE_agencysh");
+    let script = format!("#!/bin/sh\nunset AGENCYSH_OWNER_LOCK\nexec '{agencysh}' arangod \"$@\"");
+    let arangod = folder.executable("arangod", &script);
+    let mut cluster = RunningCluster::start(&["--arangod", &arangod]);
+    assert_eq!(cluster.control(&["restart", "agent1"]).code, Some(0));
+    assert_eq!(cluster.control(&["suspend", "agent2"]).code, Some(0));
+    let agents = [0, 1, 2].map(|index| cluster.pid(index));
+
+    cluster.process.kill().unwrap();
+    wait_until("the end of all agents", || !agents.into_iter().any(is_running));
+}
+
+#[test]
 fn writes_survive_the_kill_of_all_agents() {
     let cluster = RunningCluster::start(&[]);
     assert_eq!(

@@ -22,6 +22,7 @@ mod launch;
 mod layout;
 mod observation;
 mod options;
+mod process_guard;
 pub mod processes;
 mod readiness;
 mod server;

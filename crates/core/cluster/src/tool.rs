@@ -8,15 +8,16 @@ use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
-use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use nix::sys::signal::{Signal, kill, killpg};
+use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
 use agencysh_client::http::{Endpoint, Request};
 
+use crate::process_guard::ProcessGuard;
 use crate::{BackendKind, Cluster, ClusterError, Exit, Result, Server, layout};
 
 const TOOLS: [&str; 5] = [
@@ -227,8 +228,7 @@ impl Cluster {
 #[derive(Debug)]
 pub struct ToolProcess {
     child: Child,
-    /// Leader of the process group: a shell that kills the group when its stdin, a pipe from this process, closes.
-    guard: Child,
+    guard: ProcessGuard,
     /// Stdout and stderr; a file, because a pipe that nobody reads would block a tool in the background.
     output: File,
 }
@@ -241,24 +241,8 @@ impl ToolProcess {
             .stdout(output.try_clone()?)
             .stderr(output.try_clone()?);
 
-        // `read` returns when our end of the pipe is closed, and the pid 0 stands for the shell's own process group.
-        let mut guard = Command::new("/bin/sh")
-            .args(["-c", "read line; kill -s KILL 0"])
-            .env_clear()
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .process_group(0)
-            .spawn()?;
-
-        match command.process_group(guard.id().cast_signed()).spawn() {
-            Ok(child) => Ok(Self { child, guard, output }),
-            Err(error) => {
-                // This closes the guard's stdin.
-                guard.wait()?;
-                Err(error)
-            }
-        }
+        let (child, guard) = ProcessGuard::spawn(&mut command)?;
+        Ok(Self { child, guard, output })
     }
 
     /// Process id.
@@ -288,8 +272,8 @@ impl ToolProcess {
 
     /// Kills the program and the processes that it has started, and waits for its end.
     pub fn kill(&mut self) {
-        // The id of the group is not reused before `drop` has waited for the guard; errors mean that all have ended.
-        let _ = killpg(Pid::from_raw(self.guard.id().cast_signed()), Signal::SIGKILL);
+        self.guard.kill_all();
+        // Errors mean that it has ended.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -310,7 +294,5 @@ impl ToolProcess {
 impl Drop for ToolProcess {
     fn drop(&mut self) {
         self.kill();
-        // This only reaps the process; its status does not matter after the kill.
-        let _ = self.guard.wait();
     }
 }

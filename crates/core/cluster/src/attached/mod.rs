@@ -275,7 +275,7 @@ impl Backend for Attached {
         }
     }
 
-    /// Does not ask the owner, because the agents may have outlived their `cluster up`.
+    /// Does not ask the owner, which may be busy with a restart.
     fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
         Ok(agent_urls(&self.servers))
     }

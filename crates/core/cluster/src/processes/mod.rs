@@ -149,10 +149,7 @@ pub enum ProcessClusterError {
     #[error("unknown server '{name}'")]
     UnknownServer { name: String },
     /// `cluster up` is not running any more.
-    #[error(
-        "no `cluster up` runs for '{}'; stop remaining servers by the process ids in that file",
-        .topology.display()
-    )]
+    #[error("no `cluster up` runs for '{}': start the cluster again", .topology.display())]
     NotRunning { topology: PathBuf, source: std::io::Error },
     /// `cluster up` accepted the connection, but is stuck or suspended.
     #[error("`cluster up` has not responded within {seconds} s")]

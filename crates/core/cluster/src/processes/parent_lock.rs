@@ -1,5 +1,7 @@
 //! Ends servers whose parent process has died: the parent holds a file lock, which the system releases when the parent
 //! ends. The parent's forked children keep that lock, so servers also watch the process itself.
+//!
+//! Usually, the `ProcessGuard` of a server kills it first. But a forked child keeps the guard's pipe open, too.
 
 use std::fs::{File, TryLockError};
 use std::io;

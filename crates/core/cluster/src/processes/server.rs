@@ -7,7 +7,7 @@
 use std::ffi::OsString;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
-use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus};
 use std::time::{Duration, Instant};
@@ -21,6 +21,7 @@ use nix::unistd::Pid;
 use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, file_error, replace_options};
 use crate::TopologyServer;
 use crate::crash_analysis::{core_file, sanitizer};
+use crate::process_guard::ProcessGuard;
 
 /// Length of the excerpt from the log of a crashed server.
 const LOG_TAIL_BYTES: u64 = 4096;
@@ -61,7 +62,7 @@ pub(super) struct SpawnCommand {
 
 impl SpawnCommand {
     /// Starts the process with core files enabled. Its stdout and stderr are appended to its log.
-    fn spawn(&self) -> Result<Child> {
+    fn spawn(&self) -> Result<(Child, ProcessGuard)> {
         let log = &self.server.log;
         let file = OpenOptions::new().create(true).append(true).open(log);
         let file = file.map_err(file_error(log))?;
@@ -81,10 +82,9 @@ impl SpawnCommand {
             .envs(self.environment.iter().map(|(name, value)| (name, value)))
             .stdin(no_input)
             .stdout(file.try_clone().map_err(file_error(log))?)
-            .stderr(file)
-            // Ctrl-C must reach only the parent, which then stops the servers gracefully
-            .process_group(0);
-        core_file::with_core_files(|| command.spawn()).map_err(|source| {
+            .stderr(file);
+
+        core_file::with_core_files(|| ProcessGuard::spawn(&mut command)).map_err(|source| {
             let program = self.program.to_string_lossy().into_owned();
             ProcessClusterError::Start { program, source }
         })
@@ -99,6 +99,8 @@ pub(super) struct ServerProcess {
     /// Crashes that happened during a graceful shutdown. They stay here until the cluster collects them.
     pub(super) crashes_at_stop: Vec<UnexpectedExit>,
     child: Child,
+    /// Kills the server if this process ends without stopping it.
+    guard: ProcessGuard,
     /// Keeps the port while the process starts, and for a restart.
     _port: PortReservation,
 }
@@ -110,7 +112,7 @@ impl ServerProcess {
             std::fs::create_dir_all(&folder).map_err(file_error(&folder))?;
         }
 
-        let child = command.spawn()?;
+        let (child, guard) = command.spawn()?;
         let server = TopologyServer {
             pid: child.id(),
             ..command.server.clone()
@@ -125,6 +127,7 @@ impl ServerProcess {
             command,
             crashes_at_stop: Vec::new(),
             child,
+            guard,
             _port: port,
         })
     }
@@ -146,7 +149,7 @@ impl ServerProcess {
     pub(super) fn restart(&mut self, arguments: &[String]) -> Result<()> {
         let arguments: Vec<OsString> = arguments.iter().map(Into::into).collect();
         self.command.arguments = replace_options(&self.command.arguments, &arguments);
-        self.child = self.command.spawn()?;
+        (self.child, self.guard) = self.command.spawn()?;
         self.status.server.pid = self.child.id();
         self.status.state = State::Running;
         self.status.exit = None;
@@ -162,8 +165,7 @@ impl ServerProcess {
         }
     }
 
-    /// Sends SIGSTOP, and waits until all threads have stopped. Until then the server can respond, and the system would
-    /// not resume it if this process died.
+    /// Sends SIGSTOP, and waits until all threads have stopped. Until then the server can respond.
     pub(super) fn suspend(&mut self) {
         self.signal(Signal::SIGSTOP);
         let end = Instant::now() + SUSPEND_TIMEOUT;
