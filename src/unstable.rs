@@ -5,7 +5,7 @@
 
 #[doc(no_inline)]
 pub use {
-    agencysh_client::{AgencyClient, ClientError, Transaction, json_excerpt},
+    agencysh_client::{AgencyClient, ClientError, ConnectionSettings, Transaction, json_excerpt},
     agencysh_cluster::{BackendKind, Cluster, Crash, ServerWatch},
     agencysh_control::{
         Environment, OnCancel, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds, random_seed,

@@ -111,14 +111,14 @@ impl Cluster {
         start_timeout: Duration,
     ) -> Result<Self, HostError> {
         let listed = agencysh_cluster::listed_servers(listed)?;
-        let RunningServers {
-            mut options,
-            jwt_secret_file,
-            ..
-        } = servers;
-        // Clones of `servers` may find another cluster there.
-        options.access.known = options.access.known.fork();
-        let cluster = agencysh_cluster::Cluster::attach(listed, options, jwt_secret_file, harness, start_timeout)?;
+        let crate::host::Target::Running { agency, .. } = servers.0.target()? else {
+            let message = "no servers are named: give `agents`, `coordinators`, `single`, `endpoints` or `topology`";
+            return Err(HostError::new("usage.options", message));
+        };
+
+        // ArangoDB's client tools need the secret as a file.
+        let jwt_secret_file = servers.0.connection.jwt_secret_file.map(|file| file.to_path_buf());
+        let cluster = agencysh_cluster::Cluster::attach(listed, *agency, jwt_secret_file, harness, start_timeout)?;
         Ok(Self::new(cluster))
     }
 

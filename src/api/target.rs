@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_client::http::{Endpoint, Routing};
-use agencysh_client::{ClientAuth, ClientOptions, JwtSecret};
+use agencysh_client::ConnectionSettings;
+use agencysh_client::http::Endpoint;
 
 use crate::host::{self, HostSettings, SettingsError};
 use crate::{Cluster, HostError};
@@ -45,24 +45,22 @@ impl From<Cluster> for Target {
 
 impl From<RunningServers> for Target {
     fn from(servers: RunningServers) -> Self {
-        Self(host::Target::Running {
-            agency: Box::new(servers.options),
-            frontend: servers.frontend,
-            topology: servers.topology,
-        })
+        Self(
+            servers
+                .0
+                .target()
+                .unwrap_or_else(|error| host::Target::Invalid(error.into())),
+        )
     }
 }
 
 /// The endpoints of running agents or coordinators, with their credentials. The last credentials that are set apply.
-#[derive(Debug, Clone)]
+///
+/// Building a host or attaching a cluster fails if a file of certificates cannot be used, or a timeout is zero.
+#[derive(Clone, derive_more::Debug)]
+#[debug("RunningServers({:?}, {:?})", _0.endpoints, _0.topology)]
 #[must_use]
-pub struct RunningServers {
-    pub(crate) options: ClientOptions,
-    /// ArangoDB's client tools need the secret as a file.
-    pub(crate) jwt_secret_file: Option<PathBuf>,
-    frontend: host::Frontend,
-    topology: Option<PathBuf>,
-}
+pub struct RunningServers(pub(crate) HostSettings);
 
 impl RunningServers {
     /// Takes endpoints such as `tcp://127.0.0.1:8531`. The servers are not contacted yet.
@@ -70,22 +68,19 @@ impl RunningServers {
     /// # Errors
     /// An endpoint is invalid.
     pub fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, HostError> {
-        let endpoints = endpoints.into_iter().map(|text| Endpoint::parse(text.as_ref()));
-        let endpoints = endpoints
+        let urls = endpoints
+            .into_iter()
+            .map(|text| Ok(Endpoint::parse(text.as_ref())?.to_string()));
+        let urls = urls
             .collect::<Result<_, _>>()
             .map_err(|source| SettingsError::Endpoint {
                 setting: "endpoints",
                 source,
             })?;
-        Ok(Self {
-            options: ClientOptions {
-                endpoints,
-                ..ClientOptions::default()
-            },
-            jwt_secret_file: None,
-            frontend: host::Frontend::FirstEndpoint,
-            topology: None,
-        })
+        Ok(Self(HostSettings {
+            endpoints: Some(urls),
+            ..HostSettings::default()
+        }))
     }
 
     /// Takes the agents, the secret and the CA from a topology file, as `agencysh cluster up` writes it.
@@ -93,34 +88,30 @@ impl RunningServers {
     /// # Errors
     /// The file, or one that it names, is missing or invalid.
     pub fn from_topology(file: impl Into<PathBuf>) -> Result<Self, HostError> {
-        Self::from_settings(HostSettings {
+        let settings = HostSettings {
             topology: Some(file.into()),
             ..HostSettings::default()
-        })
-    }
-
-    pub(crate) fn from_settings(settings: HostSettings) -> Result<Self, HostError> {
-        let host::Target::Running {
-            agency,
-            frontend,
-            topology,
-        } = settings.target()?
-        else {
-            let message = "no servers are named: give `agents`, `coordinators`, `single`, `endpoints` or `topology`";
-            return Err(HostError::new("usage.options", message));
         };
-        Ok(Self {
-            options: *agency,
-            jwt_secret_file: settings.jwt_secret_file.map(|file| file.to_path_buf()),
-            frontend,
-            topology,
-        })
+        settings.target()?;
+        Ok(Self(settings))
     }
 
-    fn auth(mut self, auth: ClientAuth) -> Self {
-        self.options.access.auth = auth;
-        self.jwt_secret_file = None;
+    /// Replaces the credentials with those of `given`.
+    fn credentials(mut self, given: ConnectionSettings) -> Self {
+        let own = &mut self.0.connection;
+        own.jwt_secret = given.jwt_secret;
+        own.jwt_secret_file = given.jwt_secret_file;
+        own.jwt_token = given.jwt_token;
+        own.username = given.username;
+        own.password = given.password;
         self
+    }
+
+    /// Fails if the credentials or the route are invalid.
+    fn checked(self) -> Result<Self, HostError> {
+        self.0.connection.auth().map_err(SettingsError::from)?;
+        self.0.connection.route().map_err(SettingsError::from)?;
+        Ok(self)
     }
 
     /// Signs requests with this JWT secret.
@@ -128,68 +119,77 @@ impl RunningServers {
     /// # Errors
     /// The secret is empty or longer than 64 bytes.
     pub fn jwt_secret(self, secret: &str) -> Result<Self, HostError> {
-        let secret = JwtSecret::new(secret.as_bytes()).map_err(SettingsError::from)?;
-        Ok(self.auth(ClientAuth::secret(secret)))
+        let given = ConnectionSettings {
+            jwt_secret: Some(secret.to_owned()),
+            ..ConnectionSettings::default()
+        };
+        self.credentials(given).checked()
     }
 
-    /// Sends this signed JWT with each request.
+    /// Sends this signed JWT with each request. An empty one stands for no credentials.
     pub fn jwt_token(self, token: impl Into<String>) -> Self {
-        self.auth(ClientAuth::token(token.into()))
+        self.credentials(ConnectionSettings {
+            jwt_token: Some(token.into()),
+            ..ConnectionSettings::default()
+        })
     }
 
     /// Signs requests with the JWT secret in this file, or in the first file of this directory.
     ///
     /// # Errors
     /// The file cannot be read, or the secret is empty or longer than 64 bytes.
-    #[expect(clippy::disallowed_methods, reason = "the program names the file")]
     pub fn jwt_secret_file(self, file: impl AsRef<Path>) -> Result<Self, HostError> {
-        let secret = JwtSecret::from_path(file.as_ref()).map_err(SettingsError::from)?;
-        Ok(Self {
-            jwt_secret_file: Some(file.as_ref().to_owned()),
-            ..self.auth(ClientAuth::secret(secret))
-        })
+        let given = ConnectionSettings {
+            jwt_secret_file: Some(file.as_ref().into()),
+            ..ConnectionSettings::default()
+        };
+        self.credentials(given).checked()
     }
 
     /// Logs in as a user. Only coordinators and single servers have users.
     pub fn user(self, name: impl Into<String>, password: impl Into<String>) -> Self {
-        self.auth(ClientAuth::basic(name.into(), password.into()))
+        self.credentials(ConnectionSettings {
+            username: Some(name.into()),
+            password: Some(password.into()),
+            ..ConnectionSettings::default()
+        })
     }
 
     /// Sets whether the client learns the other agents from the given ones, as it does by default. Without discovery,
     /// a redirect to any other address is an error.
     pub fn discovery(mut self, is_enabled: bool) -> Self {
-        self.options.discovery = is_enabled.into();
+        self.0.connection.discovery = Some(is_enabled);
         self
     }
 
     /// Trusts the certificates in this PEM file.
     pub fn ca_file(mut self, file: impl Into<PathBuf>) -> Self {
-        self.options.access.tls.ca_file = Some(file.into().into());
+        self.0.connection.ca_file = Some(file.into().into());
         self
     }
 
     /// Shows this certificate to servers that ask for one. Both files are PEM, and may be the same.
     pub fn client_cert(mut self, certificate: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
-        self.options.access.tls.client_cert = Some(certificate.into().into());
-        self.options.access.tls.client_key = Some(key.into().into());
+        self.0.connection.client_cert = Some(certificate.into().into());
+        self.0.connection.client_key = Some(key.into().into());
         self
     }
 
     /// Sets whether any certificate of a server is accepted. By default, certificates are verified.
     pub fn insecure(mut self, is_insecure: bool) -> Self {
-        self.options.access.tls.insecure = is_insecure;
+        self.0.connection.insecure = Some(is_insecure);
         self
     }
 
     /// Limits each operation on the agency, including its retries. The default is 30 seconds.
     pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.options.timeout = timeout;
+        self.0.connection.timeout = Some(timeout);
         self
     }
 
     /// Limits the time until an agent accepts a connection. The default is 5 seconds.
     pub fn connect_timeout(mut self, timeout: Duration) -> Self {
-        self.options.connect_timeout = timeout;
+        self.0.connection.connect_timeout = Some(timeout);
         self
     }
 
@@ -199,9 +199,8 @@ impl RunningServers {
     /// # Errors
     /// The URL has another form.
     pub fn proxy(mut self, url: &str) -> Result<Self, HostError> {
-        let proxy = url.parse().map_err(SettingsError::Proxy)?;
-        self.options.access.routing = Routing::new(Some(proxy), self.options.access.routing.connect_to().to_vec());
-        Ok(self)
+        self.0.connection.proxy = Some(url.to_owned());
+        self.checked()
     }
 
     /// Adds a mapping `HOST:PORT:TO_HOST:TO_PORT`, like curl's `--connect-to`. Connections to the first address go to
@@ -210,9 +209,7 @@ impl RunningServers {
     /// # Errors
     /// The mapping has another form.
     pub fn connect_to(mut self, mapping: &str) -> Result<Self, HostError> {
-        let mut mappings = self.options.access.routing.connect_to().to_vec();
-        mappings.push(mapping.parse().map_err(SettingsError::ConnectTo)?);
-        self.options.access.routing = Routing::new(self.options.access.routing.proxy().cloned(), mappings);
-        Ok(self)
+        self.0.connection.connect_to.push(mapping.to_owned());
+        self.checked()
     }
 }

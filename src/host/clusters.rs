@@ -6,12 +6,13 @@
 
 use std::path::Path;
 
-use agencysh_client::ClientOptions;
 use agencysh_client::http::Endpoint;
+use agencysh_client::{ClientOptions, ConnectionSettings};
 use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
+use agencysh_natives::connection_settings::{self, settings_error};
 use agencysh_natives::target::TargetAccess;
 use agencysh_natives::{
     FinalSymlink, NativeContext, NativeError, NativeResult, Permission, cluster_error, with_causes,
@@ -35,6 +36,15 @@ impl SharedTargetSettings {
         cluster.backend().add_host_log(self.log_queue.clone());
         Ok(cluster.with_operation_timeout(self.operation_timeout))
     }
+
+    /// The options for the clients of an adopted cluster, unless the script gives others.
+    fn client_defaults(&self) -> ClientOptions {
+        let defaults = ClientOptions::default();
+        ClientOptions {
+            timeout: self.operation_timeout.unwrap_or(defaults.timeout),
+            ..defaults
+        }
+    }
 }
 
 impl ClusterLauncher for SharedTargetSettings {
@@ -56,21 +66,27 @@ impl ClusterLauncher for SharedTargetSettings {
 
     #[expect(clippy::disallowed_methods, reason = "the topology and its files are checked")]
     fn adopt(&self, run: &NativeContext, source: &ClusterSource) -> NativeResult<Cluster> {
-        let cluster = match source {
-            ClusterSource::Map(map) if map.contains_key("arangods") => {
-                let snapshot = ClusterSnapshot::parse(map).map_err(cluster_error)?;
-                let urls = snapshot.urls();
-                adopt_snapshot(run, snapshot, &urls)?
-            }
-            ClusterSource::Map(map) => {
-                adopt_servers(run, Attachment::from_description(map).map_err(cluster_error)?, source)?
-            }
+        let defaults = self.client_defaults();
+        let mut map = match source {
             ClusterSource::File(path) => {
                 run.require_real_time("the servers of a topology file")?;
-                adopt_servers(run, Attachment::from_topology(path).map_err(cluster_error)?, source)?
+                return adopt_topology(run, Attachment::from_topology(path).map_err(cluster_error)?, defaults);
             }
+            ClusterSource::Map(map) => map.clone(),
         };
-        Ok(cluster.with_operation_timeout(self.operation_timeout))
+
+        let settings = ConnectionSettings::take_from(&mut map).map_err(settings_error)?;
+        let settings = connection_settings::permitted(run, settings)?;
+        if map.contains_key("arangods") {
+            let snapshot = ClusterSnapshot::parse(&map).map_err(cluster_error)?;
+            let urls = snapshot.urls();
+            return adopt_snapshot(run, snapshot, &urls, &settings, defaults);
+        }
+
+        let attachment = Attachment::from_description(&map, settings).map_err(cluster_error)?;
+        let urls = permitted_urls(run, &attachment)?;
+        let options = connection_settings::client_options(run, &urls, &attachment.settings, defaults)?;
+        Ok(attachment.attach(options, run.control.clone()))
     }
 
     fn inherit(&self, run: &NativeContext) -> Option<Cluster> {
@@ -80,22 +96,18 @@ impl ClusterLauncher for SharedTargetSettings {
             return None;
         }
 
-        let adopted = adopt_inherited(run, &text);
+        let adopted = adopt_inherited(run, &text, self.client_defaults());
         if let Err(error) = &adopted {
             let message = format!("{INSTANCE_INFO_VARIABLE} is ignored: {}", with_causes(error));
             drop(log(run, LogLevel::Warning, "general", &message.into()));
         }
         let cluster = adopted.ok().flatten()?;
-        Some(
-            cluster
-                .restrict_hosts(self.hosts.clone())
-                .with_operation_timeout(self.operation_timeout),
-        )
+        Some(cluster.restrict_hosts(self.hosts.clone()))
     }
 }
 
 /// Adopts the servers of a harness. Returns `None` unless they are processes and include the target.
-fn adopt_inherited(run: &NativeContext, text: &str) -> NativeResult<Option<Cluster>> {
+fn adopt_inherited(run: &NativeContext, text: &str, defaults: ClientOptions) -> NativeResult<Option<Cluster>> {
     let description: JsonMap<String, Value> = serde_json::from_str(text)
         .map_err(ClusterError::Description)
         .map_err(cluster_error)?;
@@ -106,66 +118,62 @@ fn adopt_inherited(run: &NativeContext, text: &str) -> NativeResult<Option<Clust
     let snapshot = ClusterSnapshot::parse(&description).map_err(cluster_error)?;
     let target = TargetAccess::of(run)?;
     match snapshot.urls().into_iter().find(|url| target.contains(&[url])) {
-        Some(url) if snapshot.has_processes() => adopt_snapshot(run, snapshot, &[url]).map(Some),
+        Some(url) if snapshot.has_processes() => {
+            adopt_snapshot(run, snapshot, &[url], &ConnectionSettings::default(), defaults).map(Some)
+        }
         _ => Ok(None),
     }
 }
 
 /// Adopts the servers that a harness describes. They get the credentials of the target if all of `urls` belong to it.
-fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot, urls: &[String]) -> NativeResult<Cluster> {
+fn adopt_snapshot(
+    run: &NativeContext,
+    mut snapshot: ClusterSnapshot,
+    urls: &[String],
+    settings: &ConnectionSettings,
+    mut defaults: ClientOptions,
+) -> NativeResult<Cluster> {
     check_servers(run, &snapshot.urls())?;
 
     // A snapshot does not decide whom to trust with the credentials of the target.
-    let target = TargetAccess::for_urls(run, urls)?;
-    if target.contains(urls) {
+    if TargetAccess::for_urls(run, urls)?.contains(urls) {
         snapshot.ca_file = None;
     }
     for path in snapshot.paths_mut() {
         *path = run.permitted_path(path, FinalSymlink::Follow)?.into();
     }
 
-    let access = target.access_to(urls).or(snapshot.access().map_err(cluster_error)?);
-    Ok(snapshot.attach(access, run.control.clone()))
+    defaults.access = snapshot.access().map_err(cluster_error)?;
+    let options = connection_settings::client_options(run, urls, settings, defaults)?;
+    Ok(snapshot.attach(options, run.control.clone()))
 }
 
-/// Adopts the servers of a topology file or a description.
-fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &ClusterSource) -> NativeResult<Cluster> {
+/// Adopts the servers of a topology file. The user's settings for these servers take precedence over the file.
+fn adopt_topology(
+    run: &NativeContext,
+    mut attachment: Attachment,
+    mut defaults: ClientOptions,
+) -> NativeResult<Cluster> {
+    let urls = permitted_urls(run, &attachment)?;
+    attachment.settings = connection_settings::permitted(run, attachment.settings)?;
+    for log in attachment
+        .servers
+        .iter_mut()
+        .filter_map(|server| server.log_file.as_mut())
+    {
+        *log = run.permitted_path(log, FinalSymlink::Follow)?.into();
+    }
+
+    defaults.access.auth = attachment.settings.auth().map_err(settings_error)?.unwrap_or_default();
+    defaults.access.tls = attachment.settings.tls(defaults.access.tls);
+    let options = connection_settings::client_options(run, &urls, &ConnectionSettings::default(), defaults)?;
+    Ok(attachment.attach(options, run.control.clone()))
+}
+
+fn permitted_urls(run: &NativeContext, attachment: &Attachment) -> NativeResult<Vec<String>> {
     let urls: Vec<_> = attachment.servers.iter().map(|server| server.url.clone()).collect();
     check_servers(run, &urls)?;
-
-    let tls = &mut attachment.tls;
-    for file in [&mut tls.ca_file, &mut tls.client_cert, &mut tls.client_key]
-        .into_iter()
-        .flatten()
-    {
-        *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
-    }
-    let logs = attachment.servers.iter_mut().map(|server| &mut server.log_file);
-    for file in logs.chain([&mut attachment.jwt_secret_file]).flatten() {
-        *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
-    }
-
-    // The secret in a directory may be a link, so it needs a check of its own.
-    if let Some(path) = &mut attachment.jwt_secret_file {
-        let file = agencysh_client::JwtSecret::key_file(path).map_err(|error| cluster_error(error.into()))?;
-        *path = run.permitted_path(&file, FinalSymlink::Follow)?.into();
-    }
-
-    let target = TargetAccess::for_urls(run, &urls)?;
-    let described = attachment.access().map_err(cluster_error)?;
-    let access = match source {
-        // The user's settings for these servers take precedence over the file.
-        ClusterSource::File(_) => target.access_to(&urls).or(described),
-        // A map is what the script itself says, like the options of a call.
-        ClusterSource::Map(map) => {
-            let mut defaults = target.access_to(&urls);
-            if map.contains_key("insecure") {
-                defaults.tls.insecure = false;
-            }
-            defaults.overridden_by(described)
-        }
-    };
-    Ok(attachment.attach(access, run.control.clone()))
+    Ok(urls)
 }
 
 /// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
@@ -252,12 +260,10 @@ pub(super) fn attached_clusters(
     settings: &SharedTargetSettings,
     control: &RunControl,
 ) -> Clusters {
-    // The file provides only the servers. Its secret and CA are in `agency`, unless the user has given others.
-    let access = agency.access.clone();
-
     // A hand-written file may list nothing but endpoints. The servers are then found through the agency.
     #[expect(clippy::disallowed_methods, reason = "the host names the file")]
     let attachment = Attachment::from_topology(topology).ok();
-    let attached = attachment.map(|attachment| attachment.attach(access, control.clone()));
+    // The file provides only the servers. Its secret and CA are in `agency`, unless the user has given others.
+    let attached = attachment.map(|attachment| attachment.attach(agency.clone(), control.clone()));
     settings.clusters_of_run(attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout)))
 }

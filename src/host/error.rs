@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use agencysh_client::http::EndpointError;
-use agencysh_client::{ClientError, JwtSecretError};
+use agencysh_client::{ClientError, ConnectionSettingsError};
 use agencysh_cluster::LaunchError;
 use agencysh_control::Stop;
 use agencysh_natives::{NativeError, PermissionError, causes, cluster_error};
@@ -343,24 +343,12 @@ pub(crate) enum SettingsError {
         path: PathBuf,
         source: Box<dyn std::error::Error + Send + Sync>,
     },
-    /// The JWT secret is invalid.
-    #[error("cannot use the JWT secret")]
-    JwtSecret(#[from] JwtSecretError),
+    /// A setting for the connection to running servers cannot be used.
+    #[error(transparent)]
+    Connection(#[from] ConnectionSettingsError),
     /// The cluster options are invalid.
     #[error("invalid cluster options in 'launch'")]
     Launch(#[from] LaunchError),
-    /// The certificates in `ca_file` cannot be read.
-    #[error("cannot use ca_file")]
-    Authorities(#[source] agencysh_client::http::HttpError),
-    /// The client certificate or its key cannot be read.
-    #[error("invalid client certificate")]
-    ClientCert(#[source] agencysh_client::http::HttpError),
-    /// The URL of the proxy is invalid.
-    #[error("invalid proxy")]
-    Proxy(#[source] agencysh_client::http::ProxyUrlError),
-    /// A mapping of addresses is invalid.
-    #[error("invalid connect_to")]
-    ConnectTo(#[source] agencysh_client::http::ConnectToError),
     /// A permission is invalid.
     #[error("invalid permissions")]
     Permission(#[from] PermissionError),

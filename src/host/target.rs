@@ -25,6 +25,8 @@ pub enum Target {
     None,
     /// No agency, although one seems to be meant. Its first use is an error with this message.
     Missing(String),
+    /// Running servers whose settings cannot be used. The host fails to build with this error.
+    Invalid(HostError),
     /// A cluster with any backend, started on first use and stopped with the host.
     Launched(Box<LaunchOptions>),
     /// Running agents.
@@ -64,6 +66,7 @@ impl Target {
     /// Rejects a target that cannot work, without starting or contacting a server.
     pub(super) fn check(&self) -> Result<(), HostError> {
         match self {
+            Self::Invalid(error) => Err(error.clone()),
             Self::Launched(options) => options.check().map_err(HostError::from),
             Self::Shared(cluster) => Ok(cluster.check_owner()?),
             Self::Running { agency, .. } if agency.endpoints.is_empty() => {
@@ -91,7 +94,7 @@ impl Target {
     /// Makes the current host mask the credentials of this target.
     pub(super) fn register_secrets(&self) {
         match self {
-            Self::None | Self::Missing(_) => {}
+            Self::None | Self::Missing(_) | Self::Invalid(_) => {}
             Self::Launched(options) => {
                 agencysh_logging::secrets::register(options.jwt_secret.as_deref().unwrap_or_default())
             }
@@ -130,6 +133,7 @@ impl Target {
                 let arango = ArangoTarget::none(settings.connection_settings());
                 context.extension(Arc::new(arango))
             }
+            Self::Invalid(error) => return Err(error),
             Self::Missing(message) => {
                 let arango = ArangoTarget::missing(message.clone(), settings.connection_settings());
                 let fail = move |_: &_| {
@@ -204,7 +208,7 @@ impl Target {
                 agency,
                 ..
             } => clusters::attached_clusters(topology, agency, settings, &context.control),
-            Self::None | Self::Missing(_) | Self::Running { .. } => settings.clusters_of_run(None),
+            Self::None | Self::Missing(_) | Self::Invalid(_) | Self::Running { .. } => settings.clusters_of_run(None),
             Self::Launched(_) | Self::Shared(_) => return context,
         };
         context.extension(Arc::new(clusters))

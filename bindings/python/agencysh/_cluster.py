@@ -100,9 +100,8 @@ class Cluster(BaseCluster):
         Errors: an `AgencyshError` of the kind ``cluster.not_ready`` or ``usage.options``.
         """
         description = dict(servers)
-        for name in ("endpoints", "connect_to"):
-            if isinstance(description.get(name), str):
-                description[name] = [description[name]]
+        if isinstance(description.get("endpoints"), str):
+            description["endpoints"] = [description["endpoints"]]
 
         cluster = object.__new__(cls)
         cluster._open(cluster=SharedServers(description, provided_actions(harness), start_timeout))

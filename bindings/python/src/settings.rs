@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use agencysh::unstable::ConnectionSettings;
 use agencysh::unstable::target_choice::{self, ArangoshUsage, RunKind, TargetSetting};
 use agencysh::{HostBuilder, LaunchOptions};
 use pyo3::exceptions::{PyTypeError, PyValueError};
@@ -15,17 +16,14 @@ use crate::exit::ExitGuard;
 use crate::handles::cluster_of;
 use crate::{errors, functions, program, signals, sinks, values};
 
-/// The settings for [`HostBuilder::from_json`].
-const JSON_SETTINGS: &[&str] = &[
+/// The settings for [`HostBuilder::from_json`], apart from those of [`ConnectionSettings`].
+const HOST_SETTINGS: &[&str] = &[
     "launch",
     "endpoints",
     "coordinator",
     "topology",
     "deadline",
-    "timeout",
-    "connect_timeout",
     "backoff",
-    "discovery",
     "database",
     "arguments",
     "permissions",
@@ -34,21 +32,14 @@ const JSON_SETTINGS: &[&str] = &[
     "log_levels",
     "modules",
     "module_folders",
-    "jwt_secret",
-    "jwt_secret_file",
-    "jwt_token",
-    "username",
-    "password",
-    "ca_file",
-    "client_cert",
-    "client_key",
-    "insecure",
-    "proxy",
-    "connect_to",
     "temp_dir",
     "pretty",
     "color",
 ];
+
+fn json_settings() -> impl Iterator<Item = &'static str> {
+    HOST_SETTINGS.iter().copied().chain(ConnectionSettings::NAMES)
+}
 
 /// The settings whose values are Python objects.
 const OBJECT_SETTINGS: &[&str] = &["cluster", "functions", "output"];
@@ -62,7 +53,7 @@ impl<'py> ShellSettings<'py> {
         let mut settings = HashMap::new();
         for (name, value) in keywords.into_iter().flatten() {
             let name: String = name.extract()?;
-            if !JSON_SETTINGS.contains(&name.as_str()) && !OBJECT_SETTINGS.contains(&name.as_str()) {
+            if !json_settings().any(|known| known == name) && !OBJECT_SETTINGS.contains(&name.as_str()) {
                 let problem = format!("Shell.__init__() got an unexpected keyword argument '{name}'");
                 return Err(PyTypeError::new_err(problem));
             }
@@ -84,7 +75,7 @@ impl<'py> ShellSettings<'py> {
         let _guard = ExitGuard::new()?;
 
         let mut settings = Map::new();
-        for &name in JSON_SETTINGS {
+        for name in json_settings() {
             if let Some(value) = self.get(name) {
                 settings.insert(name.to_owned(), setting(name, &value)?);
             }
@@ -115,10 +106,10 @@ impl<'py> ShellSettings<'py> {
     }
 }
 
-/// Converts a setting; `endpoints` and `connect_to` may be a single string.
+/// Converts a setting; `endpoints` may be a single string.
 fn setting(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
     let value = values::json(value).map_err(|error| error.into_error(name))?;
-    if value.is_string() && matches!(name, "endpoints" | "connect_to") {
+    if value.is_string() && name == "endpoints" {
         return Ok(Value::Array(vec![value]));
     }
     Ok(value)

@@ -10,8 +10,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, Once, OnceLock};
 use std::time::Duration;
 
-use agencysh_client::CredentialFile;
 use agencysh_client::http::{Endpoint, Routing, TlsOptions};
+use agencysh_client::{ConnectionSettings, ConnectionSettingsError, CredentialFile};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
 use agencysh_logging::secrets::mask_endpoint;
@@ -253,12 +253,8 @@ impl ConnectionArgs {
         if self.inherit_target.is_some() {
             return Ok(parent_target(self.inherit_target.as_deref())?.route);
         }
-        let settings = HostSettings {
-            proxy: self.proxy.clone(),
-            connect_to: self.connect_to.clone(),
-            ..HostSettings::default()
-        };
-        settings.routing().map_err(|error| blame_option(error, "--proxy"))
+        let route = self.connection_settings().route();
+        Ok(route.map_err(|error| blame_setting(&error))?.unwrap_or_default())
     }
 
     /// Accepts any certificate, unless an option or the topology names a CA.
@@ -312,13 +308,11 @@ impl ConnectionArgs {
     }
 
     pub(crate) fn tls_options(&self) -> TlsOptions {
-        TlsOptions {
-            insecure: self.insecure,
-            ca_file: if self.insecure { None } else { self.ca_file.clone() },
-            client_cert: self.client_cert.clone(),
-            client_key: self.client_key.clone(),
-            verify_depth: None,
+        let mut tls = self.connection_settings().tls(TlsOptions::default());
+        if tls.insecure {
+            tls.ca_file = None;
         }
+        tls
     }
 
     /// The seed of scripts, and of the simulation that --simulated selects.
@@ -542,46 +536,43 @@ impl ConnectionArgs {
         self.target_of(choose_target(RunKind::Script, &[setting], &self.arangosh).map_err(UsageError::of)?)
     }
 
-    /// The credentials, trust settings, route and timeouts for running servers.
-    fn client_settings(&self, asks_for_root: bool) -> CommandResult<HostSettings> {
-        self.reject_conflicting_credentials()?;
-        let username = self.user(asks_for_root);
-        let password = self.obtain_password(username.as_deref())?;
-
-        if password.is_some() && username.is_none() {
-            return Err(UsageError::Needs("--server.password", "--username"));
-        }
-
-        Ok(HostSettings {
-            username,
-            password,
-            jwt_token: self.jwt_token.clone(),
+    /// The settings for running servers, without a password that has to be read first.
+    fn connection_settings(&self) -> ConnectionSettings {
+        ConnectionSettings {
+            // A secret on the command line would be visible in the process list.
+            jwt_secret: None,
             jwt_secret_file: self.jwt_secret_file.clone(),
+            jwt_token: self.jwt_token.clone(),
+            username: self.username.clone(),
+            password: self.password.clone(),
             ca_file: self.ca_file.clone(),
             client_cert: self.client_cert.clone(),
             client_key: self.client_key.clone(),
-            insecure: self.insecure,
-            timeout: self.timeout.as_ref().map(Duration::as_secs_f64),
-            connect_timeout: self.connect_timeout.as_ref().map(Duration::as_secs_f64),
-            discovery: Some(!self.no_discovery),
+            insecure: Some(self.insecure),
             proxy: self.proxy.clone(),
             connect_to: self.connect_to.clone(),
-            ..HostSettings::default()
-        })
+            timeout: self.timeout,
+            connect_timeout: self.connect_timeout,
+            discovery: Some(!self.no_discovery),
+        }
     }
 
-    fn reject_conflicting_credentials(&self) -> CommandResult<()> {
-        HostSettings::at_most_one([
-            ("--jwt-secret-file", self.jwt_secret_file.is_some()),
-            ("--jwt-token", self.jwt_token.is_some()),
-            ("--username", self.username.is_some()),
-        ])
-        .map_err(UsageError::of)?;
+    /// As [`Self::connection_settings`], with the user's password.
+    fn client_settings(&self, asks_for_root: bool) -> CommandResult<HostSettings> {
+        let mut connection = self.connection_settings();
+        connection.username = self.user(asks_for_root);
 
+        // Nobody should have to type a password that is then rejected.
+        connection.check_credentials().map_err(|error| blame_setting(&error))?;
         if self.password.is_some() && self.password_file.is_some() {
             return Err(UsageError::Conflict("--server.password", "--password-file"));
         }
-        Ok(())
+
+        connection.password = self.obtain_password(connection.username.as_deref())?;
+        Ok(HostSettings {
+            connection,
+            ..HostSettings::default()
+        })
     }
 
     /// Returns the user to log in as. Like arangosh, this assumes root if there is a password but no user name.
@@ -619,12 +610,29 @@ impl ConnectionArgs {
 fn blame_option(error: SettingsError, option: &str) -> UsageError {
     match &error {
         SettingsError::Endpoint { source, .. } => UsageError::option(option, source),
-        SettingsError::Topology { .. } => UsageError::option(option, with_causes(&error)),
-        SettingsError::JwtSecret(_) => UsageError::option("--jwt-secret-file", with_causes(&error)),
-        SettingsError::Proxy(source) => UsageError::option("--proxy", source),
-        SettingsError::ConnectTo(source) => UsageError::option("--connect-to", source),
-        SettingsError::ClientCert(source) => UsageError::option("--client-cert", with_causes(source)),
-        _ => UsageError::option("--ca-file", with_causes(&error)),
+        SettingsError::Connection(error) => blame_setting(error),
+        _ => UsageError::option(option, with_causes(&error)),
+    }
+}
+
+/// Describes an error of the connection settings with the names of their options.
+fn blame_setting(error: &ConnectionSettingsError) -> UsageError {
+    use ConnectionSettingsError::{ClientCert, Conflict, ConnectTo, JwtSecret, Needs, Proxy};
+
+    let option = |setting: &str| match setting {
+        "password" => "--server.password".to_owned(),
+        _ => format!("--{}", setting.replace('_', "-")),
+    };
+    match error {
+        Conflict(first, second) => {
+            UsageError::Other(format!("{} cannot be used with {}", option(first), option(second)))
+        }
+        Needs(setting, needed) => UsageError::Other(format!("{} needs {}", option(setting), option(needed))),
+        JwtSecret(_) => UsageError::option("--jwt-secret-file", with_causes(error)),
+        Proxy(source) => UsageError::option("--proxy", source),
+        ConnectTo(source) => UsageError::option("--connect-to", source),
+        ClientCert(source) => UsageError::option("--client-cert", with_causes(source)),
+        _ => UsageError::option("--ca-file", with_causes(error)),
     }
 }
 

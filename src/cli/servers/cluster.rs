@@ -285,7 +285,7 @@ fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
 fn cluster_failure(error: ClusterError) -> CommandFailure {
     match error {
         ClusterError::Processes(error) => process_failure(error),
-        ClusterError::UnknownServer { .. } | ClusterError::Secret(_) => (with_causes(&error), ExitCode::USAGE),
+        ClusterError::UnknownServer { .. } | ClusterError::Settings(_) => (with_causes(&error), ExitCode::USAGE),
         _ => (with_causes(&error), ExitCode::FAILED),
     }
 }

@@ -1,31 +1,14 @@
 //! The argument of Python's `Cluster.attach`: lists of servers, and the settings of a host that say how to reach them.
 
+use agencysh_client::ConnectionSettings;
 use agencysh_cluster::{ClusterError, Role, Server, listed_servers};
 use serde_json::{Map, Value, json};
 
 use super::HostSettings;
 use crate::{HostError, RunningServers};
 
-/// The members of [`HostSettings`] that concern the connection to running servers.
-const CONNECTION_SETTINGS: [&str; 17] = [
-    "ca_file",
-    "client_cert",
-    "client_key",
-    "connect_timeout",
-    "connect_to",
-    "coordinator",
-    "discovery",
-    "endpoints",
-    "insecure",
-    "jwt_secret",
-    "jwt_secret_file",
-    "jwt_token",
-    "password",
-    "proxy",
-    "timeout",
-    "topology",
-    "username",
-];
+/// The members of [`HostSettings`] that name running servers.
+const SERVER_SETTINGS: [&str; 3] = ["coordinator", "endpoints", "topology"];
 
 /// Splits a description into the first two arguments of [`Cluster::attach`](crate::Cluster::attach).
 ///
@@ -33,7 +16,9 @@ const CONNECTION_SETTINGS: [&str; 17] = [
 /// It has another shape, names no servers, or a file cannot be read.
 pub fn attach_arguments(description: &Value) -> Result<(Value, RunningServers), HostError> {
     let members: Map<String, Value> = serde_json::from_value(description.clone()).map_err(ClusterError::Description)?;
-    let is_setting = |(name, _): &(String, Value)| CONNECTION_SETTINGS.contains(&name.as_str());
+    let is_setting = |(name, _): &(String, Value)| {
+        SERVER_SETTINGS.contains(&name.as_str()) || ConnectionSettings::NAMES.contains(&name.as_str())
+    };
     let (settings, mut lists): (Map<_, _>, Map<_, _>) = members.into_iter().partition(is_setting);
     let mut settings = HostSettings::from_json(&settings.into())?;
 
@@ -48,10 +33,10 @@ pub fn attach_arguments(description: &Value) -> Result<(Value, RunningServers), 
     let lists = Value::from(lists);
     let listed = listed_servers(&lists)?;
     if settings.endpoints.is_none() && settings.topology.is_none() {
-        settings.endpoints = entry_points(&listed, settings.username.is_some());
+        settings.endpoints = entry_points(&listed, settings.connection.username.is_some());
     }
 
-    Ok((lists, RunningServers::from_settings(settings)?))
+    Ok((lists, RunningServers(settings)))
 }
 
 /// The URLs of the listed servers through which the others are found. Agents have no users.

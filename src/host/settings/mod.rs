@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_client::http::{Endpoint, HttpError, Routing, TlsOptions};
-use agencysh_client::{ClientAuth, ClientOptions, CredentialFile, JwtSecret, ServerAccess};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{ClientOptions, ConnectionSettings};
 use agencysh_cluster::{LaunchOptions, Topology, TopologyEndpoint};
 use agencysh_control::Backoff;
 use agencysh_natives::log::LogLevels;
@@ -56,41 +56,11 @@ pub(crate) struct HostSettings {
     pub(crate) coordinator: Option<String>,
     /// Topology file of a running cluster.
     pub(crate) topology: Option<PathBuf>,
-    /// JWT secret of the agents. At most one of `jwt_secret`, `jwt_secret_file`, `jwt_token` and `username` is
-    /// possible.
-    pub(crate) jwt_secret: Option<String>,
-    /// See `jwt_secret`.
-    #[serde(deserialize_with = "credential_file")]
-    pub(crate) jwt_secret_file: Option<CredentialFile>,
-    /// See `jwt_secret`.
-    pub(crate) jwt_token: Option<String>,
-    /// See `jwt_secret`.
-    pub(crate) username: Option<String>,
-    /// See `jwt_secret`.
-    pub(crate) password: Option<String>,
-    /// CA certificates to verify the servers.
-    #[serde(deserialize_with = "credential_file")]
-    pub(crate) ca_file: Option<CredentialFile>,
-    /// Certificate for servers that ask for one, as PEM.
-    #[serde(deserialize_with = "credential_file")]
-    pub(crate) client_cert: Option<CredentialFile>,
-    /// Private key of `client_cert`, unless that file contains it.
-    #[serde(deserialize_with = "credential_file")]
-    pub(crate) client_key: Option<CredentialFile>,
-    /// True if certificates are not verified.
-    pub(crate) insecure: bool,
-    /// URL of a proxy through which all servers are reached, except for those that the host has started.
-    pub(crate) proxy: Option<String>,
-    /// Mappings of addresses, as for curl's `--connect-to`.
-    pub(crate) connect_to: Vec<String>,
+    /// The members that say how to reach running servers. The route and `timeout` also apply without such servers.
+    #[serde(skip)]
+    pub(crate) connection: ConnectionSettings,
     /// Time limit of each run; none by default.
     pub(crate) deadline: Option<f64>,
-    /// Timeout of one operation on the agency, including retries; 30 by default.
-    pub(crate) timeout: Option<f64>,
-    /// Time limit until an agent accepts a connection; 5 by default.
-    pub(crate) connect_timeout: Option<f64>,
-    /// False if the client must not learn further agents from the given ones.
-    pub(crate) discovery: Option<bool>,
     /// The policy for pauses, with the options of `wait::set_backoff`.
     pub(crate) backoff: Map<String, Value>,
     /// Initial database of `arango`.
@@ -126,10 +96,14 @@ impl HostSettings {
     /// A setting is unknown or has the wrong type.
     pub(crate) fn from_json(object: &Value) -> Result<Self, SettingsError> {
         // serde would also accept an array with the values in the order of the fields.
-        match object {
-            Value::Object(members) => serde_path_to_error::deserialize(members).map_err(malformed),
-            _ => Err(SettingsError::Invalid("the settings must be a JSON object".to_owned())),
-        }
+        let Value::Object(members) = object else {
+            return Err(SettingsError::Invalid("the settings must be a JSON object".to_owned()));
+        };
+
+        let mut members = members.clone();
+        let connection = ConnectionSettings::take_from(&mut members)?;
+        let others = serde_path_to_error::deserialize(members).map_err(malformed)?;
+        Ok(Self { connection, ..others })
     }
 
     /// Creates a builder with these settings, to which callbacks can be added.
@@ -149,8 +123,8 @@ impl HostSettings {
             backoff: self.backoff()?,
             timeout: positive_seconds("deadline", self.deadline)?,
             target_settings: SharedTargetSettings {
-                operation_timeout: positive_seconds("timeout", self.timeout)?,
-                route: self.routing()?,
+                operation_timeout: self.connection.timeout,
+                route: self.connection.route()?.unwrap_or_default(),
                 database: self.database,
                 ..SharedTargetSettings::default()
             },
@@ -213,7 +187,7 @@ impl HostSettings {
     /// The running agents at these endpoints, with the `coordinator` for `arango` if one is set.
     pub(crate) fn target_of_endpoints(&self, endpoints: &[String]) -> Result<Target, SettingsError> {
         let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| endpoint("endpoints", text)).collect();
-        let agency = Box::new(self.client(endpoints?, None, None)?);
+        let agency = Box::new(client_options(endpoints?, &self.connection)?);
         let coordinator = self.coordinator.as_deref();
         let coordinator = coordinator.map(|text| endpoint("coordinator", text)).transpose()?;
         Ok(Target::Running {
@@ -231,8 +205,12 @@ impl HostSettings {
         })?;
         let servers = topology.agents.into_iter().chain(topology.single);
         let endpoints = servers.map(|server| server.endpoint).collect();
+        let connection = self
+            .connection
+            .clone()
+            .or_files(topology.jwt_secret_file, topology.ca_file);
         Ok(Target::Running {
-            agency: Box::new(self.client(endpoints, topology.jwt_secret_file, topology.ca_file)?),
+            agency: Box::new(client_options(endpoints, &connection)?),
             frontend: match topology.coordinators.first() {
                 Some(first) => Frontend::Coordinator(first.endpoint.clone()),
                 None => Frontend::FirstEndpoint,
@@ -247,119 +225,22 @@ impl HostSettings {
             return missing("coordinator", "endpoints");
         }
 
-        let mut for_agents = self.credentials().into_iter().chain([
-            ("ca_file", self.ca_file.is_some()),
-            ("client_cert", self.client_cert.is_some()),
-            ("client_key", self.client_key.is_some()),
-            ("insecure", self.insecure),
-            ("connect_timeout", self.connect_timeout.is_some()),
-            ("discovery", self.discovery.is_some()),
-        ]);
         if self.endpoints.is_none()
             && self.topology.is_none()
-            && let Some((setting, _)) = for_agents.find(|(_, is_given)| *is_given)
+            && let Some(setting) = self.connection.setting_for_running_servers()
         {
             return missing(setting, "endpoints or topology");
         }
-
-        if self.password.is_some() && self.username.is_none() {
-            return missing("password", "username");
-        }
         Ok(())
-    }
-
-    /// Fails if more than one of these settings or options is given.
-    pub(crate) fn at_most_one<const N: usize>(given: [(&str, bool); N]) -> Result<(), SettingsError> {
-        let mut names = given.into_iter().filter(|(_, given)| *given).map(|(name, _)| name);
-        match (names.next(), names.next()) {
-            (Some(first), Some(second)) => Err(SettingsError::Invalid(format!("{first} cannot be used with {second}"))),
-            _ => Ok(()),
-        }
-    }
-
-    /// The credential settings, which exclude each other, and whether each of them is set.
-    fn credentials(&self) -> [(&'static str, bool); 4] {
-        [
-            ("jwt_secret", self.jwt_secret.is_some()),
-            ("jwt_secret_file", self.jwt_secret_file.is_some()),
-            ("jwt_token", self.jwt_token.is_some()),
-            ("username", self.username.is_some()),
-        ]
-    }
-
-    /// Client options for these endpoints; the settings take precedence over files of a topology.
-    fn client(
-        &self,
-        endpoints: Vec<Endpoint>,
-        secret_file: Option<PathBuf>,
-        ca_file: Option<PathBuf>,
-    ) -> Result<ClientOptions, SettingsError> {
-        let ca_file = self.ca_file.clone().or(ca_file.map(Into::into));
-        let tls = TlsOptions {
-            insecure: self.insecure,
-            ca_file,
-            client_cert: self.client_cert.clone(),
-            client_key: self.client_key.clone(),
-            verify_depth: None,
-        };
-        // The configuration is built only to report unusable certificates now, instead of at the first request.
-        tls.client_config().map_err(|error| match error {
-            HttpError::ClientCert(_) => SettingsError::ClientCert(error),
-            _ => SettingsError::Authorities(error),
-        })?;
-
-        let defaults = ClientOptions::default();
-        Ok(ClientOptions {
-            endpoints,
-            access: ServerAccess {
-                auth: self.auth(secret_file)?,
-                tls,
-                routing: self.routing()?,
-                ..ServerAccess::default()
-            },
-            timeout: positive_seconds("timeout", self.timeout)?.unwrap_or(defaults.timeout),
-            connect_timeout: positive_seconds("connect_timeout", self.connect_timeout)?
-                .unwrap_or(defaults.connect_timeout),
-            discovery: self.discovery.map_or(defaults.discovery, Into::into),
-            ..defaults
-        })
-    }
-
-    pub(crate) fn routing(&self) -> Result<Routing, SettingsError> {
-        let proxy = self
-            .proxy
-            .as_deref()
-            .map(str::parse)
-            .transpose()
-            .map_err(SettingsError::Proxy)?;
-        let mappings: Result<_, _> = self.connect_to.iter().map(|mapping| mapping.parse()).collect();
-        Ok(Routing::new(proxy, mappings.map_err(SettingsError::ConnectTo)?))
-    }
-
-    /// Returns the credentials of the settings. Without any, `secret_file` from the topology is used.
-    #[expect(clippy::disallowed_methods, reason = "the settings of the host name the file")]
-    fn auth(&self, secret_file: Option<PathBuf>) -> Result<ClientAuth, SettingsError> {
-        Self::at_most_one(self.credentials())?;
-        if let Some(token) = &self.jwt_token {
-            return Ok(ClientAuth::token(token.clone()));
-        }
-        if let Some(username) = &self.username {
-            let password = self.password.clone().unwrap_or_default();
-            return Ok(ClientAuth::basic(username.clone(), password));
-        }
-        if let Some(secret) = &self.jwt_secret {
-            return Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes())?));
-        }
-
-        match self.jwt_secret_file.clone().or(secret_file.map(Into::into)) {
-            Some(file) => Ok(ClientAuth::secret(JwtSecret::from_path(file)?)),
-            None => Ok(ClientAuth::None),
-        }
     }
 }
 
-fn credential_file<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<CredentialFile>, D::Error> {
-    Ok(Option::<PathBuf>::deserialize(deserializer)?.map(Into::into))
+fn client_options(endpoints: Vec<Endpoint>, settings: &ConnectionSettings) -> Result<ClientOptions, SettingsError> {
+    let defaults = ClientOptions {
+        endpoints,
+        ..ClientOptions::default()
+    };
+    Ok(settings.client_options(defaults)?)
 }
 
 /// The error for a setting that has no effect without another one.

@@ -3,6 +3,7 @@
 mod access;
 mod networks;
 mod requests;
+mod settings;
 mod targets;
 mod tls;
 mod trust;

@@ -55,13 +55,6 @@ impl ServerAccess {
         self.tls = self.tls.or(defaults.tls);
         self
     }
-
-    /// Replaces the credentials and trust settings with those that are set in `overrides`.
-    #[must_use]
-    pub fn overridden_by(self, overrides: Self) -> Self {
-        let Self { auth, tls, .. } = overrides.or(self.clone());
-        Self { auth, tls, ..self }
-    }
 }
 
 impl From<ClientAuth> for ServerAccess {

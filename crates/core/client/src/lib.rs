@@ -1,6 +1,6 @@
 //! Client for ArangoDB's agency, and for any other server over HTTP.
 //!
-//! Start with [`AgencyClient`].
+//! Start with [`AgencyClient`]. [`ConnectionSettings`] is what a user says about the way to its servers.
 //!
 //! * [`client`]: the protocol of the agency, with redirects, retries and inquiries
 //! * [`connection`]: requests to one server of any role, as arangosh sends them
@@ -16,6 +16,7 @@ pub mod connection;
 mod credential_file;
 pub mod http;
 mod log;
+mod settings;
 pub mod simulation;
 mod temporary;
 pub mod unsupported;
@@ -26,6 +27,7 @@ use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;
 pub use credential_file::CredentialFile;
+pub use settings::{ConnectionSettings, ConnectionSettingsError};
 pub use temporary::is_temporary;
 
 #[cfg(test)]

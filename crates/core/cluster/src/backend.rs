@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use agencysh_client::http::LostResponse;
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{AgencyClient, ServerAccess};
+use agencysh_client::{AgencyClient, ClientOptions, Discovery, ServerAccess};
 use agencysh_control::RunControl;
 use agencysh_logging::queue::LogQueue;
 use agencysh_model::Candidacy;
@@ -143,6 +143,19 @@ pub trait Backend: Send + Sync {
 
     /// Credentials for requests to the servers.
     fn access(&self) -> Result<ServerAccess>;
+
+    /// The options for a client of the agents, apart from the endpoints.
+    fn client_options(&self) -> Result<ClientOptions> {
+        let mut options = ClientOptions {
+            access: self.access()?,
+            ..ClientOptions::default()
+        };
+        // In-process agents are all known in advance, so there are none to discover.
+        if self.kind().is_in_process() {
+            options.discovery = Discovery::Redirects;
+        }
+        Ok(options)
+    }
 
     /// All servers: agents, DB-servers, coordinators, each in start order.
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>>;

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, Request, Response};
-use agencysh_client::{AgencyClient, ClientOptions, Discovery};
+use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_control::{RunControl, RunGuard, RunLock};
 use agencysh_model::{Role as MemberRole, Tree, is_host_or_pod, paths};
 use agencysh_os::{OwnerProcess, POLL_INTERVAL, lock};
@@ -247,23 +247,12 @@ impl Cluster {
     fn new_agency_client(&self) -> Result<AgencyClient> {
         let urls = self.agent_urls()?;
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
-        let access = self.backend.access()?;
-        let defaults = ClientOptions::default();
-        let timeout = self.operation_timeout.unwrap_or(defaults.timeout);
-        // In-process agents are all known in advance, so there are none to discover.
-        let discovery = if self.backend.kind().is_in_process() {
-            Discovery::Redirects
-        } else {
-            defaults.discovery
-        };
+        let defaults = self.backend.client_options()?;
         let options = ClientOptions {
             endpoints,
-            discovery,
-            timeout,
-            access,
+            timeout: self.operation_timeout.unwrap_or(defaults.timeout),
             ..defaults
         };
-
         Ok(AgencyClient::new(options, self.control.clone())?)
     }
 

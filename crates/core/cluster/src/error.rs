@@ -1,8 +1,8 @@
 //! Errors of clusters.
 
-use agencysh_client::ClientError;
 use agencysh_client::auth::JwtSecretError;
 use agencysh_client::http::{EndpointError, HttpError};
+use agencysh_client::{ClientError, ConnectionSettingsError};
 use agencysh_control::Stop;
 use agencysh_dump::DumpError;
 use agencysh_os::ForkedError;
@@ -76,6 +76,9 @@ pub enum ClusterError {
     /// The JWT secret cannot be read.
     #[error(transparent)]
     Secret(#[from] JwtSecretError),
+    /// The settings for attached servers cannot be used.
+    #[error(transparent)]
+    Settings(#[from] ConnectionSettingsError),
     /// A request to the agency has failed.
     #[error(transparent)]
     Agency(#[from] ClientError),
@@ -109,6 +112,7 @@ impl ClusterError {
             Self::Processes(error) => error.kind(),
             Self::Endpoint(error) => error.kind(),
             Self::Secret(error) => error.kind(),
+            Self::Settings(error) => error.kind(),
             Self::Agency(error) => error.kind(),
             Self::Dump(error) => error.kind(),
             Self::Forked(_) => ForkedError::KIND,
@@ -130,7 +134,8 @@ impl ClusterError {
             | Self::InvalidArgument(_)
             | Self::Description(_)
             | Self::Endpoint(_)
-            | Self::Secret(_) => ErrorCode::BadParameter,
+            | Self::Secret(_)
+            | Self::Settings(_) => ErrorCode::BadParameter,
             Self::NotOurs(_) | Self::Forked(_) => ErrorCode::Forbidden,
             Self::Request { .. } => ErrorCode::SimpleClientCouldNotConnect,
             _ => ErrorCode::Internal,

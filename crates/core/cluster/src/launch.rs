@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use agencysh_client::ClientOptions;
 use agencysh_control::{Environment, RunControl};
 
 use crate::processes::Processes;
@@ -55,7 +56,7 @@ impl Cluster {
     /// The file cannot be read.
     pub fn adopt(topology: impl AsRef<Path>) -> Result<Self> {
         let attachment = Attachment::from_topology(topology.as_ref())?;
-        let access = attachment.access()?;
-        Ok(attachment.attach(access, RunControl::default()))
+        let options = attachment.settings.client_options(ClientOptions::default())?;
+        Ok(attachment.attach(options, RunControl::default()))
     }
 }

@@ -9,8 +9,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use agencysh_client::JwtSecret;
 use agencysh_client::http::{HttpClient, Request};
+use agencysh_client::{ClientOptions, JwtSecret};
 use agencysh_control::RunControl;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
 use nix::sys::signal::{Signal, kill};
@@ -101,9 +101,13 @@ impl ClusterSnapshot {
     }
 
     /// Creates the cluster, without any request to its servers.
-    pub fn attach(self, access: ServerAccess, control: RunControl) -> Cluster {
+    /// Its clients have `options`, apart from the endpoints.
+    pub fn attach(self, options: ClientOptions, control: RunControl) -> Cluster {
         let number = self.instance_count;
-        let backend = Arc::new(SnapshotCluster { snapshot: self, access });
+        let backend = Arc::new(SnapshotCluster {
+            snapshot: self,
+            options,
+        });
         match number {
             Some(number) => Cluster::numbered(backend, control, number),
             None => Cluster::new(backend, control),
@@ -219,7 +223,7 @@ fn server_from_framework(server: &Value, name: &str) -> Value {
 /// The backend for the servers of a snapshot.
 struct SnapshotCluster {
     snapshot: ClusterSnapshot,
-    access: ServerAccess,
+    options: ClientOptions,
 }
 
 impl SnapshotCluster {
@@ -239,9 +243,9 @@ impl SnapshotCluster {
     fn request_agent_id(&self, agent: &Server, control: &RunControl) -> Option<String> {
         let url = format!("{}/_api/agency/config", agent.url);
         let mut request = Request::new("GET", url.as_str()).timeout(PROBE_TIMEOUT);
-        request.auth = self.access.auth.header().ok()?;
+        request.auth = self.options.access.auth.header().ok()?;
 
-        let response = HttpClient::new(self.access.http_options())
+        let response = HttpClient::new(self.options.access.http_options())
             .ok()?
             .send(request, control)
             .ok()?;
@@ -332,7 +336,11 @@ impl Backend for SnapshotCluster {
     }
 
     fn access(&self) -> Result<ServerAccess> {
-        Ok(self.access.clone())
+        Ok(self.options.access.clone())
+    }
+
+    fn client_options(&self) -> Result<ClientOptions> {
+        Ok(self.options.clone())
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {

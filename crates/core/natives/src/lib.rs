@@ -14,6 +14,7 @@ mod caught_error;
 mod cell;
 pub mod cluster;
 pub mod command_line;
+pub mod connection_settings;
 mod crypto;
 mod digest;
 #[cfg(feature = "doctor")]

@@ -1,80 +1,8 @@
-//! TLS options and transport errors of scripts, with the messages of arangosh that ported scripts expect.
+//! Transport errors of scripts, with the messages of arangosh that ported scripts expect.
 
-use agencysh_client::http::{HttpError, HttpPhase, TlsOptions};
-use agencysh_client::{ClientAuth, ClientError, CredentialFile, JwtSecret, JwtSecretError};
+use agencysh_client::ClientError;
+use agencysh_client::http::{HttpError, HttpPhase};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::resolve;
-
-fn invalid_secret(error: JwtSecretError) -> NativeError {
-    NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error))
-}
-
-/// Reads the credentials from the options. If several kinds are given, the first that is checked below wins.
-#[expect(clippy::disallowed_methods, reason = "the path is checked")]
-pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Option<ClientAuth>> {
-    if let Some(token) = options.string("jwt_token")? {
-        // An empty token is how a script declines the credentials of the target.
-        let auth = if token.is_empty() {
-            ClientAuth::None
-        } else {
-            ClientAuth::token(token)
-        };
-        return Ok(Some(auth));
-    }
-
-    if let Some(secret) = options.string("jwt_secret")? {
-        let secret = JwtSecret::new(secret.as_bytes()).map_err(invalid_secret)?;
-        return Ok(Some(ClientAuth::secret(secret)));
-    }
-
-    if let Some(path) = options.string("jwt_secret_file")? {
-        // The file in a directory may be a link, so it needs a check of its own.
-        let file = JwtSecret::key_file(&resolve(run, &path)?).map_err(invalid_secret)?;
-        let secret = JwtSecret::from_file(&resolve(run, &file.to_string_lossy())?);
-        return Ok(Some(ClientAuth::secret(secret.map_err(invalid_secret)?)));
-    }
-
-    let username = options.string("username")?;
-    let password = options.string("password")?;
-    ensure!(
-        username.is_some() || password.is_none(),
-        "the option 'password' needs the option 'username'"
-    );
-    Ok(username.map(|username| ClientAuth::basic(username, password.unwrap_or_default())))
-}
-
-/// Reads the options `insecure`, `ca_file`, `client_cert` and `client_key`.
-pub(crate) fn read_tls_options(run: &Run, options: &CallOptions, defaults: TlsOptions) -> Result<TlsOptions> {
-    let given = TlsOptions {
-        ca_file: pem_file(run, options, "ca_file", "http.ca_file")?,
-        client_cert: pem_file(run, options, "client_cert", "http.client_cert")?,
-        client_key: pem_file(run, options, "client_key", "http.client_cert")?,
-        ..TlsOptions::default()
-    };
-
-    let mut tls = given.or(defaults);
-    tls.insecure = options.bool("insecure")?.unwrap_or(tls.insecure);
-    Ok(tls)
-}
-
-/// Resolves the path in an option. Only regular files: reading a pipe could block forever.
-fn pem_file(
-    run: &Run,
-    options: &CallOptions,
-    name: &'static str,
-    error_kind: &'static str,
-) -> Result<Option<CredentialFile>> {
-    let Some(file) = options.string(name)? else {
-        return Ok(None);
-    };
-
-    let path = resolve(run, &file)?;
-    if path.exists() && !path.is_file() {
-        let message = format!("cannot use '{file}' as {name}: not a regular file");
-        return Err(NativeError::arango(error_kind, ErrorCode::BadParameter, message).with_context("path", file));
-    }
-    Ok(Some(path.into()))
-}
 
 /// Stands in for the response to a request that has failed.
 pub struct TransportError {

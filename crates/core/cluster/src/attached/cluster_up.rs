@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use agencysh_client::http::TlsOptions;
+use agencysh_client::ConnectionSettings;
 use agencysh_control::RunControl;
 use agencysh_os::lock;
 
@@ -38,15 +38,10 @@ impl Attachment {
         };
 
         Ok(Self {
-            auth: agencysh_client::ClientAuth::None,
             servers,
+            settings: ConnectionSettings::default().or_files(topology.jwt_secret_file, topology.ca_file),
             owner,
             launch: topology.launch,
-            jwt_secret_file: topology.jwt_secret_file,
-            tls: TlsOptions {
-                ca_file: topology.ca_file.map(Into::into),
-                ..TlsOptions::default()
-            },
         })
     }
 }
@@ -122,7 +117,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::{Cluster, ServerAccess};
+    use crate::Cluster;
 
     /// A cluster whose `cluster up` has the socket `control` in `folder`.
     fn attach(folder: &Path, control: RunControl) -> Cluster {
@@ -133,7 +128,7 @@ mod tests {
         std::fs::write(&path, topology.to_string()).unwrap();
         Attachment::from_topology(&path)
             .unwrap()
-            .attach(ServerAccess::default(), control)
+            .attach(Default::default(), control)
     }
 
     #[test]

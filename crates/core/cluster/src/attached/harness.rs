@@ -18,8 +18,6 @@ use super::probe::HarnessProbe;
 use crate::server::FIRST_HARNESS_PID;
 use crate::{Action, Cluster, ClusterError, Result, Server, State};
 
-const LISTS: [&str; 4] = ["agents", "dbservers", "coordinators", "single"];
-
 /// How a harness kills, stops, restarts, suspends and resumes its own servers. See [`Cluster::attach`].
 ///
 /// It is never asked to power a server off, to send a signal other than SIGKILL, or to restart with arguments.
@@ -59,10 +57,6 @@ impl ServerControl for () {
 /// It has another shape.
 pub fn listed_servers(lists: &Value) -> Result<Vec<Server>> {
     let lists: Map<String, Value> = serde_json::from_value(lists.clone()).map_err(ClusterError::Description)?;
-    // A description may also have credentials, which would be lost here.
-    if let Some(key) = lists.keys().find(|key| !LISTS.contains(&key.as_str())) {
-        return Err(ClusterError::Description(serde::de::Error::unknown_field(key, &LISTS)));
-    }
     ClusterDescription::parse(&lists)?.take_servers()
 }
 

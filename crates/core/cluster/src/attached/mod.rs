@@ -13,9 +13,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::http::Endpoint;
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{ClientAuth, JwtSecret};
+use agencysh_client::{ClientOptions, ConnectionSettings};
 use agencysh_control::RunControl;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -29,7 +29,7 @@ use cluster_up::ClusterUp;
 pub(crate) use harness::Harness;
 pub use harness::{ServerControl, listed_servers};
 
-/// Argument of `cluster::adopt`.
+/// The servers in the argument of `cluster::adopt`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ClusterDescription {
@@ -40,14 +40,6 @@ struct ClusterDescription {
     dbservers: Vec<ServerDescription>,
     #[serde(default)]
     coordinators: Vec<ServerDescription>,
-    jwt_secret_file: Option<PathBuf>,
-    jwt_secret: Option<String>,
-    jwt_token: Option<String>,
-    ca_file: Option<PathBuf>,
-    client_cert: Option<PathBuf>,
-    client_key: Option<PathBuf>,
-    #[serde(default)]
-    insecure: bool,
 }
 
 impl ClusterDescription {
@@ -67,18 +59,6 @@ impl ClusterDescription {
             Some(single) if servers.is_empty() => Ok(vec![single.into_server(Role::Single, 1)?]),
             Some(_) => Err(ClusterError::InvalidArgument(
                 "a single server belongs to no cluster: give `single` without any other servers".to_owned(),
-            )),
-        }
-    }
-
-    /// Returns the secret or token that the description itself contains. A secret file is not read here.
-    fn inline_auth(&self) -> Result<ClientAuth> {
-        match (&self.jwt_secret_file, &self.jwt_secret, &self.jwt_token) {
-            (_, None, None) => Ok(ClientAuth::None),
-            (None, Some(secret), None) => Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes())?)),
-            (None, None, Some(token)) => Ok(ClientAuth::token(token.clone())),
-            _ => Err(ClusterError::InvalidArgument(
-                "give only one of `jwt_secret_file`, `jwt_secret` and `jwt_token`".to_owned(),
             )),
         }
     }
@@ -133,75 +113,47 @@ fn add_servers(servers: &mut Vec<Server>, role: Role, descriptions: Vec<ServerDe
     Ok(())
 }
 
-/// Running servers and how to reach them. The files named here have not been read yet, so a caller can check them
-/// first.
+/// Running servers. The files named here have not been read yet, so a caller can check them first.
 #[derive(derive_more::Debug, Clone)]
 pub struct Attachment {
     /// The servers.
     pub servers: Vec<Server>,
-    /// File with their JWT secret.
-    pub jwt_secret_file: Option<PathBuf>,
-    /// A secret or a token that was given in place of the file.
-    auth: ClientAuth,
-    /// Verification of their certificates.
-    pub tls: TlsOptions,
+    /// How to reach them, as far as their description says.
+    pub settings: ConnectionSettings,
     #[debug(skip)]
     owner: Option<Arc<ClusterUp>>,
     launch: Option<TopologyLaunch>,
 }
 
 impl Attachment {
-    /// Reads an object with `single`, or with `agents` and optionally `dbservers` and `coordinators`. It may also have
-    /// one of `jwt_secret_file`, `jwt_secret` and `jwt_token`, and `ca_file`, `client_cert`, `client_key`, `insecure`.
+    /// Reads an object with `single`, or with `agents` and optionally `dbservers` and `coordinators`.
     ///
     /// # Errors
-    /// It has another shape, or the secret is invalid.
-    pub fn from_description(description: &Map<String, Value>) -> Result<Self> {
+    /// It has another shape.
+    pub fn from_description(description: &Map<String, Value>, settings: ConnectionSettings) -> Result<Self> {
         let mut description = ClusterDescription::parse(description)?;
         if description.single.is_none() && description.agents.is_empty() {
             let message = "a cluster has at least one agent: give `agents`, or `single` for a single server";
             return Err(ClusterError::InvalidArgument(message.to_owned()));
         }
-        let servers = description.take_servers()?;
-        let auth = description.inline_auth()?;
 
         Ok(Self {
-            servers,
-            jwt_secret_file: description.jwt_secret_file,
-            tls: TlsOptions {
-                insecure: description.insecure,
-                ca_file: description.ca_file.map(Into::into),
-                client_cert: description.client_cert.map(Into::into),
-                client_key: description.client_key.map(Into::into),
-                verify_depth: None,
-            },
-            auth,
+            servers: description.take_servers()?,
+            settings,
             owner: None,
             launch: None,
         })
     }
 
-    /// Returns the credentials and trust settings that are named here.
-    ///
-    /// # Errors
-    /// The secret cannot be read.
-    pub fn access(&self) -> Result<ServerAccess> {
-        let secret = self.jwt_secret_file.as_deref().map(JwtSecret::from_path).transpose()?;
-        Ok(ServerAccess {
-            auth: secret.map_or(self.auth.clone(), ClientAuth::secret),
-            tls: self.tls.clone(),
-            ..ServerAccess::default()
-        })
-    }
-
     /// Creates the cluster, without any request to its servers. The servers keep running when the cluster is dropped.
-    pub fn attach(self, access: ServerAccess, control: RunControl) -> Cluster {
+    /// Its clients have `options`, apart from the endpoints.
+    pub fn attach(self, options: ClientOptions, control: RunControl) -> Cluster {
         let attached = Attached {
             servers: self.servers,
             owner: self.owner,
             launch: self.launch,
-            jwt_secret_file: self.jwt_secret_file,
-            access,
+            jwt_secret_file: self.settings.jwt_secret_file.map(|file| file.to_path_buf()),
+            options,
         };
         Cluster::new(Arc::new(attached), control)
     }
@@ -213,7 +165,7 @@ struct Attached {
     owner: Option<Arc<ClusterUp>>,
     launch: Option<TopologyLaunch>,
     jwt_secret_file: Option<PathBuf>,
-    access: ServerAccess,
+    options: ClientOptions,
 }
 
 impl Attached {
@@ -265,7 +217,11 @@ impl Backend for Attached {
     }
 
     fn access(&self) -> Result<ServerAccess> {
-        Ok(self.access.clone())
+        Ok(self.options.access.clone())
+    }
+
+    fn client_options(&self) -> Result<ClientOptions> {
+        Ok(self.options.clone())
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {

@@ -9,9 +9,7 @@ use agencysh_control::RunControl;
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::prelude::*;
 
-use crate::cluster_error;
-use crate::target::TargetAccess;
-use crate::transport::{read_credentials, read_tls_options};
+use crate::{cluster_error, connection_settings};
 
 /// Applies the permissions of the run to a client.
 pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<AgencyClient> {
@@ -66,30 +64,22 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     let hosts = run.hosts()?;
     let endpoints = endpoints(options)?;
     let urls: Vec<_> = endpoints.iter().map(Endpoint::url).collect();
-    let mut access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
-    access.auth = read_credentials(run, options)?.unwrap_or(access.auth);
-    access.tls = read_tls_options(run, options, access.tls)?;
+    let settings = connection_settings::of_agency(run, options)?;
+    let defaults = ClientOptions {
+        endpoints,
+        hosts,
+        ..ClientOptions::default()
+    };
+    let mut client_options = connection_settings::client_options(run, &urls, &settings, defaults)?;
 
     // A new client may reach any agency, unless its endpoints were learnt from the target. It works on a copy of what
     // is known, because the endpoints that a script names must not become servers of the target.
-    let has_learnt_endpoint = endpoints
-        .iter()
-        .any(|endpoint| access.known.recipient_at(endpoint).is_some());
-    access.known = if has_learnt_endpoint {
-        access.known.fork()
+    let known = &mut client_options.access.known;
+    let mut endpoints = client_options.endpoints.iter();
+    *known = if endpoints.any(|endpoint| known.recipient_at(endpoint).is_some()) {
+        known.fork()
     } else {
         KnownServers::default()
-    };
-
-    // The timeouts are never missing: `options` supplies the defaults that `agency::connect` documents.
-    let client_options = ClientOptions {
-        endpoints,
-        access,
-        timeout: options.duration("timeout")?.unwrap_or_default(),
-        connect_timeout: options.duration("connect_timeout")?.unwrap_or_default(),
-        discovery: options.is_set("discovery")?.into(),
-        hosts,
-        ..ClientOptions::default()
     };
 
     let client = AgencyClient::new(client_options, run.control.clone())?;

@@ -116,7 +116,7 @@ pub mod natives {
     ///
     /// If all endpoints belong to the run's target, the client has its credentials and trust settings. The
     /// client stays with the agency that it first reaches: finding a different one at its endpoints raises
-    /// `agency.other_agency`.
+    /// `agency.other_agency`. At most one of `jwt_secret`, `jwt_secret_file`, `jwt_token` and `username` can be given.
     /// Option `endpoints: string | array`: required.
     /// Option `timeout: seconds = 30`: for one operation with all its retries.
     /// Option `connect_timeout: seconds = 5`.
@@ -131,6 +131,9 @@ pub mod natives {
     /// Option `insecure: boolean`: accepts any certificate.
     /// Option `client_cert: string`: a PEM file, for servers that require a client certificate.
     /// Option `client_key: string`: the PEM file with its key.
+    /// Option `proxy: string`: as `--proxy`. With this or `connect_to`, the client has neither the run's route nor the
+    ///   credentials of its target, and needs the permission to connect to all servers.
+    /// Option `connect_to: string | array`: as `--connect-to`.
     /// Errors: `argument.invalid`, `argument.type`, `agency.no_endpoints`, `endpoint.invalid`, `auth.empty_secret`,
     /// `auth.secret_too_long`, `auth.secret_unreadable`, `http.ca_file`, `http.client_cert` (all 10);
     /// `permission.network`, `permission.files` (11).

@@ -11,8 +11,8 @@ use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, error, to_number_and_message, to_script_error};
+use crate::connection_settings::{self, settings_error};
 use crate::target::TargetAccess;
-use crate::transport::{read_credentials, read_tls_options};
 
 /// Timeout of `arango::is_connected`.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -53,8 +53,13 @@ fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Resul
 
     let urls = [server.endpoint.url()];
     server.access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
-    server.access.auth = auth(run, server.access.auth, options)?;
-    server.access.tls = tls_options(run, &server.endpoint, server.access.tls, options)?;
+    let settings = connection_settings::of_requests(run, options)?;
+    if options.is_set("keep_credentials")? && target(run).has_server() {
+        server.access.auth = connection(run)?.auth().clone();
+    } else if let Some(auth) = settings.auth().map_err(settings_error)? {
+        server.access.auth = auth;
+    }
+    server.access.tls = settings.tls(default_tls(run, &server.endpoint, server.access.tls, options)?);
 
     if let Some(name) = options.string("database")? {
         server.database = check_database_name(&name)?.to_owned();
@@ -62,22 +67,12 @@ fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Resul
     Ok(server)
 }
 
-/// The credentials for `arango::reconnect`, in the order of their priority.
-fn auth(run: &Run, default: ClientAuth, options: &CallOptions) -> Result<ClientAuth> {
-    if options.is_set("keep_credentials")? && target(run).has_server() {
-        return Ok(connection(run)?.auth().clone());
-    }
-
-    Ok(read_credentials(run, options)?.unwrap_or(default))
-}
-
-/// The trust settings and the client certificate for `arango::reconnect`.
+/// The trust settings and the client certificate that `arango::reconnect` has unless its options name others.
 ///
-/// Explicit options are applied last, on top of `defaults`. Before that, `arangosh_defaults` may turn verification off,
-/// and `keep_credentials` carries over the certificates of the current connection. Credentials that are kept must not
-/// silently lose protection: if the current server was verified, the new one needs TLS and `arangosh_defaults` has no
-/// effect.
-fn tls_options(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &CallOptions) -> Result<TlsOptions> {
+/// `arangosh_defaults` may turn verification off, and `keep_credentials` carries over the certificates of the current
+/// connection. Credentials that are kept must not silently lose protection: if the current server was verified, the new
+/// one needs TLS and `arangosh_defaults` has no effect.
+fn default_tls(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &CallOptions) -> Result<TlsOptions> {
     let mut accepts_any_certificate = options.is_set("arangosh_defaults")? && defaults.ca_file.is_none();
 
     if options.is_set("keep_credentials")? && target(run).has_server() {
@@ -101,7 +96,7 @@ fn tls_options(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options
     }
 
     defaults.insecure |= accepts_any_certificate;
-    read_tls_options(run, options, defaults)
+    Ok(defaults)
 }
 
 #[natives("arango")]

@@ -25,6 +25,7 @@ use serde_json::Value;
 
 use crate::agency::discovered_cluster;
 use crate::cluster_error;
+use crate::connection_settings::to_member;
 
 pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
 
@@ -105,15 +106,15 @@ pub mod natives {
     ///
     /// `source` is the topology file of a `cluster up`, which also lets the script control its servers; or a map with
     /// `agents`, and optionally `dbservers` and `coordinators`: arrays of endpoints, or of maps as in a topology file,
-    /// or with one `single` server in their place, and with `jwt_secret_file`, `jwt_secret` or `jwt_token`,
-    /// and `ca_file`, `client_cert`, `client_key`, `insecure`; or a snapshot (see
+    /// or with one `single` server in their place; or a snapshot (see
     /// `cluster.snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
     /// suspended, stopped or started. No request is sent before the cluster is used. Certificates are verified. The
     /// trust settings default to those of the run, and so do the credentials if all servers belong to its target.
     /// The result of `instanceManager.getStructure()` in ArangoDB's test framework also counts as a snapshot.
-    /// The cluster of a map has only the servers in it.
-    /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`,
-    /// `permission.network` and `permission.files` (11).
+    /// The cluster of a map has only the servers in it. A map may also have the options of `agency::connect`, such as
+    /// `jwt_secret` and `connect_timeout`, except for `endpoints` and `velocypack`. `timeout` defaults to the run's.
+    /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`
+    /// (11); those of `agency::connect`.
     /// arangosh equivalent: `agencyMgr.setFromStructure`, `instanceManager.setFromStructure(structure)`.
     ///
     /// ```rhai
@@ -131,9 +132,14 @@ pub mod natives {
             let path = source.to_string();
             ClusterSource::File(run.permitted_path(path.as_ref(), FinalSymlink::Follow)?.into())
         } else {
-            match to_json(&source)? {
-                Value::Object(map) => ClusterSource::Map(map),
-                _ => {
+            match crate::to_plain(&source).try_cast::<Map>() {
+                Some(map) => {
+                    let members = map
+                        .iter()
+                        .map(|(name, value)| Ok((name.to_string(), to_member(value)?)));
+                    ClusterSource::Map(members.collect::<Result<_>>()?)
+                }
+                None => {
                     let expected = "the name of a topology file, or a map";
                     return Err(wrong_type("source", expected, &source));
                 }

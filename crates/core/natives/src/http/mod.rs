@@ -44,7 +44,8 @@ pub(super) mod natives {
     /// Option `body_on_error: boolean = true`.
     /// Option `as_blob: boolean = false`.
     /// Option `user_agent: string`.
-    /// Options of `agency::connect` except `endpoints`, `timeout`, `connect_timeout`, `discovery` and `velocypack`.
+    /// Options of `agency::connect` except `endpoints`, `timeout`, `connect_timeout`, `discovery`, `velocypack`,
+    ///   `proxy` and `connect_to`.
     /// Option `verify_depth: integer`: the maximum number of intermediate CAs; 6 by default.
     /// Option `min_tls: string = "1.2"`: the only value.
     /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file, and sends only

@@ -11,7 +11,7 @@ use agencysh_client::http::{
     AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Redirect, Request, Routing,
     TlsOptions,
 };
-use agencysh_client::{ServerAccess, is_read_only_request};
+use agencysh_client::{ConnectionSettings, ServerAccess, is_read_only_request};
 use agencysh_runtime::Destination;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
@@ -19,9 +19,10 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 
 use super::velocypack;
 use crate::arango::ArangoTarget;
+use crate::connection_settings::{self, settings_error};
 use crate::response::{lossy_string, response_map};
 use crate::target::TargetAccess;
-use crate::transport::{TransportError, read_credentials, read_tls_options};
+use crate::transport::TransportError;
 
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
@@ -192,7 +193,8 @@ pub(super) fn prepare_request(
         },
     )?;
 
-    let credentials = read_credentials(run, options)?;
+    let given = connection_settings::of_requests(run, options)?;
+    let credentials = given.auth().map_err(settings_error)?;
     let has_own_credentials = credentials.is_some() || user.is_some() || request.has_header("authorization");
     request.auth = match credentials {
         Some(credentials) => credentials.header()?,
@@ -204,8 +206,8 @@ pub(super) fn prepare_request(
         hosts: run.hosts()?,
         target,
         first_url: url,
-        tls: tls_options(run, options)?,
-        insecure: options.bool("insecure")?,
+        tls: tls_options(&given, options)?,
+        insecure: given.insecure,
         has_own_credentials,
         has_arangosh_defaults: options.is_set("arangosh_defaults")?,
         is_direct: options.is_set("direct")?,
@@ -253,7 +255,7 @@ fn is_same_host(first: &str, second: &str) -> bool {
 }
 
 /// Reads the TLS options; `min_tls` has only one valid value.
-fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
+fn tls_options(given: &ConnectionSettings, options: &CallOptions) -> Result<TlsOptions> {
     ensure!(
         options.int("verify_depth")?.is_none_or(|depth| depth >= 1),
         "option 'verify_depth' must be at least 1"
@@ -263,7 +265,7 @@ fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
         "option 'min_tls' must be \"1.2\": TLS 1.2 and 1.3 are supported"
     );
 
-    let mut tls = read_tls_options(run, options, TlsOptions::default())?;
+    let mut tls = given.tls(TlsOptions::default());
     tls.verify_depth = options.int("verify_depth")?.and_then(|depth| depth.try_into().ok());
     Ok(tls)
 }
