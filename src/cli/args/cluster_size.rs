@@ -1,13 +1,17 @@
 //! The numbers of servers that `--embedded`, `--simulated` and `--processes` take.
 
-/// Size of the agency unless an option says otherwise.
-pub(super) const DEFAULT_AGENTS: usize = 3;
+/// The servers of a script that gets one of these options without numbers.
+pub(super) const AGENTS_ONLY: ClusterSize = ClusterSize {
+    agents: 3,
+    dbservers: 0,
+    coordinators: 0,
+};
 
-/// The servers of a run unless an option gives their numbers.
+/// The servers of a script that gets none of these options.
 pub(super) const DEFAULT_SIZE: ClusterSize = ClusterSize {
-    agents: DEFAULT_AGENTS,
     dbservers: 3,
     coordinators: 1,
+    ..AGENTS_ONLY
 };
 
 const SIZE_SYNTAX: &str = "AGENTS,DBSERVERS,COORDINATORS or agents=A,dbservers=D,coordinators=C";
@@ -22,7 +26,7 @@ pub(crate) struct ClusterSize {
 
 impl ClusterSize {
     /// Returns whether there are servers besides the agents.
-    pub(super) fn has_members(self) -> bool {
+    fn has_members(self) -> bool {
         self.dbservers + self.coordinators > 0
     }
 }
@@ -41,11 +45,7 @@ pub(super) enum ClusterSizeError {
 /// Parses `3`, `3,3,1` or `agents=3,dbservers=3,coordinators=1`; each number is optional.
 pub(super) fn parse_servers(text: &str) -> Result<ClusterSize, ClusterSizeError> {
     let roles = ["agents", "dbservers", "coordinators"];
-    let mut servers = ClusterSize {
-        agents: DEFAULT_AGENTS,
-        dbservers: 0,
-        coordinators: 0,
-    };
+    let mut servers = AGENTS_ONLY;
 
     let mut seen = Vec::new();
     for (index, part) in text.split(',').enumerate() {

@@ -23,7 +23,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, ValueHint};
 
 use super::argv::RewrittenArgs;
-use super::cluster_size::{ClusterSize, DEFAULT_AGENTS, DEFAULT_SIZE, parse_servers, servers_json};
+use super::cluster_size::{AGENTS_ONLY, ClusterSize, DEFAULT_SIZE, parse_servers, servers_json};
 use super::password::read_password;
 use super::seconds::parse_seconds;
 use super::secrets::without_credentials;
@@ -55,13 +55,13 @@ pub(crate) struct ConnectionArgs {
     /// Start servers in this process; give the number of agents, AGENTS,DBSERVERS,COORDINATORS, or numbers by role such
     /// as dbservers=3 [default of `run`, `eval` and the REPL: 3,3,1, each started when it is used]
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
-    #[arg(default_missing_value = "3", value_parser = parse_servers)]
-    embedded: Option<ClusterSize>,
+    #[arg(value_parser = parse_servers)]
+    embedded: Option<Option<ClusterSize>>,
     /// Start servers in simulated time, where waiting takes no time and runs are repeatable; takes the same value as
     /// --embedded [default of tests]
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
-    #[arg(default_missing_value = "3", value_parser = parse_servers)]
-    simulated: Option<ClusterSize>,
+    #[arg(value_parser = parse_servers)]
+    simulated: Option<Option<ClusterSize>>,
     /// Seed of `random` and of the simulation [default: a random one]
     #[arg(long, value_name = "N", env = "AGENCYSH_SEED")]
     pub(crate) seed: Option<u64>,
@@ -73,8 +73,8 @@ pub(crate) struct ConnectionArgs {
     used_seed: Arc<Mutex<Option<u64>>>,
     /// Start servers as child processes, which stop when the run ends; takes the same value as --embedded
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
-    #[arg(default_missing_value = "3", value_parser = parse_servers)]
-    processes: Option<ClusterSize>,
+    #[arg(value_parser = parse_servers)]
+    processes: Option<Option<ClusterSize>>,
     /// Binary to start instead of the emulator, such as a real arangod; implies --processes=3,3,1
     #[arg(long, value_name = "PROGRAM")]
     pub(crate) arangod: Option<PathBuf>,
@@ -347,21 +347,24 @@ impl ConnectionArgs {
         Arc::clone(&self.used_seed)
     }
 
-    /// The value of --processes, --embedded or --simulated, which exclude each other.
-    fn given_size(&self) -> Option<ClusterSize> {
+    /// The value of --processes, --embedded or --simulated, which exclude each other. Each can be given without one.
+    fn size_option(&self) -> Option<Option<ClusterSize>> {
         self.processes.or(self.embedded).or(self.simulated)
     }
 
-    /// The cluster size given to --processes, --embedded or --simulated; `None` if it is the default.
+    /// The numbers of servers that the user has given.
     pub(crate) fn cluster_size(&self) -> Option<ClusterSize> {
-        let size = self.given_size()?;
-        let is_default = size.agents == DEFAULT_AGENTS && !size.has_members();
-        if is_default { None } else { Some(size) }
+        self.size_option().flatten()
+    }
+
+    /// The servers that one of these options starts for a script.
+    fn script_size(&self) -> Option<ClusterSize> {
+        self.size_option().map(|size| size.unwrap_or(AGENTS_ONLY))
     }
 
     /// Says how to get servers that support the features that the emulator lacks.
     pub(crate) fn advice_for_unsupported(&self) -> String {
-        let (Servers::Started(backend), Some(size)) = (self.named_servers(), self.given_size()) else {
+        let (Servers::Started(backend), Some(size)) = (self.named_servers(), self.script_size()) else {
             let condition = if self.has_target() {
                 " in place of the target"
             } else {
@@ -393,9 +396,9 @@ impl ConnectionArgs {
         serde_json::json!({
             "endpoint": endpoints.iter().map(|url| mask_endpoint(url)).collect::<Vec<_>>(),
             "topology": self.topology,
-            "embedded": self.embedded.map(servers_json),
-            "simulated": self.simulated.map(servers_json),
-            "processes": self.processes.map(servers_json),
+            "embedded": self.embedded.map(|size| servers_json(size.unwrap_or(AGENTS_ONLY))),
+            "simulated": self.simulated.map(|size| servers_json(size.unwrap_or(AGENTS_ONLY))),
+            "processes": self.processes.map(|size| servers_json(size.unwrap_or(AGENTS_ONLY))),
             "arangod": self.arangod,
             "has-target": self.has_target(),
             "timeout": self.timeout.as_ref().map(Duration::as_secs_f64),
@@ -417,7 +420,7 @@ impl ConnectionArgs {
             .setting
             .as_ref()
             .map_or("--server.endpoint", |setting| &setting.name);
-        let size = self.given_size().unwrap_or(DEFAULT_SIZE);
+        let size = self.script_size().unwrap_or(DEFAULT_SIZE);
         match choice.servers {
             Servers::Endpoints(endpoints) => {
                 let settings = self.client_settings(self.asks_for_root)?;

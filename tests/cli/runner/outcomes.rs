@@ -344,3 +344,22 @@ fn reports_are_valid_for_any_text() {
     let junit = folder.read("junit");
     assert!(!junit.contains(['\u{ffff}', '\x01']), "{junit}");
 }
+
+#[test]
+fn a_given_size_is_never_taken_for_the_default() {
+    let folder = Folder::new();
+    folder.file("agencysh.toml", "[cluster]\nagents = 1\ndbservers = 1\n");
+    let script = "fn test_a() { fs::write(`roles`, `${cluster::current().servers().map(|server| server.role)}`); }";
+    folder.file("a_test.rhai", script);
+
+    for (option, roles) in [
+        ("--simulated", r#"["agent", "dbserver"]"#),
+        ("--simulated=3,0,0", r#"["agent", "agent", "agent"]"#),
+        ("--simulated=3", r#"["agent", "agent", "agent"]"#),
+        ("--embedded=agents=3", r#"["agent", "agent", "agent"]"#),
+    ] {
+        let result = test(&folder, &[option]);
+        assert_eq!(result.code, Some(0), "{}", result.stdout);
+        assert_eq!(folder.read("roles"), roles, "{option}");
+    }
+}
