@@ -97,6 +97,7 @@ impl ExitCode {
             | "arango.not_written"
             | "arango.not_read"
             | "agency.other_agency"
+            | "http.copied_server"
             | "http.wrong_server"
             | "http.unidentified"
             | "http.proxy"

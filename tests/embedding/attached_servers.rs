@@ -491,11 +491,11 @@ fn an_agency_is_no_longer_standalone_once_it_gets_a_heartbeat() {
     let agency = own.agency().unwrap();
     agency.set("Plan/DBServers/PRMR-x", json!("none")).unwrap();
     let cluster = Cluster::discover(agency.clone()).unwrap();
-    cluster.servers().unwrap();
-    assert!(cluster.backend().has_foreign_members().unwrap());
+    let own_servers = || cluster.without_foreign(cluster.servers().unwrap()).unwrap().len();
+    assert_eq!(own_servers(), 1);
 
     let builder = Host::builder().target(agencysh::RunningServers::new(agency.endpoints()).unwrap());
     let heartbeat = r#"agency::current().transient([[#{ "Sync/ServerStates/PRMR-x/status": "SERVING" }]])"#;
     builder.build().unwrap().eval(heartbeat).unwrap();
-    assert!(!cluster.backend().has_foreign_members().unwrap());
+    assert_eq!(own_servers(), 2);
 }

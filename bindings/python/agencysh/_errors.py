@@ -218,6 +218,7 @@ _BY_KIND: dict[str, type[AgencyshError]] = {
     "http.resolve": ConnectionFailed,
     "http.truncated": ConnectionFailed,
     "http.unreachable": ConnectionFailed,
+    "http.copied_server": ConnectionFailed,
     "http.proxy": ConnectionFailed,
     "http.unidentified": ConnectionFailed,
     "http.wrong_server": ConnectionFailed,

@@ -93,8 +93,8 @@ pub(crate) struct UpArgs {
     /// Use TLS, with a generated CA and certificate
     #[arg(long)]
     tls: bool,
-    /// Initial content of the agency: a dump, or a tree as JSON. Connect to the copy with its topology file, since
-    /// scripts and tests with `--endpoint` may reach the original servers
+    /// Initial content of the agency: a dump, or a tree as JSON. The addresses of its servers are moved below
+    /// `.copy.invalid`, so that no client of the copy reaches the original
     #[arg(long, value_name = "DUMP")]
     from: Option<PathBuf>,
     /// New id for a server of the dump; repeatable

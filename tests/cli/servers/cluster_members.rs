@@ -716,3 +716,64 @@ fn documents_survive_the_kill_of_all_db_servers() {
         assert_eq!(cluster.eval(&read_all).trim(), r#"[["kept",1]]"#);
     }
 }
+
+#[test]
+fn nothing_reaches_the_original_cluster_through_the_copy_of_its_dump() {
+    let original = RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
+    original.eval(r#"db::create("orders");"#);
+    let folder = Folder::new();
+    let dump = folder.file(
+        "dump.json",
+        json!({ "arango": value(&original, "/arango") }).to_string(),
+    );
+    let copy = RunningCluster::start(&["--agents", "1", "--from", &dump]);
+
+    // The mapping stands for a proxy that accepts any name.
+    let coordinator = original.eval(r#"print(cluster::current().find("coordinator1").url)"#);
+    let mapping = coordinator
+        .trim()
+        .replace("http://", "--connect-to=127.0.0.1.copy.invalid::");
+    let agent = copy.agents()[0]["url"].as_str().unwrap().to_owned();
+    for code in [
+        r#"db::drop("orders")"#,
+        r#"cluster::current().find("coordinator1").request("DELETE", "/_api/collection/orders")"#,
+        r#"http::delete(cluster::current().find("coordinator1").url + "/_api/collection/orders")"#,
+        r#"arango::reconnect(cluster::current().find("coordinator1").endpoint); db::drop("orders")"#,
+    ] {
+        let result = agencysh(&["--endpoint", &agent, &mapping, "eval", code]);
+        assert_contains(&result.stderr, "this agency is a copy");
+    }
+    let result = agencysh(&["--topology", copy.file(), "eval", r#"db::drop("orders")"#]);
+    assert_ne!(result.code, Some(0));
+    assert_eq!(original.eval(r#"print("orders" in db::collections())"#), "true\n");
+}
+
+#[test]
+fn doctor_judges_the_original_addresses_of_a_copy() {
+    let servers = [
+        ("PRMR-a", "tcp://[::1]:1"),
+        ("PRMR-b", "tcp://db2:1"),
+        ("PRMR-c", "tcp://db2:1"),
+        ("PRMR-d", "tcp://:1"),
+    ];
+    let mut tree = json!({ "Plan": { "Version": 1 }, "Current": { "Version": 1 } });
+    for (id, endpoint) in servers {
+        tree["Plan"]["DBServers"][id] = json!("none");
+        tree["Current"]["ServersRegistered"][id] = json!({ "endpoint": endpoint });
+        tree["Supervision"]["Health"][id] = json!({ "Endpoint": "unix:///old", "Status": "GOOD" });
+    }
+    let folder = Folder::new();
+    let dump = folder.file("dump.json", json!({ "arango": tree }).to_string());
+    let copy = RunningCluster::start(&["--agents", "1", "--from", &dump]);
+
+    let report = agencysh(&["doctor", "--topology", copy.file(), "--json"]).stdout;
+    for cause in [
+        "tcp://[::1]:1, which works only on its own machine, while another server is at tcp://db2:1",
+        "tcp://:1, which names no machine",
+        "both have the endpoint tcp://db2:1",
+        "unix:///old",
+    ] {
+        assert_contains(&report, cause);
+    }
+    assert!(!report.contains("copy.invalid"), "{report}");
+}

@@ -195,12 +195,9 @@ pub trait Backend: Send + Sync {
         false
     }
 
-    /// Returns whether the listed DB-servers and coordinators belong to another agency, because this one serves a dump.
-    /// This asks the agency, and may take two seconds.
-    ///
-    /// # Errors
-    /// The agency does not respond, so the answer is unknown.
-    fn has_foreign_members(&self) -> Result<bool> {
+    /// Returns whether the listed DB-servers and coordinators belong to another agency, whose tree was written into
+    /// this one. The first call may take two seconds.
+    fn has_foreign_members(&self, _control: &RunControl) -> Result<bool> {
         Ok(false)
     }
 

@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime};
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, Request, Response};
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_control::{RunControl, RunGuard, RunLock};
-use agencysh_model::{Role as MemberRole, Tree, is_host_or_pod, paths};
+use agencysh_model::{Role as MemberRole, Tree, copy, is_host_or_pod, paths};
 use agencysh_os::{OwnerProcess, POLL_INTERVAL, lock};
 use serde_json::Value;
 
@@ -339,6 +339,22 @@ impl Cluster {
             servers.retain(|server| !is_down(server) || server.id.as_deref().is_none_or(|id| ids.contains(&id)));
         }
         servers
+    }
+
+    /// Omits the servers that the tree names although they belong to another cluster: those of the dump from which the
+    /// agency was started, and all members of an agency that is [standalone](AgencyClient::is_standalone). A test
+    /// runner must neither watch nor clean up such servers.
+    ///
+    /// # Errors
+    /// The agency has never said whether it has members.
+    pub fn without_foreign(&self, mut servers: Vec<Server>) -> Result<Vec<Server>> {
+        servers.retain(|server| !copy::is_moved(&server.url));
+
+        let is_member = |server: &Server| matches!(server.role, Role::DbServer | Role::Coordinator);
+        if servers.iter().any(is_member) && self.backend.has_foreign_members(&self.control)? {
+            servers.retain(|server| !is_member(server));
+        }
+        Ok(servers)
     }
 
     /// The [labels](Server::label) of servers. Falls back to their names if the agency does not respond.

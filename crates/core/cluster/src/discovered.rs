@@ -237,9 +237,8 @@ impl Backend for DiscoveredCluster {
         self.harness.is_some()
     }
 
-    fn has_foreign_members(&self) -> Result<bool> {
-        let lists_members = lock(&self.seen).found.iter().any(|server| server.role != Role::Agent);
-        Ok(self.harness.is_none() && lists_members && self.agency.is_standalone()?)
+    fn has_foreign_members(&self, control: &RunControl) -> Result<bool> {
+        Ok(self.harness.is_none() && self.agency.lend_to(control.clone()).is_standalone()?)
     }
 
     fn jwt_secret_file(&self) -> Option<PathBuf> {

@@ -15,7 +15,7 @@ use agencysh_client::http::{Endpoint, HttpClient, HttpError, HttpOptions, Reques
 use agencysh_os::lock;
 
 use crate::observation::{MAX_PROBE_TIMEOUT, SECOND_PROBE_TIMEOUT};
-use crate::{Action, BackendKind, Cluster, ClusterError, Result, Role, Server, State};
+use crate::{Action, BackendKind, Cluster, ClusterError, Result, Server, State};
 
 /// The time to look for servers that have joined the cluster. Those that are known are checked in any case.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(10);
@@ -118,7 +118,6 @@ impl ServerWatch {
         let watch = Arc::new(Watch {
             cluster: cluster.with_control(cluster.control().independent()),
             servers: Mutex::default(),
-            has_foreign_members: Mutex::default(),
             were_running: Mutex::default(),
             lost: Mutex::default(),
         });
@@ -185,9 +184,6 @@ struct Watch {
     cluster: Cluster,
     /// The servers whose processes the backend does not see, by their names.
     servers: Mutex<BTreeMap<String, Server>>,
-    /// Whether the agency served a dump when it last answered that question. Servers that were listed before its first
-    /// answer remain watched: a probe changes nothing, and a false alarm is better than an unnoticed crash.
-    has_foreign_members: Mutex<bool>,
     /// The names of the servers that have been seen running, and have not been lost since.
     were_running: Mutex<BTreeSet<String>>,
     /// The messages that have not been returned yet.
@@ -233,9 +229,6 @@ impl Watch {
         let control = self.cluster.control();
         let listed = control.with_timeout(LISTING_TIMEOUT, || self.cluster.servers());
         let Ok(listed) = listed else { return };
-        if let Ok(has_foreign_members) = self.cluster.backend().has_foreign_members() {
-            *lock(&self.has_foreign_members) = has_foreign_members;
-        }
 
         for server in listed {
             if server.state == State::Unknown {
@@ -244,15 +237,14 @@ impl Watch {
         }
     }
 
-    /// Adds or updates a server, unless it belongs to the cluster whose dump our agency serves.
     fn add(&self, server: Server) {
-        if server.role == Role::Agent || !*lock(&self.has_foreign_members) {
-            lock(&self.servers).insert(server.name.clone(), server);
-        }
+        lock(&self.servers).insert(server.name.clone(), server);
     }
 
     fn check_all(&self) {
         let servers: Vec<_> = lock(&self.servers).values().cloned().collect();
+        // A probe changes nothing, and a false alarm is better than an unnoticed crash.
+        let servers = self.cluster.without_foreign(servers.clone()).unwrap_or(servers);
         let environment = self.cluster.control().environment();
         environment.map_concurrently(servers, |server| self.check(server));
     }

@@ -22,6 +22,7 @@ pub mod bootstrap;
 mod change;
 pub mod collection;
 mod comparison;
+pub mod copy;
 mod history;
 pub mod job;
 mod liveness;

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 use agencysh_store::{Value, from_value};
 use serde::{Deserialize, Serialize};
 
-use crate::{Lock, Node, Tree, child_str, paths};
+use crate::{Lock, Node, Tree, child_str, copy, paths};
 
 /// Status in the heartbeats of a running server; the supervision copies it to `SyncStatus`.
 pub const STATUS_SERVING: &str = "SERVING";
@@ -108,7 +108,8 @@ impl Tree {
 
         // A name that matches two servers, as after a replacement, is ambiguous and selects neither.
         let mut matching = known.into_iter().filter(|server| {
-            server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name) || server.runs_on(name)
+            let has_endpoint = server.endpoint() == Some(name) || server.original_endpoint().as_deref() == Some(name);
+            server.name().eq_ignore_ascii_case(name) || has_endpoint || server.runs_on(name)
         });
         let server = matching.next()?;
         if matching.next().is_some() {
@@ -156,6 +157,11 @@ impl<'a> Server<'a> {
             .or_else(|| self.health().at("Endpoint").unrecorded().string())
             // An orderly shutdown leaves an empty string in the health record.
             .filter(|endpoint| !endpoint.is_empty())
+    }
+
+    /// As [`Self::endpoint`], but in a [copy] of a cluster it is that of the original server.
+    pub fn original_endpoint(&self) -> Option<String> {
+        self.endpoint().map(copy::original_address)
     }
 
     /// Returns whether `name` is the server's [host or pod](is_host_or_pod).
@@ -316,7 +322,7 @@ impl<'a> Server<'a> {
 /// A host may be given with its port, or without its domain. The name of a pod contains the id: `PRMR-x7k2` runs in
 /// `shop-prmr-x7k2-5d1c0a`.
 pub fn is_host_or_pod(name: &str, id: &str, endpoint: &str) -> bool {
-    let [name, id, endpoint] = [name, id, endpoint].map(str::to_ascii_lowercase);
+    let [name, id, endpoint] = [name, id, &copy::original_address(endpoint)].map(str::to_ascii_lowercase);
     if !id.is_empty() && format!("{name}-").contains(&format!("-{id}-")) {
         return true;
     }

@@ -151,7 +151,7 @@ fn advice_if_running(snapshot: &Snapshot, server: &Server<'_>) -> Option<String>
         return Some(format!(
             "start {name} with its former data directory (another server, {}, now runs at its endpoint {})",
             replacement.name(),
-            server.endpoint()?
+            server.original_endpoint()?
         ));
     }
 

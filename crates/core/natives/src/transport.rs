@@ -39,6 +39,7 @@ impl TransportError {
         let (kind, message) = match error {
             HttpError::Stopped(stop) => return Err(stop.into()),
             HttpError::HostNotAllowed { .. } => return Err(ClientError::Http(error).into()),
+            HttpError::CopiedServer { .. } => return raise(NativeError::arango(kind, error_num, error.to_string())),
             HttpError::OutsideSimulation { .. } => {
                 return raise(NativeError::arango(kind, ErrorCode::NotImplemented, error.to_string()));
             }
@@ -112,6 +113,7 @@ fn error_code(error: &HttpError) -> ErrorCode {
         HttpError::NoTimeLeft { .. } | HttpError::Timeout { .. } => ErrorCode::HttpRequestTimeout,
         HttpError::Resolve { .. }
         | HttpError::Unreachable { .. }
+        | HttpError::CopiedServer { .. }
         | HttpError::Proxy { .. }
         | HttpError::WrongServer { .. }
         | HttpError::Unidentified { .. }

@@ -96,6 +96,7 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
         } else {
             listing.frontend().map(|frontend| vec![frontend])
         };
+        let servers = servers.and_then(|servers| listing.without_foreign(servers));
         add_server_faults(&mut snapshot, &cluster, servers.unwrap_or_default());
     }
     Some(snapshot)

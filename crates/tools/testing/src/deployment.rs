@@ -30,8 +30,6 @@ struct DiscoveredDeployment {
     agency: Option<AgencyClient>,
     /// Whether the runner can expect to reach each server.
     reaches_all: bool,
-    /// Whether the agency serves a dump. The runner must not change the servers in its tree then.
-    has_foreign_members: bool,
 }
 
 impl TestHost {
@@ -57,12 +55,15 @@ impl TestHost {
             } else {
                 agency.is_some() || cluster.backend().is_single()
             };
-            let has_foreign_members = reaches_all && cluster.backend().has_foreign_members().map_err(script_error)?;
+            if reaches_all {
+                // Without this answer, the runner would not know which servers it may clean up.
+                let servers = cluster.servers().map_err(script_error)?;
+                cluster.without_foreign(servers).map_err(script_error)?;
+            }
             let discovered = DiscoveredDeployment {
                 cluster,
                 agency,
                 reaches_all,
-                has_foreign_members,
             };
             self.context()
                 .extension::<DeploymentCache>()
@@ -80,14 +81,14 @@ impl TestHost {
         }
     }
 
-    /// The servers of the target, if they are its own and the runner can expect to reach each of them.
+    /// The servers of the target, if the runner can expect to reach each of them.
     pub(crate) fn cluster(&self) -> Option<Cluster> {
         let discovery = self.context().extension::<DeploymentCache>();
         let Some(discovered) = discovery.0.get() else {
             return self.own_cluster();
         };
 
-        if discovered.reaches_all && !discovered.has_foreign_members {
+        if discovered.reaches_all {
             Some(discovered.cluster.clone())
         } else {
             None
@@ -97,7 +98,6 @@ impl TestHost {
     /// Starts to watch those servers of the deployment that are in reach.
     pub(crate) fn watch(&self, deployment: &Cluster) -> ServerWatch {
         let mut watch = ServerWatch::start(deployment);
-        // The watch leaves out foreign members by itself, and asks again for each test.
         let discovery = self.context().extension::<DeploymentCache>();
         if discovery.0.get().is_some_and(|discovered| !discovered.reaches_all) {
             watch.keep_responding();

@@ -216,7 +216,7 @@ fn revive_servers(
     cluster.heal()?;
 
     // A crash is reported separately, and its traces must be kept.
-    let mut servers = cluster.servers_for_diagnosis()?;
+    let mut servers = cluster.without_foreign(cluster.servers_for_diagnosis()?)?;
     servers.retain(|server| !before.down.contains(&server.name) && server.state != State::Crashed);
     // The other servers cannot start without the agents, and any suspended server may block a start.
     servers.sort_by_key(|server| {

@@ -35,8 +35,8 @@ pub(super) struct Endpoints {
     pool_read_at: Arc<Mutex<Option<Instant>>>,
     /// Whether the last listing of the servers got no health report from the coordinator. This is shared too.
     pub(super) lacks_report: Arc<Mutex<bool>>,
-    /// Whether the last check has found a standalone agency, so that the next one need not wait for heartbeats.
-    pub(super) was_standalone: Arc<Mutex<bool>>,
+    /// The last answer of `AgencyClient::is_standalone`. This is shared too.
+    pub(super) is_standalone: Arc<Mutex<Option<bool>>>,
 }
 
 impl Endpoints {
@@ -51,7 +51,7 @@ impl Endpoints {
             leadership: Mutex::default(),
             pool_read_at: Arc::default(),
             lacks_report: Arc::default(),
-            was_standalone: Arc::default(),
+            is_standalone: Arc::default(),
         }
     }
 
@@ -65,7 +65,7 @@ impl Endpoints {
             leadership: Mutex::new(self.latest_leadership()),
             pool_read_at: Arc::clone(&self.pool_read_at),
             lacks_report: Arc::clone(&self.lacks_report),
-            was_standalone: Arc::clone(&self.was_standalone),
+            is_standalone: Arc::clone(&self.is_standalone),
         }
     }
 

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use agencysh_model::bootstrap::is_bootstrapped;
-use agencysh_model::{LivenessReport, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, paths};
+use agencysh_model::{LivenessReport, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, copy, paths};
 use agencysh_os::lock;
 use serde_json::{Value as Json, json};
 
@@ -74,18 +74,26 @@ impl AgencyClient {
     /// The deadline has passed.
     pub fn check_servers(&self, snapshot: &mut Snapshot) -> Result<Vec<String>> {
         let Snapshot { tree, agents, gaps, .. } = &*snapshot;
-        let mut servers = monitored_servers(tree);
-        if servers.is_empty() || self.recorded.is_some() {
+        if self.recorded.is_some() {
             return Ok(Vec::new());
+        }
+
+        // The servers of a dump do not belong to its copy.
+        let (copied, mut servers): (Vec<_>, Vec<_>) = monitored_servers(tree)
+            .into_iter()
+            .partition(|(server, _)| server.endpoint().is_some_and(copy::is_moved));
+        let mut unchecked = ids_of(&copied);
+        if servers.is_empty() {
+            return Ok(unchecked);
         }
 
         // Only the leader has the heartbeats. They are read first, so that the time of the probes counts as waiting.
         let has_asked_agents = agents.agents.iter().any(|agent| agent.term.is_some());
         let is_at_leader = has_asked_agents && gaps.is_empty();
         let heartbeats = if is_at_leader { self.probe_heartbeats()? } else { None };
-        // An agency without a supervision and without heartbeats is a copy, to which no server belongs.
-        if agents.is_supervision_disabled() && heartbeats.as_ref().is_some_and(Json::is_null) {
-            return Ok(servers.iter().map(|(server, _)| server.id.to_owned()).collect());
+        if heartbeats.is_some() && agents.is_supervision_disabled() && self.is_known_to_be_standalone()? {
+            unchecked.extend(ids_of(&servers));
+            return Ok(unchecked);
         }
         let budget = self.budget();
 
@@ -116,7 +124,7 @@ impl AgencyClient {
             self.probe_routes(tree, &alive_servers(&servers), &responding, &mut report)?;
         }
 
-        let unchecked = record_verdicts(servers, is_network_open, is_at_leader, &mut report);
+        unchecked.extend(record_verdicts(servers, is_network_open, is_at_leader, &mut report));
         snapshot.add_liveness(report);
         Ok(unchecked)
     }
@@ -314,30 +322,50 @@ impl AgencyClient {
         Ok(())
     }
 
-    /// Returns whether this agency is known to run without members, like one that serves a dump. The DB-servers and
-    /// coordinators in its tree then belong to another agency, although they show the expected ids.
+    /// Returns whether this agency runs without members, like one into which somebody has written the tree of another
+    /// cluster. The DB-servers and coordinators in its tree then belong to that cluster, although they show the
+    /// expected ids.
     ///
-    /// It has no supervision and gets no heartbeats. A new leader starts without any, so that answer takes 2 seconds,
-    /// unless the last call has given it too. The agency of a coordinator is never standalone.
+    /// It has no supervision and gets no heartbeats. A new leader starts without any, so the first such answer takes 2
+    /// seconds. An agency that has had members is never standalone again, and neither is that of a coordinator.
     ///
     /// # Errors
-    /// The agency refuses the requests, or has no leader in reach for 10 seconds, so the answer is unknown.
+    /// The agency refuses the requests, or has no leader in reach for 10 seconds, and has never given an answer.
     pub fn is_standalone(&self) -> Result<bool> {
-        let probe = self.probe(STANDALONE_TIMEOUT);
-        let config = match probe.config(None) {
-            Ok(config) => config,
-            Err(ClientError::NotAnAgent { .. }) => return Ok(false),
-            Err(error) => return Err(error),
-        };
-        let mut is_standalone = config["configuration"]["supervision"] == false && probe.heartbeats()?.is_null();
-
-        let was_standalone = *lock(&self.inner.endpoints.was_standalone);
-        if is_standalone && !was_standalone {
-            probe.control().sleep(FIRST_HEARTBEAT_WAIT)?;
-            is_standalone = probe.heartbeats()?.is_null();
+        let last_answer = &self.inner.endpoints.is_standalone;
+        let last = *lock(last_answer);
+        if last == Some(false) {
+            return Ok(false);
         }
-        *lock(&self.inner.endpoints.was_standalone) = is_standalone;
-        Ok(is_standalone)
+
+        let client = self.clone().with_timeout(STANDALONE_TIMEOUT);
+        let answer = match client.lacks_members() {
+            Ok(true) if last.is_none() => {
+                self.control().sleep(FIRST_HEARTBEAT_WAIT)?;
+                client.lacks_members()?
+            }
+            Ok(answer) => answer,
+            Err(error) => return last.ok_or(error),
+        };
+        *lock(last_answer) = Some(answer);
+        Ok(answer)
+    }
+
+    /// As [`Self::is_standalone`], but an agency that does not answer is taken for an ordinary one.
+    fn is_known_to_be_standalone(&self) -> Result<bool> {
+        match self.is_standalone() {
+            Err(error @ ClientError::Stopped(_)) => Err(error),
+            result => Ok(result.unwrap_or(false)),
+        }
+    }
+
+    /// Returns whether the agency has neither a supervision nor any heartbeats at this moment.
+    fn lacks_members(&self) -> Result<bool> {
+        match self.config(None) {
+            Ok(config) => Ok(config["configuration"]["supervision"] == false && self.heartbeats()?.is_null()),
+            Err(ClientError::NotAnAgent { .. }) => Ok(false),
+            Err(error) => Err(error),
+        }
     }
 
     /// The latest heartbeat of each server, by id, or null if the leader has had none.
@@ -367,6 +395,10 @@ fn monitored_servers(tree: &Tree) -> Vec<(Server<'_>, Liveness)> {
         .filter(|server| server.status().is_some())
         .map(|server| (server, Liveness::Unknown))
         .collect()
+}
+
+fn ids_of(servers: &[(Server<'_>, Liveness)]) -> Vec<String> {
+    servers.iter().map(|(server, _)| server.id.to_owned()).collect()
 }
 
 fn alive_servers<'a>(servers: &[(Server<'a>, Liveness)]) -> Vec<Server<'a>> {

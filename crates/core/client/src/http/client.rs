@@ -331,6 +331,14 @@ impl HttpClient {
 
     /// Checks that the client may connect to this server.
     pub fn check_host(&self, endpoint: &Endpoint) -> Result<()> {
+        // Such a name does not resolve, but a proxy or a mapping may accept any name.
+        if let Endpoint::Tcp { host, .. } = endpoint
+            && agencysh_model::copy::is_moved_host(host)
+        {
+            return Err(HttpError::CopiedServer {
+                endpoint: endpoint.to_string(),
+            });
+        }
         if let Some(hosts) = &self.options.hosts
             && !hosts.contains_endpoint(endpoint)
         {

@@ -32,6 +32,12 @@ pub enum HttpError {
     /// The client may not contact this server; nothing was sent.
     #[error("connections to '{endpoint}' are not allowed")]
     HostNotAllowed { endpoint: String },
+    /// The address comes from the [copy](agencysh_model::copy) of a cluster; nothing was sent.
+    #[error(
+        "'{endpoint}' is not a running server: this agency is a copy, which was started from a dump; use only its \
+         agents, or connect to the original cluster"
+    )]
+    CopiedServer { endpoint: String },
     /// Credentials or a body meant for a TLS server would go to a server without TLS; nothing was sent.
     #[error("credentials and bodies for an https:// server are not sent to '{endpoint}', which has no TLS")]
     PlaintextAuth { endpoint: String },
@@ -163,6 +169,7 @@ impl HttpError {
             Self::BadUrl { .. } => "http.bad_url",
             Self::BadRequest { .. } => "http.bad_request",
             Self::HostNotAllowed { .. } => "http.host_refused",
+            Self::CopiedServer { .. } => "http.copied_server",
             Self::PlaintextAuth { .. } => "http.plaintext_auth",
             Self::OutsideSimulation { .. } => "simulation.unsupported",
             Self::Resolve { .. } => "http.resolve",
@@ -198,6 +205,7 @@ impl HttpError {
             Self::BadUrl { .. }
                 | Self::BadRequest { .. }
                 | Self::HostNotAllowed { .. }
+                | Self::CopiedServer { .. }
                 | Self::PlaintextAuth { .. }
                 | Self::OutsideSimulation { .. }
                 | Self::Proxy { .. }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientError, ClientOptions, JwtSecret};
 use agencysh_control::RunControl;
-use agencysh_model::paths;
+use agencysh_model::{copy, paths};
 use agencysh_os::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
 use agencysh_os::port_reservation::PortReservation;
 use serde_json::Value;
@@ -146,11 +146,12 @@ impl ProcessCluster {
 
         self.start_agents(interrupted)?;
         // The tree is moved out, but the option stays `Some`, because the coordinators' arguments depend on that.
-        if let Some(contents) = self.options.contents.as_mut().map(std::mem::take) {
+        if let Some(mut contents) = self.options.contents.as_mut().map(std::mem::take) {
             let client = self.client(IMPORT_TIMEOUT)?;
             if !import::is_agency_empty(&client)? {
                 return Err(self.not_empty_error());
             }
+            copy::move_addresses(&mut contents);
             import::write_tree(&client, &contents)?;
         }
 

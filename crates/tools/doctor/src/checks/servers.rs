@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
+use agencysh_model::copy::original_address;
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::words::{bring_back, collection_of_job, duration, listed, names, server_with_state, shown, word};
 use agencysh_model::{
@@ -286,8 +287,10 @@ fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
             _ => registered.exists(),
         };
         if is_expected && recorded.exists() && recorded.value() != registered.value() {
-            let recorded_value = shown(recorded.value());
-            let registered = shown(registered.value());
+            let [recorded_value, registered] = [&recorded, &registered].map(|node| match node.string() {
+                Some(text) => shown(Some(&original_address(text).as_str().into())),
+                None => shown(node.value()),
+            });
             let cause = format!("its {key} is {recorded_value}, but the server has registered {registered}");
             let consequence = format!("the health record of {} is out of date", server.name());
             problems.push(Note.at(&recorded, consequence, cause));
@@ -317,7 +320,7 @@ fn is_local(endpoint: &str) -> bool {
 
 fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let node = server.entry("Current/ServersRegistered").at("endpoint");
-    let endpoint = node.string()?;
+    let endpoint = &original_address(node.string()?);
     if !is_local(endpoint) {
         return None;
     }
@@ -327,7 +330,7 @@ fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem
     } else {
         // A local endpoint does no harm if all servers are on one machine, so look for evidence that they are not.
         let remote = all_planned(&snapshot.tree)
-            .filter_map(|other| other.endpoint())
+            .filter_map(|other| other.original_endpoint())
             .find(|other| !is_local(other))?;
         format!("works only on its own machine, while another server is at {remote}")
     };
@@ -348,6 +351,7 @@ fn report_duplicates(tree: &Tree, parent: &'static str, key: &'static str) -> Ve
             continue;
         };
         if let Some(earlier) = owners.insert(value, server.id) {
+            let value = original_address(value);
             let cause = format!("{earlier} and {} both have the {key} {value}", server.id);
             problems.push(Note.at(&node, "requests may reach the wrong server", cause));
         }
