@@ -452,7 +452,6 @@ impl HostBuilder {
         }
 
         let settings = SharedTargetSettings {
-            hosts: permissions.hosts(),
             log_queue,
             ..self.target_settings
         };

@@ -15,7 +15,8 @@ use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
 use agencysh_natives::connection_settings::{self, settings_error};
 use agencysh_natives::target::TargetAccess;
 use agencysh_natives::{
-    FinalSymlink, NativeContext, NativeError, NativeResult, Permission, cluster_error, with_causes,
+    FinalSymlink, NativeContext, NativeContextBuilder, NativeError, NativeResult, Permission, cluster_error,
+    with_causes,
 };
 use agencysh_runtime::log::{LogLevel, log};
 use serde_json::{Map as JsonMap, Value};
@@ -101,8 +102,7 @@ impl ClusterLauncher for SharedTargetSettings {
             let message = format!("{INSTANCE_INFO_VARIABLE} is ignored: {}", with_causes(error));
             drop(log(run, LogLevel::Warning, "general", &message.into()));
         }
-        let cluster = adopted.ok().flatten()?;
-        Some(cluster.restrict_hosts(self.hosts.clone()))
+        adopted.ok().flatten()
     }
 }
 
@@ -258,12 +258,13 @@ pub(super) fn attached_clusters(
     topology: &Path,
     agency: &ClientOptions,
     settings: &SharedTargetSettings,
-    control: &RunControl,
+    context: &NativeContextBuilder,
 ) -> Clusters {
     // A hand-written file may list nothing but endpoints. The servers are then found through the agency.
     #[expect(clippy::disallowed_methods, reason = "the host names the file")]
     let attachment = Attachment::from_topology(topology).ok();
     // The file provides only the servers. Its secret and CA are in `agency`, unless the user has given others.
-    let attached = attachment.map(|attachment| attachment.attach(agency.clone(), control.clone()));
-    settings.clusters_of_run(attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout)))
+    let attached = attachment.map(|attachment| attachment.attach(agency.clone(), context.control.clone()));
+    let attached = attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout));
+    settings.clusters_of_run(attached, context)
 }

@@ -25,7 +25,7 @@ pub fn rebind_handle(
     let Some(to) = cluster_of_scripts(host) else {
         return Ok(None);
     };
-    Ok(agencysh_natives::handle::rebound(handle, from, &to, &host.context)?)
+    Ok(agencysh_natives::handle::rebound(handle, from, &to)?)
 }
 
 /// Returns the settings of a host that can use the cluster of `host` while that is busy. It has the same permissions
@@ -96,7 +96,7 @@ impl Host {
         Ok(AgencyClient::new(own))
     }
 
-    /// Cluster of the target. Its servers are started on first use.
+    /// Cluster of the target. Its servers are started on first use. The permissions of scripts do not apply to it.
     ///
     /// # Errors
     /// The host has no target, or only the endpoints of the target are known.
@@ -104,6 +104,8 @@ impl Host {
         self.owner.check()?;
         let clusters = self.context.extension::<Clusters>();
         let cluster = clusters.current()?.with_control(self.context.control.independent());
-        Ok(Cluster::new(cluster.owning().restrict_hosts(None)))
+        Ok(Cluster::new(
+            cluster.owning().restrict_hosts(None).with_read_only(false),
+        ))
     }
 }

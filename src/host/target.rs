@@ -207,8 +207,10 @@ impl Target {
                 topology: Some(topology),
                 agency,
                 ..
-            } => clusters::attached_clusters(topology, agency, settings, &context.control),
-            Self::None | Self::Missing(_) | Self::Invalid(_) | Self::Running { .. } => settings.clusters_of_run(None),
+            } => clusters::attached_clusters(topology, agency, settings, &context),
+            Self::None | Self::Missing(_) | Self::Invalid(_) | Self::Running { .. } => {
+                settings.clusters_of_run(None, &context)
+            }
             Self::Launched(_) | Self::Shared(_) => return context,
         };
         context.extension(Arc::new(clusters))
@@ -282,7 +284,7 @@ fn register_cluster(
     cluster: Cluster,
 ) -> NativeContextBuilder {
     let shared = settings.connection_settings();
-    let clusters = settings.clusters_of_run(Some(cluster.clone()));
+    let clusters = settings.clusters_of_run(Some(cluster.clone()), &context);
     let cluster = cluster.borrowed();
     let first_connection = {
         let cluster = cluster.clone();

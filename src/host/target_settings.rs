@@ -5,10 +5,11 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
-use agencysh_client::http::{AllowedHosts, Routing, TlsOptions};
+use agencysh_client::http::{Routing, TlsOptions};
 use agencysh_cluster::Cluster;
 use agencysh_logging::queue::LogQueue;
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::{NativeContextBuilder, Permissions};
 
 use super::backends::StartHook;
 
@@ -29,8 +30,6 @@ pub(super) struct SharedTargetSettings {
     pub(super) tls: TlsOptions,
     /// The route of the run. If it is not set here, it is that of the target.
     pub(super) route: Routing,
-    /// Servers besides the target that scripts may connect to; `None` means all.
-    pub(super) hosts: Option<Arc<AllowedHosts>>,
     /// Receives the Raft trace from agents in this process.
     pub(super) log_queue: Weak<LogQueue>,
 }
@@ -44,9 +43,9 @@ impl SharedTargetSettings {
     }
 
     /// The clusters of a run: the target and those that scripts launch.
-    pub(super) fn clusters_of_run(&self, current: Option<Cluster>) -> Clusters {
-        let current = current.map(|cluster| cluster.restrict_hosts(self.hosts.clone()));
-        Clusters::new(current, Arc::new(self.clone()))
+    pub(super) fn clusters_of_run(&self, current: Option<Cluster>, context: &NativeContextBuilder) -> Clusters {
+        let permissions = context.permissions.clone().unwrap_or_else(Permissions::all);
+        Clusters::new(current, Arc::new(self.clone()), &permissions)
     }
 
     pub(super) fn with_database(&self, connection: ConnectionOptions) -> ConnectionOptions {

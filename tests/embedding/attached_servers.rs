@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use agencysh::unstable::launch_cluster;
 use agencysh::{Action, Host, Permissions, ServerControl, State};
-use agencysh_cluster::{Cluster, LaunchOptions, ServerWatch};
+use agencysh_client::http::Request;
+use agencysh_cluster::{Cluster, LaunchOptions, ServerWatch, ToolCall};
 use serde_json::json;
 
 use crate::attaching::attach_described;
@@ -498,4 +499,39 @@ fn an_agency_is_no_longer_standalone_once_it_gets_a_heartbeat() {
     let heartbeat = r#"agency::current().transient([[#{ "Sync/ServerStates/PRMR-x/status": "SERVING" }]])"#;
     builder.build().unwrap().eval(heartbeat).unwrap();
     assert_eq!(own_servers(), 2);
+}
+
+#[test]
+fn a_read_only_handle_changes_nothing_on_attached_servers() {
+    let harness = Harness::new(ALL);
+    let writable = harness.attach();
+    let cluster = writable.clone().with_read_only(true);
+    let cluster = cluster.with_control(cluster.control().independent());
+    let send = |request| cluster.send("dbserver1", request);
+
+    let disguised = Request::new("GET", "/_admin/debug/failat/a").header("X-HTTP-Method", "PUT");
+    let tool = ToolCall {
+        tool: "arangorestore".to_owned(),
+        ..ToolCall::default()
+    };
+    for error in [
+        cluster.kill("dbserver1").unwrap_err().to_string(),
+        cluster.restart("agent1").unwrap_err().to_string(),
+        cluster.shutdown().unwrap_err().to_string(),
+        cluster.start_tool(&tool).unwrap_err().to_string(),
+        cluster.agency().unwrap().set("a", json!(1)).unwrap_err().to_string(),
+        send(Request::new("PUT", "/_admin/debug/failat/a"))
+            .unwrap_err()
+            .to_string(),
+        send(disguised).unwrap_err().to_string(),
+    ] {
+        assert!(error.contains("read-only"), "{error}");
+    }
+    assert!(!cluster.capabilities().control);
+    assert_eq!(send(Request::new("GET", "/_api/version")).unwrap().status, 200);
+
+    // The restriction belongs to the handle, and spares the servers that this process has started.
+    writable.kill("dbserver1").unwrap();
+    let own = harness.servers.clone().with_read_only(true);
+    own.restart("dbserver1").unwrap();
 }

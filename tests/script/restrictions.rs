@@ -552,6 +552,7 @@ fn sample_argument(doc: &NativeDoc, name: &str, types: &str) -> &'static str {
         (_, "map") => "#{}",
         (_, "blob") => "blob(1)",
         (_, "function") => "|x| x",
+        (_, "Agency") => "agency::current()",
         (_, "Cluster") => "cluster::current()",
         (_, "Dump") => "f",
         (_, "Model") => "model::read(#{})",

@@ -204,7 +204,7 @@ pub(crate) const CLUSTER_UP: SharedOptions =
 pub(crate) const CLUSTER_STATUS: SharedOptions =
     SharedOptions::new(&[&["topology"], FORMAT], &[&[&["timeout", "read-only"]]]);
 pub(crate) const SIGNALS_SERVERS: SharedOptions =
-    SharedOptions::new(&[&["topology"]], &[&[&["timeout"]]]).breaking(&["no-exec"]);
+    SharedOptions::new(&[&["topology"]], &[&[&["timeout", "read-only"]]]).breaking(&["no-exec"]);
 
 /// Copies a shared option, without its short name if the command has that already, as `dump` has `-o`.
 fn for_command(option: &Arg, command: &Command) -> Arg {

@@ -286,7 +286,10 @@ fn cluster_failure(error: ClusterError) -> CommandFailure {
     match error {
         ClusterError::Processes(error) => process_failure(error),
         ClusterError::UnknownServer { .. } | ClusterError::Settings(_) => (with_causes(&error), ExitCode::USAGE),
-        _ => (with_causes(&error), ExitCode::FAILED),
+        _ => (
+            option_hints::append(error.kind(), &with_causes(&error)),
+            ExitCode::FAILED,
+        ),
     }
 }
 
@@ -309,11 +312,14 @@ fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), CommandFailure>
     }
 
     let timeout = options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT);
+    let permissions = options.permissions().map_err(|error| usage(error.to_string()))?;
+    let cluster = cluster.with_read_only(permissions.is_read_only());
     Ok((cluster.with_operation_timeout(Some(timeout)), topology))
 }
 
 fn act(options: &GlobalOptions, servers: &ServerArgs, action: &Action) -> Result<ExitCode, CommandFailure> {
     let (cluster, topology) = attach(options)?;
+    cluster.check_control(action.name()).map_err(cluster_failure)?;
     // All names are checked before the first action.
     let servers: Result<Vec<Server>, _> = servers.names.iter().map(|name| cluster.find(name)).collect();
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::agency::target_client;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::js::is_javascript;
 use agencysh_natives::test::{SKIPPED_KIND, TestRegistry};
@@ -242,7 +242,7 @@ impl ScriptHost for RecordingHost {
         let client = match context.extension::<Clusters>().current() {
             // A single server has no agency. Listing the servers still starts it, and reports a failure to do so.
             Ok(cluster) if cluster.backend().is_single() => cluster.servers().map(|_| None).map_err(cluster_error),
-            _ => context.extension::<AgencyTarget>().client(&context.control),
+            _ => target_client(context),
         };
         client.map_err(|error| {
             let error = error.into_engine_error(Position::NONE);

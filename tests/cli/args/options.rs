@@ -72,7 +72,7 @@ fn an_option_without_an_effect_is_refused() {
     for (line, part) in [
         ("doc fs --endpoint h:1", "--endpoint has no effect on `doc`"),
         ("--read-only fmt .", "--read-only has no effect on `fmt`"),
-        ("cluster kill agent1 --read-only", "no effect on `cluster kill`"),
+        ("cluster kill agent1 --database shop", "no effect on `cluster kill`"),
         ("shards --server.database shop", "--database has no effect"),
         ("--prompt x get a", "--prompt has no effect"),
         ("test --json", "use --report"),

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::running_cluster::RunningCluster;
 use crate::server::{MockServer, closed_port, json};
-use crate::support::{Folder, assert_contains, embedded, test};
+use crate::support::{Folder, agencysh, assert_contains, embedded, test};
 
 /// A jsunity suite with one test.
 fn suite(body: &str) -> String {
@@ -130,4 +130,42 @@ fn a_server_of_a_topology_restarts_with_arguments() {
 
     let result = test(&folder, &["--topology", cluster.file(), "a.js"]);
     assert_eq!(result.code, Some(0), "{result:?}");
+}
+
+#[test]
+fn a_read_only_runner_leaves_running_servers_as_they_are() {
+    let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "3"]);
+    let topology = cluster.file().to_owned();
+    // This is what a colleague does while the test runs.
+    let colleague = MockServer::start(move |_| {
+        let code = r#"let cluster = cluster::current();
+            cluster.find("dbserver1").stop();
+            cluster.find("dbserver2").suspend();
+            cluster.find("dbserver3").fail_at("ofTheColleague");
+            cluster.agency().set("Supervision/Maintenance", "2999-01-01T00:00:00Z");"#;
+        assert_eq!(agencysh(&["--topology", &topology, "eval", code]).code, Some(0));
+        json(200, "{}")
+    });
+    let folder = Folder::new();
+    let script = format!(
+        "fn test_a() {{ http::get(`{}`, #{{ timeout: 60 }}); assert(false); }}",
+        colleague.url
+    );
+    folder.file("a_test.rhai", script);
+
+    let result = test(
+        &folder,
+        &["--topology", cluster.file(), "--read-only", "--marks", "--no-dump"],
+    );
+    assert_contains(
+        &result.stdout,
+        "dbserver1 is still stopped: a read-only run cannot restart",
+    );
+    cluster.eval(
+        r#"let cluster = cluster::current();
+        assert::equal(cluster.servers("dbserver").map(|server| server.state()), ["stopped", "suspended", "running"]);
+        assert::equal(cluster.find("dbserver3").fail_points(), ["ofTheColleague"]);
+        assert(cluster.agency().exists("Supervision/Maintenance"));
+        assert(!cluster.agency().exists("Testing"));"#,
+    );
 }

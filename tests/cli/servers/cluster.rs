@@ -99,6 +99,18 @@ fn servers_that_know_nothing_of_their_owner_end_when_it_is_killed() {
 }
 
 #[test]
+fn a_read_only_command_controls_no_server() {
+    let cluster = RunningCluster::start(&["--agents", "1"]);
+    for command in [&["kill", "agent1"][..], &["restart", "agent1"], &["down"]] {
+        let mut program = program();
+        program.env("AGENCYSH_READ_ONLY", "true").arg("cluster").args(command);
+        let result = output_of(program.args(["--topology", cluster.file()]));
+        assert_exit(&result, 1, "a read-only run cannot");
+    }
+    assert_contains(&cluster.control(&["status", "--read-only"]).stdout, "running");
+}
+
+#[test]
 fn writes_survive_the_kill_of_all_agents() {
     let cluster = RunningCluster::start(&[]);
     assert_eq!(

@@ -60,6 +60,8 @@ pub struct Cluster {
     operation_timeout: Option<Duration>,
     /// Servers that the agency client may connect to besides those of the cluster; `None` means all.
     hosts: Option<Arc<AllowedHosts>>,
+    /// See [`Self::with_read_only`].
+    is_read_only: bool,
     /// Created on first use.
     agency: Arc<Mutex<Option<AgencyClient>>>,
     /// The short names that have been read so far, by server id. They outlast the removal of a server.
@@ -126,6 +128,7 @@ impl Cluster {
             control,
             operation_timeout: None,
             hosts: None,
+            is_read_only: false,
             agency: Arc::default(),
             short_names: Arc::default(),
             taken_down: Arc::default(),
@@ -166,6 +169,45 @@ impl Cluster {
         // The client is created again, with the new setting.
         self.agency = Arc::default();
         self
+    }
+
+    /// Sets whether this handle is read-only. It then sends only requests that change nothing, and so do its agency
+    /// client and the handles that are made from it. It also refuses all actions on attached servers. Those that this
+    /// process has started can still be stopped and restarted.
+    #[must_use]
+    pub fn with_read_only(mut self, is_read_only: bool) -> Self {
+        self.is_read_only = is_read_only;
+        self.agency = Arc::default();
+        self
+    }
+
+    /// Fails if the handle is read-only. `action` completes "cannot …".
+    ///
+    /// # Errors
+    /// [`ClusterError::ReadOnly`].
+    pub fn check_writable(&self, action: &str) -> Result<()> {
+        if self.is_read_only {
+            return Err(ClusterError::ReadOnly(action.to_owned()));
+        }
+        Ok(())
+    }
+
+    /// Returns whether this handle may disturb the processes of the servers.
+    pub(crate) fn may_control(&self) -> bool {
+        !self.is_read_only || self.backend.kind() != BackendKind::Attached
+    }
+
+    /// Fails if this handle must not disturb the processes of the servers. `action` is a verb, such as "stop".
+    ///
+    /// # Errors
+    /// [`ClusterError::ReadOnly`].
+    pub fn check_control(&self, action: &str) -> Result<()> {
+        if !self.may_control() {
+            return Err(ClusterError::ReadOnly(format!(
+                "{action} servers that it has not started"
+            )));
+        }
+        Ok(())
     }
 
     /// Limits each operation of its agency client, retries included; `None` is the client's default.
@@ -239,6 +281,9 @@ impl Cluster {
         client = client.with_own_servers(urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect());
         if let Some(hosts) = &self.hosts {
             client = client.restrict_hosts(hosts);
+        }
+        if self.is_read_only {
+            client = client.read_only();
         }
         Ok(agency.insert(client).clone())
     }
@@ -479,8 +524,10 @@ impl Cluster {
     /// Changes the state of a server, and waits until that is done. Changes from several threads take turns.
     ///
     /// # Errors
-    /// There is no such server, it is in the wrong state, the backend cannot do this, or it does not start again.
+    /// There is no such server, it is in the wrong state, the backend cannot do this, the handle is
+    /// [read-only](Self::with_read_only), or the server does not start again.
     pub fn act(&self, server: &str, action: &Action) -> Result<()> {
+        self.check_control(action.name())?;
         let _turn = self.take_turn()?;
         let server = self.find(server)?;
         if *action == Action::PowerOff && !self.backend.capabilities().faults {
@@ -663,8 +710,13 @@ impl Cluster {
     ///
     /// A discovered address may lead to another server from here, so the client is told which server to expect.
     pub(crate) fn send_to(&self, server: &Server, mut request: Request) -> Result<Response> {
+        request.url = format!("/{}", request.url.trim_start_matches('/'));
+        if !request.is_read_only() {
+            self.check_writable(&format!("send {} {}", request.method, request.url))?;
+        }
+
         let access = self.backend.access()?;
-        request.url = format!("{}/{}", server.url, request.url.trim_start_matches('/'));
+        request.url.insert_str(0, &server.url);
         if !request.has_header("authorization") {
             request.auth = access.auth.header()?;
         }
@@ -735,6 +787,15 @@ impl Cluster {
         entries
     }
 
+    /// Fails if this handle must not shut the cluster down. Changes nothing.
+    ///
+    /// # Errors
+    /// The servers belong to somebody else, who does not allow it, or the handle is read-only.
+    pub fn check_shutdown_allowed(&self) -> Result<()> {
+        self.check_control("shut down")?;
+        self.backend.check_shutdown_allowed()
+    }
+
     /// Stops all servers gracefully, even if other handles use the cluster; those still running after `timeout` are
     /// killed. Does nothing after the first call.
     ///
@@ -743,7 +804,7 @@ impl Cluster {
     /// the `cluster up` process that owns it has exited or does not respond before the deadline.
     pub fn shutdown_within(&self, timeout: Duration) -> Result<()> {
         self.check_owner()?;
-        self.backend.check_shutdown_allowed()?;
+        self.check_shutdown_allowed()?;
         self.backend.shutdown(timeout, &self.control)?;
 
         // This closes the connections, which would otherwise stay open until the run ends.

@@ -36,6 +36,9 @@ pub enum ClusterError {
     /// Only the process that has started the servers can do this.
     #[error("{0}")]
     NotOurs(String),
+    /// The handle is read-only. The string names the refused action or request.
+    #[error("a read-only run cannot {0}; allow it in the run's permissions")]
+    ReadOnly(String),
     /// The harness has failed to perform an action that it provides.
     #[error("the harness failed to {action} {server}")]
     Harness {
@@ -101,6 +104,7 @@ impl ClusterError {
             Self::WrongState { .. } | Self::ShutDown => "cluster.wrong_state",
             Self::Unsupported(_) => "cluster.unsupported",
             Self::NotOurs(_) => "cluster.not_ours",
+            Self::ReadOnly(_) => "permission.agency_writes",
             Self::Harness { .. } => "cluster.harness_failed",
             Self::InvalidArgument(_) => "argument.invalid",
             Self::Description(_) => "usage.options",
@@ -136,7 +140,7 @@ impl ClusterError {
             | Self::Endpoint(_)
             | Self::Secret(_)
             | Self::Settings(_) => ErrorCode::BadParameter,
-            Self::NotOurs(_) | Self::Forked(_) => ErrorCode::Forbidden,
+            Self::NotOurs(_) | Self::ReadOnly(_) | Self::Forked(_) => ErrorCode::Forbidden,
             Self::Request { .. } => ErrorCode::SimpleClientCouldNotConnect,
             _ => ErrorCode::Internal,
         }

@@ -206,6 +206,7 @@ impl Cluster {
         // A discovered cluster has the capabilities of the servers that it has last listed, so it lists them first.
         let listed = self.backend().given_agency().map(|_| self.servers());
         let mut capabilities = self.backend().capabilities();
+        capabilities.control &= self.may_control();
         if self.backend().is_single() {
             capabilities.supervision = Some(false);
         }

@@ -31,6 +31,9 @@ const TOOLS: [&str; 5] = [
 /// The tools that have the option `--server.jwt-secret-keyfile`, according to the manuals of 3.11 to 4.x.
 const TOOLS_WITH_SECRET: [&str; 2] = ["arangodump", "arangorestore"];
 
+/// The tools that change no data.
+const READING_TOOLS: [&str; 2] = ["arangodump", "arangoexport"];
+
 /// Directories of the tools, relative to arangod's directory.
 const TOOL_FOLDERS: [&str; 2] = [".", "../bin"];
 
@@ -126,7 +129,8 @@ impl Cluster {
     /// Starts a client tool with the endpoint and the credentials of this cluster, and returns at once.
     ///
     /// # Errors
-    /// The tool is unknown or not installed, the cluster is simulated, or it has no running coordinator.
+    /// The tool is unknown or not installed, the cluster is simulated, or it has no running coordinator. A read-only
+    /// handle runs only `arangodump` and `arangoexport`.
     pub fn start_tool(&self, call: &ToolCall) -> Result<ToolProcess, ToolError> {
         let name = Path::new(&call.tool).file_name().unwrap_or_default();
         let Some(tool) = TOOLS.into_iter().find(|known| name == *known) else {
@@ -134,6 +138,9 @@ impl Cluster {
                 tool: call.tool.clone(),
             });
         };
+        if !READING_TOOLS.contains(&tool) {
+            self.check_writable(&format!("run {tool}"))?;
+        }
         let server = self.tool_server(call)?;
         self.check_tool_route(&server)?;
         let program = self.find_tool(call).ok_or_else(|| ToolError::NotFound {

@@ -75,7 +75,7 @@ impl Handle for Cell {
         "cell".to_owned()
     }
 
-    fn through(&self, _cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+    fn through(&self, _cluster: &agencysh_cluster::Cluster) -> Result<Self> {
         Ok(self.clone())
     }
 

@@ -457,10 +457,11 @@ pub mod natives {
     /// assert::throws(|| model::apply(agency, #{ type: "maintenance_on", seconds: 60 }), "change.refused");
     /// ```
     fn apply(run: &Run, agency: Dynamic, change: Map, options: CallOptions) -> Result<Dynamic> {
-        run.require(agencysh_runtime::Permission::AgencyWrites)?;
         let agency = agency
             .try_cast::<AgencyClient>()
             .ok_or_else(|| NativeError::wrong_type("expected an Agency"))?;
+        // The write would be refused only after the wait.
+        agency.check_writable()?;
         let request = serde_json::from_value::<ChangeRequest>(to_json(&change.into())?);
         let request = request.map_err(|error| NativeError::bad_parameter(format!("invalid change: {error}")))?;
 

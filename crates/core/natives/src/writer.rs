@@ -39,7 +39,7 @@ impl Handle for SharedWriter {
         self.to_string()
     }
 
-    fn through(&self, _cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+    fn through(&self, _cluster: &agencysh_cluster::Cluster) -> Result<Self> {
         Ok(Arc::clone(self))
     }
 

@@ -40,6 +40,7 @@ impl TestHost {
             && let Some(client) = self.0.probe_agency(PROBE_TIMEOUT)
         {
             let cluster = Cluster::discover(client.clone()).map_err(script_error)?;
+            let cluster = cluster.with_read_only(self.context().permissions().is_read_only());
             let agency = cluster.agency().ok().filter(|agency| agency.config(None).is_ok());
             let is_agent_endpoint = match client.config(None) {
                 Ok(_) => true,

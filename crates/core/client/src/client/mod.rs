@@ -210,7 +210,11 @@ impl AgencyClient {
         self
     }
 
-    fn check_writable(&self) -> Result<()> {
+    /// Fails if the client is read-only. Each write does this by itself.
+    ///
+    /// # Errors
+    /// [`ClientError::ReadOnly`].
+    pub fn check_writable(&self) -> Result<()> {
         if self.read_only {
             Err(ClientError::ReadOnly)
         } else {

@@ -8,7 +8,7 @@ use percent_encoding::percent_decode_str;
 use super::error::bad_argument;
 use super::retry::ApiCall;
 use super::{AgencyClient, Agent, ClientError, Result, finish};
-use crate::http::{Endpoint, Identity, Response};
+use crate::http::{Endpoint, Identity, Response, possible_methods};
 
 /// An HTTP request to the agency.
 #[derive(Debug, Clone)]
@@ -98,7 +98,7 @@ impl AgencyClient {
             _ => return Err(bad_argument("the method must be GET, HEAD, POST, PUT, PATCH or DELETE")),
         }
 
-        let is_idempotent = is_read_only_request(method, target);
+        let is_idempotent = possible_methods(method, headers).all(|method| is_read_only_request(method, target));
         if !is_idempotent {
             self.check_writable()?;
         }

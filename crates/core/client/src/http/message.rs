@@ -108,7 +108,24 @@ pub struct Request {
     pub max_body_bytes: u64,
 }
 
+/// The headers that replace the method of a request, if a server has `--http.allow-method-override`.
+const METHOD_HEADERS: [&str; 3] = ["x-http-method", "x-http-method-override", "x-method-override"];
+
+/// The methods that a server may take a request to have: its own, and those in headers that override it.
+pub fn possible_methods<'a>(method: &'a str, headers: &'a [(String, String)]) -> impl Iterator<Item = &'a str> {
+    let overrides = headers
+        .iter()
+        .filter(|(name, _)| METHOD_HEADERS.contains(&name.to_ascii_lowercase().as_str()));
+    overrides.map(|(_, method)| method.as_str()).chain([method])
+}
+
 impl Request {
+    /// Returns whether this request to an ArangoDB server [changes nothing](crate::is_read_only_request), whichever of
+    /// its [methods](possible_methods) applies.
+    pub fn is_read_only(&self) -> bool {
+        possible_methods(&self.method, &self.headers).all(|method| crate::is_read_only_request(method, &self.url))
+    }
+
     /// Creates a request with no headers and no body. It does not follow redirects.
     pub fn new(method: impl Into<String>, url: impl Into<String>) -> Self {
         Self {

@@ -36,7 +36,7 @@ pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use identity::{Identity, KnownServers, Recipient};
 pub(crate) use message::SilenceVerdict;
-pub use message::{Auth, MAX_BODY_BYTES, Redirect, Request, Response, SilenceCheck};
+pub use message::{Auth, MAX_BODY_BYTES, Redirect, Request, Response, SilenceCheck, possible_methods};
 pub use options::HttpOptions;
 pub use proxy::{Proxy, ProxyUrlError};
 pub use record::{LostResponse, RecordedBodies, RequestOutcome, RequestRecord, recorded_path, set_request_listener};

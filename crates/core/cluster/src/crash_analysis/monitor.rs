@@ -304,6 +304,10 @@ impl IncidentMonitor {
 
 /// Probes the running servers of a cluster, and returns those to which a debugger should be attached.
 fn hang_suspects(cluster: &Cluster, limit: AnalysisDeadline<'_>, interrupted: &dyn Fn() -> bool) -> Vec<HangSuspect> {
+    // A debugger pauses the server.
+    if !cluster.may_control() {
+        return Vec::new();
+    }
     let backend = cluster.backend();
     let has_started_real_servers =
         backend.kind() == BackendKind::Processes && backend.capabilities().real_servers == Some(true);

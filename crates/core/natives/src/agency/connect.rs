@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::http::{AllowedHosts, Endpoint, KnownServers};
+use agencysh_client::http::{Endpoint, KnownServers};
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_cluster::Cluster;
 use agencysh_control::RunControl;
@@ -11,21 +11,25 @@ use agencysh_runtime::prelude::*;
 
 use crate::{cluster_error, connection_settings};
 
-/// Applies the permissions of the run to a client.
-pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<AgencyClient> {
-    Ok(with_permissions(NativeContext::of(ctx)?.as_ref(), client))
+/// Returns the client of the agency that a run was started with, with the permissions of the run; `None` if there is
+/// no such agency.
+///
+/// # Errors
+/// The agency does not start.
+pub fn target_client(run: &Run) -> Result<Option<AgencyClient>> {
+    let client = run.extension::<AgencyTarget>().client(&run.control)?;
+    Ok(client.map(|client| with_permissions(run, client)))
 }
 
-/// Returns the client of the agency that a run was started with, with the permissions of the run.
+/// As [`target_client`], for callers that need an agency.
 ///
 /// # Errors
 /// `agency.no_target` if the run has no agency. Also fails if the agency does not start.
-pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
-    let client = run.extension::<AgencyTarget>().client(&run.control)?.ok_or_else(|| {
+pub fn current_client(run: &Run) -> Result<AgencyClient> {
+    target_client(run)?.ok_or_else(|| {
         let message = "this run has no agency: give it a target, or use agency::connect(#{ endpoints: [...] })";
         NativeError::arango("agency.no_target", ErrorCode::SimpleClientCouldNotConnect, message)
-    })?;
-    Ok(with_permissions(run, client))
+    })
 }
 
 /// Returns the cluster behind the run's endpoint, the same one on every call; `None` if the run has no endpoint.
@@ -38,24 +42,20 @@ pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
 
     let mut cluster = lock(&target.cluster);
     if cluster.is_none() {
-        *cluster = Some(Cluster::discover(with_permissions(&run, client)).map_err(cluster_error)?);
+        let found = Cluster::discover(with_permissions(&run, client)).map_err(cluster_error)?;
+        *cluster = Some(crate::cluster::restricted(found, run.permissions()));
     }
     Ok(cluster.clone())
 }
 
 /// Restricts a client to what the run may do: whether it may write, and which hosts it may contact.
-pub(crate) fn with_permissions(run: &Run, client: AgencyClient) -> AgencyClient {
-    let may_write = run.require(Permission::AgencyWrites).is_ok();
-    let client = if may_write { client } else { client.read_only() };
-
-    match run.hosts() {
-        Ok(None) => client,
-        Ok(Some(allowed_hosts)) => client.restrict_hosts(&allowed_hosts),
-        // Without network access, the client may contact only the servers of the agency.
-        Err(_) => {
-            let no_other_hosts = AllowedHosts::default();
-            client.restrict_hosts(&no_other_hosts)
-        }
+pub(crate) fn with_permissions(run: &Run, mut client: AgencyClient) -> AgencyClient {
+    if run.permissions().is_read_only() {
+        client = client.read_only();
+    }
+    match run.permissions().hosts() {
+        Some(hosts) => client.restrict_hosts(&hosts),
+        None => client,
     }
 }
 
@@ -83,7 +83,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     };
 
     let client = AgencyClient::new(client_options, run.control.clone())?;
-    Ok(client.with_velocypack(options.is_set("velocypack")?))
+    Ok(with_permissions(run, client).with_velocypack(options.is_set("velocypack")?))
 }
 
 /// Parses the option `endpoints`, which is a string or an array of strings.

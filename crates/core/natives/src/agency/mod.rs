@@ -11,7 +11,6 @@ pub mod watching;
 pub mod writing;
 
 use agencysh_client::{AgencyClient, AgencyRequest, MAX_RESPONSE_DEPTH};
-use agencysh_runtime::Destination;
 use agencysh_runtime::JsonParser;
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
@@ -23,9 +22,9 @@ use crate::handle::Handle;
 use crate::http::{new_request, set_body};
 use crate::response::text_response;
 
-pub(super) use connect::{apply_run_permissions, discovered_cluster, with_permissions};
+pub(super) use connect::{discovered_cluster, with_permissions};
 
-pub use connect::{AgencyConnector, AgencyTarget, current_client};
+pub use connect::{AgencyConnector, AgencyTarget, current_client, target_client};
 
 /// Adds the requested agency operation to the context of an error.
 trait During<T> {
@@ -141,8 +140,8 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::connect(#{ endpoints: ["tcp://127.0.0.1:8531"], jwt_secret: "secret", timeout: 5 });
     /// ```
-    fn connect(ctx: &Call, run: &Run, options: CallOptions) -> Result<Agency> {
-        apply_run_permissions(ctx, connect::connect(run, &options)?)
+    fn connect(run: &Run, options: CallOptions) -> Result<Agency> {
+        connect::connect(run, &options)
     }
 
     /// Returns the client of the agency that this run was started with.
@@ -155,8 +154,8 @@ pub mod natives {
     /// let agency = agency::current();
     /// assert::equal(agency.get("Plan/Databases/_system/name"), "_system");
     /// ```
-    fn current(ctx: &Call) -> Result<Agency> {
-        current_client(&Run::of(ctx)?)
+    fn current(run: &Run) -> Result<Agency> {
+        current_client(run)
     }
 
     /// Returns the configuration and Raft status of an agent.
@@ -296,7 +295,7 @@ pub mod natives {
         options: CallOptions,
     ) -> Result<Map> {
         let mut message = new_request(method, path, &options)?;
-        run.check_request(&message, Destination::PathOnServer)?;
+        run.check_server_control(&message)?;
         // The client chooses the content type, which may be VelocyPack, unless the script names one.
         let headers = message.headers.clone();
         set_body(&mut message, None, &options)?;

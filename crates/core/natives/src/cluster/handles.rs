@@ -8,8 +8,8 @@ use std::time::SystemTime;
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, Crash, Server};
-use agencysh_runtime::NativeContext;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::{NativeContext, Permissions};
 use serde_json::{Map as JsonMap, Value};
 
 use crate::cluster_error;
@@ -129,6 +129,14 @@ pub enum ClusterSource {
     Map(JsonMap<String, Value>),
 }
 
+/// Returns a handle that obeys these permissions. Every cluster passes through here on its way into a run, so that
+/// the restrictions bind the test runner as they bind scripts.
+pub(crate) fn restricted(cluster: Cluster, permissions: &Permissions) -> Cluster {
+    cluster
+        .restrict_hosts(permissions.hosts())
+        .with_read_only(permissions.is_read_only())
+}
+
 /// The cluster that a run was started with, and those that its scripts have launched.
 #[derive(Default)]
 pub struct Clusters {
@@ -151,7 +159,8 @@ pub struct Clusters {
 
 impl Clusters {
     /// The clusters of a run. Its scripts get more from `launcher`.
-    pub fn new(current: Option<Cluster>, launcher: Arc<dyn ClusterLauncher>) -> Self {
+    pub fn new(current: Option<Cluster>, launcher: Arc<dyn ClusterLauncher>, permissions: &Permissions) -> Self {
+        let current = current.map(|cluster| restricted(cluster, permissions));
         Self {
             owned: Mutex::new(current.iter().map(Cluster::owning).collect()),
             current: current.as_ref().map(Cluster::borrowed),
@@ -171,7 +180,8 @@ impl Clusters {
     pub(crate) fn inherited(&self, run: &Run) -> Option<Cluster> {
         let mut inherited = lock(&self.inherited);
         if inherited.is_none() {
-            *inherited = self.launcher.as_ref()?.inherit(run);
+            let cluster = self.launcher.as_ref()?.inherit(run);
+            *inherited = cluster.map(|cluster| restricted(cluster, run.permissions()));
             lock(&self.adopted).extend(inherited.clone());
         }
         inherited.clone()
@@ -192,7 +202,7 @@ impl Clusters {
 
     /// Starts a cluster with the options of `cluster::launch`. It stops with the run.
     pub fn launch(&self, run: &Run, options: &JsonMap<String, Value>) -> Result<Cluster> {
-        let cluster = self.launcher()?.launch(run, options)?;
+        let cluster = restricted(self.launcher()?.launch(run, options)?, run.permissions());
         lock(&self.owned).push(cluster.clone());
         lock(&self.launched).push(cluster.borrowed());
         Ok(cluster.borrowed())
@@ -205,7 +215,7 @@ impl Clusters {
 
     /// Attaches to a running cluster for the rest of the run.
     pub fn adopt(&self, run: &Run, source: &ClusterSource) -> Result<Cluster> {
-        let cluster = self.launcher()?.adopt(run, source)?;
+        let cluster = restricted(self.launcher()?.adopt(run, source)?, run.permissions());
         lock(&self.adopted).push(cluster.clone());
         Ok(cluster)
     }
@@ -226,6 +236,7 @@ impl Clusters {
         }
 
         let (cluster, agents) = Cluster::discover_agents(agency.clone()).map_err(cluster_error)?;
+        let cluster = cluster.with_read_only(agency.check_writable().is_err());
         handles_of(&cluster, &agents, ids).ok_or_else(|| {
             let message = format!("the agency no longer lists all of {}; try again", ids.join(", "));
             NativeError::arango("agency.unknown_agent", ErrorCode::BadParameter, message)

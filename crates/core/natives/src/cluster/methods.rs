@@ -5,8 +5,6 @@ use std::time::Duration;
 use crate::cluster::activity::{Activity, ClusterChange};
 use agencysh_client::AgencyClient;
 use agencysh_client::http::{HttpError, Request};
-use agencysh_cluster::BackendKind;
-use agencysh_runtime::Destination;
 use agencysh_runtime::argument::{self, as_float};
 use agencysh_runtime::check_keys;
 use agencysh_runtime::json_path::value_at;
@@ -19,7 +17,7 @@ use super::wait::wait_for;
 use super::{
     Action, Cluster, Fault, Role, ServerHandle, Shard, crashes_json, exit_json, identifier, paths_json, snapshot,
 };
-use crate::agency::{apply_run_permissions, within_timeout};
+use crate::agency::within_timeout;
 use crate::{cluster_error, dump};
 
 /// Timeout of a request to one server.
@@ -63,17 +61,10 @@ const AGENT_SETTINGS: [AgentSetting; 5] = [
     },
 ];
 
-/// Checks that the run may control the servers of a cluster. Those inside this process need no permission.
+/// Checks the permission to control the processes of a cluster. Servers inside this process need none, and a harness
+/// permits an action by providing it.
 pub(super) fn require_control(run: &Run, cluster: &Cluster) -> Result<()> {
-    if cluster.backend().kind().is_in_process() {
-        return Ok(());
-    }
-    // A run that may only read must not disturb the servers of others.
-    if cluster.backend().kind() == BackendKind::Attached {
-        run.require(Permission::AgencyWrites)?;
-    }
-    // A harness permits an action by providing it.
-    if cluster.backend().has_harness() {
+    if cluster.backend().kind().is_in_process() || cluster.backend().has_harness() {
         return Ok(());
     }
     run.require(Permission::Processes)
@@ -93,7 +84,7 @@ fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHa
 /// # Errors
 /// `cluster.refused` for any status but 200, and `json.malformed` if the body cannot be parsed.
 pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option<&Value>, run: &Run) -> Result<Value> {
-    run.check_request(&Request::new(method, path), Destination::PathOnServer)?;
+    run.check_server_control(&Request::new(method, path))?;
     let attempt = || {
         server
             .cluster()
@@ -304,8 +295,8 @@ pub mod natives {
     /// let agency = cluster::current().agency();
     /// assert::equal(agency.get("Plan/DBServers").len(), 1);
     /// ```
-    fn agency(ctx: &Call, cluster: &mut Cluster) -> Result<AgencyClient> {
-        apply_run_permissions(ctx, cluster.agency().map_err(cluster_error)?)
+    fn agency(cluster: &mut Cluster) -> Result<AgencyClient> {
+        cluster.agency().map_err(cluster_error)
     }
 
     /// Lists the servers of a cluster, or those with one role.
@@ -418,14 +409,12 @@ pub mod natives {
     /// assert::equal(cluster::current().diverged_shards("orders"), []);
     /// ```
     fn diverged_shards(
-        ctx: &Call,
         cluster: &mut Cluster,
         collection: &str,
         database: Option<&str>,
         options: CallOptions,
     ) -> Result<Array> {
-        let agency = apply_run_permissions(ctx, cluster.agency().map_err(cluster_error)?)?;
-        within_timeout(&agency, &options, |agency| {
+        within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let shards = shards_of(cluster, agency, collection, database)?;
             Ok(keep_diverged(agency, shards)?.into_iter().map(Dynamic::from).collect())
         })
@@ -693,8 +682,8 @@ pub mod natives {
         let wants_maintenance = options.is_set("maintenance")?;
         let timeout = options.duration("timeout")?.unwrap_or_default();
 
+        cluster.check_shutdown_allowed().map_err(cluster_error)?;
         let backend = cluster.backend();
-        backend.check_shutdown_allowed().map_err(cluster_error)?;
 
         // Enable maintenance before the first server stops, or the supervision would start failovers.
         let is_in_maintenance = if backend.is_started() && wants_maintenance && backend.capabilities().control {
@@ -759,7 +748,7 @@ pub mod natives {
     /// ```
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map, options: CallOptions) -> Result<Map> {
         options.within_timeout(&run.control, || {
-            run.require(Permission::AgencyWrites)?;
+            cluster.check_writable("configure agents").map_err(cluster_error)?;
             let known = cluster.servers_with(Role::Agent).map_err(cluster_error)?;
             // If the keys are names of agents, the argument is the result of an earlier call.
             let is_restore =
@@ -807,7 +796,7 @@ pub mod natives {
         options: CallOptions,
     ) -> Result<Map> {
         options.within_timeout(&run.control, || {
-            run.require(Permission::AgencyWrites)?;
+            cluster.check_writable("set log levels").map_err(cluster_error)?;
             let role = if role.is_unit() {
                 None
             } else {

@@ -27,6 +27,7 @@ use crate::agency::discovered_cluster;
 use crate::cluster_error;
 use crate::connection_settings::to_member;
 
+pub(crate) use handles::restricted;
 pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
 
 /// Reads an argument that is a `Server` or one of its names, as a string for [`Cluster::find`].

@@ -32,10 +32,10 @@ impl Handle for AgencyClient {
         Self::DECLARATION.name.to_owned()
     }
 
-    fn through(&self, cluster: &agencysh_cluster::Cluster, run: &Run) -> Result<Self> {
+    fn through(&self, cluster: &agencysh_cluster::Cluster) -> Result<Self> {
         let agency = cluster.agency().map_err(crate::cluster_error)?;
         ensure!(agency.is_same(self)?, "this agency belongs to another cluster");
-        Ok(crate::agency::with_permissions(run, agency))
+        Ok(agency)
     }
 
     fn is_same(&self, other: &Self) -> Result<bool> {
@@ -77,7 +77,7 @@ impl Handle for Cluster {
         }))
     }
 
-    fn through(&self, cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+    fn through(&self, cluster: &agencysh_cluster::Cluster) -> Result<Self> {
         Ok(cluster.clone())
     }
 
@@ -155,7 +155,7 @@ impl Handle for ServerHandle {
         })
     }
 
-    fn through(&self, cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+    fn through(&self, cluster: &agencysh_cluster::Cluster) -> Result<Self> {
         self.in_cluster(cluster)
     }
 
@@ -216,7 +216,7 @@ impl Handle for Shard {
         }))
     }
 
-    fn through(&self, cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+    fn through(&self, cluster: &agencysh_cluster::Cluster) -> Result<Self> {
         Ok(Self {
             cluster: cluster.clone(),
             ..self.clone()

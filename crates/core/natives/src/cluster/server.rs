@@ -5,7 +5,6 @@ use std::time::Duration;
 use crate::cluster::activity::{Activity, ClusterChange};
 use crate::cluster_error;
 use agencysh_model::{Scope, paths};
-use agencysh_runtime::Destination;
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
@@ -428,7 +427,7 @@ pub mod natives {
     fn request(run: &Run, server: &mut ServerHandle, method: &str, path: &str, options: CallOptions) -> Result<Map> {
         let timeout = options.duration("timeout")?.unwrap_or_default();
         let mut request = new_request(method, path, &options)?.timeout(timeout);
-        run.check_request(&request, Destination::PathOnServer)?;
+        run.check_server_control(&request)?;
         set_body(&mut request, None, &options)?;
 
         Ok(text_response(

@@ -307,10 +307,7 @@ pub(crate) fn observe_until<T>(
     mut scope: Scope,
     attempt: impl Fn(&Observation<'_>) -> Result<WaitAttempt<T>>,
 ) -> Result<T> {
-    let mut agency = cluster.agency().map_err(cluster_error)?;
-    if run.require(agencysh_runtime::Permission::AgencyWrites).is_err() {
-        agency = agency.read_only();
-    }
+    let agency = cluster.agency().map_err(cluster_error)?;
     // A large tree may take most of the wait to arrive.
     let patient = agency.clone().with_timeout(wait.timeout);
     let mut signs = SignsOfLife::default();

@@ -84,7 +84,7 @@ pub(crate) trait Handle: Clone + Send + Sync + 'static {
     fn is_same(&self, other: &Self) -> Result<bool>;
 
     /// Returns the same thing as reached through another handle of its cluster, and so with the limits of another run.
-    fn through(&self, cluster: &Cluster, run: &Run) -> Result<Self>;
+    fn through(&self, cluster: &Cluster) -> Result<Self>;
 
     /// The value of the key property, if it is known.
     fn key(&self) -> Option<Dynamic> {
@@ -119,12 +119,12 @@ macro_rules! handle_types {
         }
 
         /// Returns a handle of the cluster `from` for use in the run that has `to`; `None` if the clusters differ.
-        pub fn rebound(value: &Dynamic, from: &Cluster, to: &Cluster, run: &Run) -> Result<Option<Dynamic>> {
+        pub fn rebound(value: &Dynamic, from: &Cluster, to: &Cluster) -> Result<Option<Dynamic>> {
             if !to.is_same(&from.with_control(to.control().independent()))? {
                 return Ok(None);
             }
             $(if let Some(handle) = value.read_lock::<$handle>() {
-                return Ok(Some(Dynamic::from(handle.through(to, run)?)));
+                return Ok(Some(Dynamic::from(handle.through(to)?)));
             })+
             Ok(None)
         }

@@ -157,7 +157,7 @@ impl<K: ScriptedKind> Handle for ScriptedHandle<K> {
         Ok(self.properties.get(name).cloned())
     }
 
-    fn through(&self, cluster: &Cluster, _run: &Run) -> Result<Self> {
+    fn through(&self, cluster: &Cluster) -> Result<Self> {
         let mut handle = self.clone();
         if handle.properties.contains_key("cluster") {
             Arc::make_mut(&mut handle.properties).insert("cluster".into(), Dynamic::from(cluster.clone()));

@@ -60,7 +60,7 @@ fn wait_with(ctx: &Call, run: &Run, default_label: &str, options: &CallOptions) 
                 let client = agency.clone().try_cast::<AgencyClient>();
                 client.ok_or_else(|| wrong_type("option 'agency'", "an Agency", agency))?
             }
-            None => current_client(&Run::of(ctx)?)?,
+            None => current_client(Run::of(ctx)?.as_ref())?,
         };
         wait.changes = Some(agency.subscribe(&paths.iter().map(String::as_str).collect::<Vec<_>>()));
     }

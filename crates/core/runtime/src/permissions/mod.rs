@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use agencysh_client::http::Request;
-use agencysh_client::http::{AllowedHosts, HostPattern};
+use agencysh_client::http::{AllowedHosts, HostPattern, possible_methods};
 use agencysh_client::is_read_only_request;
 
 use crate::NativeContext;
@@ -231,6 +231,11 @@ impl Permissions {
         }
     }
 
+    /// Returns whether [`Permission::AgencyWrites`] is missing.
+    pub fn is_read_only(&self) -> bool {
+        !self.includes(Permission::AgencyWrites)
+    }
+
     fn controls_servers(&self) -> bool {
         self.keeps_server_control || self.includes(Permission::Processes)
     }
@@ -241,6 +246,11 @@ impl Permissions {
 }
 
 impl NativeContext {
+    /// The permissions of the run.
+    pub fn permissions(&self) -> &Permissions {
+        &self.permissions
+    }
+
     /// Fails with a permission error unless the run has some permission of this kind.
     pub fn require(&self, permission: Permission) -> Result<()> {
         if self.permissions.includes(permission) {
@@ -383,17 +393,20 @@ impl NativeContext {
             _ => request.url.clone(),
         };
 
-        let overrides = request
-            .headers
-            .iter()
-            .filter(|(name, _)| METHOD_HEADERS.contains(&name.to_ascii_lowercase().as_str()));
-        for method in overrides.map(|(_, method)| method).chain([&request.method]) {
-            if !self.permissions.controls_servers() && !is_safe_method(method) && may_control_server(&url) {
-                return Err(NativeError::denied(Permission::Processes, Some(&url)));
-            }
-            if !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, &url) {
-                return Err(NativeError::denied(Permission::AgencyWrites, Some(&url)));
-            }
+        self.check_server_control(request)?;
+        let mut methods = possible_methods(&request.method, &request.headers);
+        if self.permissions.is_read_only() && !methods.all(|method| is_read_only_request(method, &url)) {
+            return Err(NativeError::denied(Permission::AgencyWrites, Some(&url)));
+        }
+        Ok(())
+    }
+
+    /// The part of [`Self::check_request`] that remains for a request through an agency client or a cluster. Those
+    /// know themselves whether they are read-only.
+    pub fn check_server_control(&self, request: &Request) -> Result<()> {
+        let is_safe = possible_methods(&request.method, &request.headers).all(is_safe_method);
+        if !self.permissions.controls_servers() && !is_safe && may_control_server(&request.url) {
+            return Err(NativeError::denied(Permission::Processes, Some(&request.url)));
         }
         Ok(())
     }
@@ -449,9 +462,6 @@ fn is_safe_method(method: &str) -> bool {
 
 /// First path segments of ArangoDB's APIs.
 const ARANGODB_APIS: [&str; 4] = ["_api", "_admin", "_db", "_open"];
-
-/// The headers that replace the method of a request, if a server has `--http.allow-method-override`.
-const METHOD_HEADERS: [&str; 3] = ["x-http-method", "x-http-method-override", "x-method-override"];
 
 /// The kind of server that a request goes to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
