@@ -23,7 +23,7 @@ pub use {
 pub use crate::host::backends::launch_cluster;
 pub use crate::host::{
     Frontend, Target, attach_arguments, call_function, cluster_of_scripts, eval_with, on_caller_stack, rebind_handle,
-    script_error, set_variable, spare_builder, target_choice, variable,
+    script_error, set_variable, share_cluster, spare_builder, target_choice, variable,
 };
 
 #[cfg(feature = "testing")]

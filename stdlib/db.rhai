@@ -1,6 +1,6 @@
 //! Databases, collections, documents and queries of the current server: a coordinator, or a single server.
 //!
-//! In place of an agent, a coordinator of its cluster is used; without one, the error is `arango.no_coordinator`.
+//! In place of an agent, a coordinator of the run's cluster is used; without one, the error is `arango.no_coordinator`.
 //! `arango::reconnect` selects another server. Properties and definitions use ArangoDB's names; options use snake_case.
 //! An error of the server has the kind `arango.error`, its number as `error_num`, and the HTTP status as `code`. A
 //! request waits for up to `arango::timeout()`, even during a failover, and is never repeated. After

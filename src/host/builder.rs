@@ -367,6 +367,7 @@ impl HostBuilder {
     pub fn build(mut self) -> Result<Host, HostError> {
         self.target.check()?;
         self.check_names()?;
+        self.target = self.target.opened();
 
         let permissions = self.pinned_permissions();
         // The host keeps its configuration for the hosts of its test runs.

@@ -11,12 +11,11 @@ use agencysh_client::{ClientOptions, ConnectionSettings};
 use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, LaunchOptions};
 use agencysh_control::RunControl;
-use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
+use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, FoundCluster};
 use agencysh_natives::connection_settings::{self, settings_error};
 use agencysh_natives::target::TargetAccess;
 use agencysh_natives::{
-    FinalSymlink, NativeContext, NativeContextBuilder, NativeError, NativeResult, Permission, cluster_error,
-    with_causes,
+    FinalSymlink, NativeContext, NativeError, NativeResult, Permission, cluster_error, with_causes,
 };
 use agencysh_runtime::log::{LogLevel, log};
 use serde_json::{Map as JsonMap, Value};
@@ -253,18 +252,18 @@ fn check_servers(run: &NativeContext, urls: &[String]) -> NativeResult<()> {
     Ok(())
 }
 
-/// The clusters of a run whose target is the cluster of a topology file.
-pub(super) fn attached_clusters(
+/// The cluster of a target's topology file; `None` for a hand-written file that lists nothing but endpoints. Those
+/// servers are then found through the agency.
+pub(super) fn of_topology(
     topology: &Path,
     agency: &ClientOptions,
+    found: &FoundCluster,
     settings: &SharedTargetSettings,
-    context: &NativeContextBuilder,
-) -> Clusters {
-    // A hand-written file may list nothing but endpoints. The servers are then found through the agency.
-    #[expect(clippy::disallowed_methods, reason = "the host names the file")]
-    let attachment = Attachment::from_topology(topology).ok();
+    control: &RunControl,
+) -> Option<Cluster> {
     // The file provides only the servers. Its secret and CA are in `agency`, unless the user has given others.
-    let attached = attachment.map(|attachment| attachment.attach(agency.clone(), context.control.clone()));
-    let attached = attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout));
-    settings.clusters_of_run(attached, context)
+    #[expect(clippy::disallowed_methods, reason = "the host names the file")]
+    let attach = || Attachment::from_topology(topology).map(|servers| servers.attach(agency.clone(), control.clone()));
+    let cluster = found.get_or_find(control, attach).ok()?;
+    Some(cluster.with_operation_timeout(settings.operation_timeout))
 }

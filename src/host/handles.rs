@@ -3,7 +3,7 @@
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 
-use super::{Host, HostError, InterruptHandle};
+use super::{Host, HostError, InterruptHandle, Target};
 use crate::{AgencyClient, Cluster};
 
 /// Returns `cluster::current()` of a host's scripts. This waits for a run only if the servers have to be discovered.
@@ -26,6 +26,21 @@ pub fn rebind_handle(
         return Ok(None);
     };
     Ok(agencysh_natives::handle::rebound(handle, from, &to)?)
+}
+
+/// Gives a builder the cluster of `host`, if both have a target of running servers. They have to name the same ones.
+pub fn share_cluster(mut builder: super::HostBuilder, host: &Host) -> super::HostBuilder {
+    if let Target::Running { agency, cluster, .. } = &mut builder.target
+        && let Target::Running {
+            agency: other_agency,
+            cluster: other_cluster,
+            ..
+        } = &host.builder.target
+    {
+        cluster.clone_from(other_cluster);
+        agency.access.known = other_agency.access.known.clone();
+    }
+    builder
 }
 
 /// Returns the settings of a host that can use the cluster of `host` while that is busy. It has the same permissions

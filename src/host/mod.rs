@@ -73,7 +73,7 @@ pub(crate) use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
 pub(crate) use error::SettingsError;
 pub use error::{HostError, script_error};
-pub use handles::{cluster_of_scripts, rebind_handle, spare_builder};
+pub use handles::{cluster_of_scripts, rebind_handle, share_cluster, spare_builder};
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
 #[cfg(feature = "cli")]

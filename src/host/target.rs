@@ -10,6 +10,7 @@ use agencysh_cluster::{BackendKind, Cluster, ClusterError, LaunchOptions};
 use agencysh_control::{Environment, RunControl};
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
+use agencysh_natives::cluster::FoundCluster;
 use agencysh_natives::target::TargetSettings;
 use agencysh_natives::{NativeContextBuilder, NativeError, cluster_error};
 use agencysh_store::ErrorCode;
@@ -37,6 +38,8 @@ pub enum Target {
         frontend: Frontend,
         /// Topology file of their cluster, so that scripts can control it.
         topology: Option<PathBuf>,
+        /// Their cluster. It is set by [`Target::opened`].
+        cluster: Option<FoundCluster>,
     },
     /// A cluster that the program has launched or [attached](Cluster::attach). Several hosts can share it.
     Shared(Cluster),
@@ -60,7 +63,29 @@ impl Target {
             agency,
             frontend: Frontend::FirstEndpoint,
             topology: None,
+            cluster: None,
         }
+    }
+
+    /// Returns a target whose clones all have the same cluster, and the same knowledge about its servers. Hosts that
+    /// are only built from the same settings share nothing, because they may find different clusters there.
+    #[must_use]
+    pub fn opened(mut self) -> Self {
+        if let Self::Running {
+            agency,
+            frontend,
+            cluster,
+            ..
+        } = &mut self
+            && cluster.is_none()
+        {
+            *cluster = Some(FoundCluster::default());
+            agency.access.known = agency.access.known.fork();
+            if let Frontend::Coordinator(endpoint) = frontend {
+                agency.access.record_given(std::slice::from_ref(endpoint));
+            }
+        }
+        self
     }
 
     /// Rejects a target that cannot work, without starting or contacting a server.
@@ -114,17 +139,10 @@ impl Target {
     /// the cluster, `AgencyTarget` the agency client, and `ArangoTarget` the connection of `arango`. The last two
     /// connect on first use.
     pub(super) fn register(
-        mut self,
+        self,
         context: NativeContextBuilder,
         settings: SharedTargetSettings,
     ) -> Result<NativeContextBuilder, HostError> {
-        if let Self::Running { agency, frontend, .. } = &mut self {
-            // Hosts that are built from the same settings may find different clusters there.
-            agency.access.known = agency.access.known.fork();
-            if let Frontend::Coordinator(endpoint) = frontend {
-                agency.access.record_given(std::slice::from_ref(endpoint));
-            }
-        }
         let context = context.extension(Arc::new(self.client_settings(&settings)?));
         let context = self.register_attached_clusters(context, &settings);
 
@@ -204,13 +222,17 @@ impl Target {
     ) -> NativeContextBuilder {
         let clusters = match self {
             Self::Running {
-                topology: Some(topology),
+                topology,
                 agency,
+                cluster,
                 ..
-            } => clusters::attached_clusters(topology, agency, settings, &context),
-            Self::None | Self::Missing(_) | Self::Invalid(_) | Self::Running { .. } => {
-                settings.clusters_of_run(None, &context)
+            } => {
+                let found = cluster.clone().unwrap_or_default();
+                let attach = |file| clusters::of_topology(file, agency, &found, settings, &context.control);
+                let current = topology.as_deref().and_then(attach);
+                settings.clusters_of_run(current, &context).sharing(found)
             }
+            Self::None | Self::Missing(_) | Self::Invalid(_) => settings.clusters_of_run(None, &context),
             Self::Launched(_) | Self::Shared(_) => return context,
         };
         context.extension(Arc::new(clusters))

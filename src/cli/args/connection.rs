@@ -449,6 +449,7 @@ impl ConnectionArgs {
                     agency: Box::new(parent.agency),
                     frontend: Frontend::Inherited(Box::new(parent.connection)),
                     topology: parent.topology,
+                    cluster: None,
                 })
             }
             Servers::None => Ok(Target::None),

@@ -194,6 +194,7 @@ impl HostSettings {
             agency,
             frontend: coordinator.map_or(Frontend::FirstEndpoint, Frontend::Coordinator),
             topology: None,
+            cluster: None,
         })
     }
 
@@ -216,6 +217,7 @@ impl HostSettings {
                 None => Frontend::FirstEndpoint,
             },
             topology: Some(file.to_owned()),
+            cluster: None,
         })
     }
 

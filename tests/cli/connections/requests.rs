@@ -212,13 +212,18 @@ fn db_uses_a_coordinator_in_place_of_an_agent_or_refuses() {
         "orders\n",
     );
 
-    cluster.kill("coordinator1").unwrap();
+    // Neither the coordinator of the run nor that of another cluster takes the place of that cluster's agent.
     let reconnected = format!("arango::reconnect(`{agent}`); db::collections()");
-    assert_exit(
-        &agencysh(&["--endpoint=none", "eval", &reconnected]),
-        1,
-        "arango.no_coordinator",
-    );
+    for target in ["--endpoint=none", "--embedded=1,1,1"] {
+        let result = agencysh(&[target, "eval", &reconnected]);
+        assert_exit(&result, 1, "does not belong to the target of the run");
+    }
+    let own_agent = "arango::reconnect(`tcp://localhost:${cluster::current().leader().port}`); db::create(`a`).name";
+    assert_prints(&agencysh(&["--embedded=1,1,1", "eval", own_agent]), "a\n");
+
+    cluster.kill("coordinator1").unwrap();
+    let result = agencysh(&["--endpoint", &agent, "eval", "db::collections()"]);
+    assert_exit(&result, 1, "arango.no_coordinator");
 }
 
 #[test]

@@ -169,3 +169,26 @@ fn a_read_only_runner_leaves_running_servers_as_they_are() {
         assert(!cluster.agency().exists("Testing"));"#,
     );
 }
+
+#[test]
+fn all_files_have_one_cluster_with_the_permissions_of_scripts() {
+    let cluster = embedded(1, 1, 1);
+    let folder = Folder::new();
+    let script = r#"fn test_a() {
+        let cluster = cluster::current();
+        fs::append("numbers", `${cluster.number} `);
+        // The runner has found the agents behind the coordinator, but scripts may not reach them.
+        assert(cluster.agency().exists("Plan"));
+        assert::throws(|| cluster.agency().set("seen", 1));
+    }"#;
+    folder.file("a_test.rhai", script);
+    folder.file("b_test.rhai", script);
+
+    let result = test(&folder, &["--endpoint", &cluster.frontend().unwrap().url, "--no-net"]);
+    assert_eq!(result.code, Some(0), "{result:?}");
+    assert_eq!(folder.read("numbers"), "1 1 ");
+
+    let agent = cluster.find("agent1").unwrap().url;
+    let code = "agency::current().leader().cluster.number == cluster::current().number";
+    assert_eq!(agencysh(&["--endpoint", &agent, "eval", code]).stdout, "true\n");
+}

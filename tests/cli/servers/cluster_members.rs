@@ -744,7 +744,7 @@ fn nothing_reaches_the_original_cluster_through_the_copy_of_its_dump() {
         assert_contains(&result.stderr, "this agency is a copy");
     }
     let result = agencysh(&["--topology", copy.file(), "eval", r#"db::drop("orders")"#]);
-    assert_ne!(result.code, Some(0));
+    assert_contains(&result.stderr, "this agency is a copy");
     assert_eq!(original.eval(r#"print("orders" in db::collections())"#), "true\n");
 }
 

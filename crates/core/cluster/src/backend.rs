@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Weak;
 use std::time::Duration;
 
-use agencysh_client::http::LostResponse;
+use agencysh_client::http::{AllowedHosts, LostResponse};
 use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientOptions, Discovery, ServerAccess};
 use agencysh_control::RunControl;
@@ -178,6 +178,21 @@ pub trait Backend: Send + Sync {
     /// The client through which the servers were found. Its settings and restrictions apply to all requests.
     fn given_agency(&self) -> Option<&AgencyClient> {
         None
+    }
+
+    /// As [`Self::given_agency`], for a handle that may reach only the given servers and `hosts`.
+    fn given_agency_within(&self, _hosts: &AllowedHosts) -> Option<AgencyClient> {
+        None
+    }
+
+    /// As [`Self::servers`] for a backend with a given agency, which is asked through the client of a handle.
+    fn servers_through(&self, agency: &AgencyClient) -> Result<Vec<Server>> {
+        self.servers(agency.control())
+    }
+
+    /// As [`Self::servers_through`], but only the agents are up to date. This needs no quorum.
+    fn agents_through(&self, agency: &AgencyClient) -> Result<Vec<Server>> {
+        self.servers_through(agency)
     }
 
     /// Starts the DB-servers and coordinators if the option `defer_members` has held them back.

@@ -270,7 +270,11 @@ impl Cluster {
             return Ok(client.clone());
         }
 
-        let mut client = match self.backend.given_agency() {
+        let given = match &self.hosts {
+            Some(hosts) => self.backend.given_agency_within(hosts),
+            None => self.backend.given_agency().cloned(),
+        };
+        let mut client = match given {
             Some(given) => {
                 let timeout = self.operation_timeout.unwrap_or(given.timeout());
                 given.lend_to(self.control.clone()).with_timeout(timeout)
@@ -325,7 +329,24 @@ impl Cluster {
         {
             return Ok(last);
         }
-        self.backend.servers(&self.control)
+        match self.backend.given_agency() {
+            Some(_) => self.backend.servers_through(&self.client()?),
+            None => self.backend.servers(&self.control),
+        }
+    }
+
+    /// The agents. Unlike [`Self::servers`], this needs no quorum.
+    ///
+    /// # Errors
+    /// [`ClusterError::Forked`], the servers do not start, neither their owner nor any agent responds, or the deadline
+    /// passes.
+    pub fn agents(&self) -> Result<Vec<Server>> {
+        let mut servers = match self.backend.given_agency() {
+            Some(_) => self.backend.agents_through(&self.agency()?)?,
+            None => self.servers()?,
+        };
+        servers.retain(|server| server.role == Role::Agent);
+        Ok(servers)
     }
 
     /// The servers with one role, in start order.

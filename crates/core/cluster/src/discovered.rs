@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{AllowedHosts, Endpoint};
 use agencysh_client::{AgencyClient, Agent, ClientError, ServerList};
 use agencysh_control::RunControl;
 use agencysh_model::Role as MemberRole;
@@ -29,24 +29,29 @@ impl Cluster {
     /// # Errors
     /// [`ClusterError::NotOurs`] if the server has another role. Also fails if the server does not respond.
     pub fn discover(client: AgencyClient) -> Result<Self> {
-        Ok(DiscoveredCluster::new(client, Vec::new()).connect()?.into())
+        Self::discover_within(client, None)
     }
 
-    /// As [`Self::discover`] for the client of an agency, and also returns the agents. This needs no quorum.
+    /// As [`Self::discover`], and contacts only the given servers and `hosts` for it; `None` means all. That does not
+    /// [restrict](Self::restrict_hosts) the result.
     ///
     /// # Errors
-    /// No agent responds.
-    pub fn discover_agents(client: AgencyClient) -> Result<(Self, Vec<Server>)> {
-        let backend = DiscoveredCluster::new(client, Vec::new());
-        lock(&backend.seen).record_agents(&backend.agency.agents()?);
-        let agents = backend.last_servers();
-        Ok((backend.into(), agents))
+    /// As [`Self::discover`].
+    pub fn discover_within(client: AgencyClient, hosts: Option<&AllowedHosts>) -> Result<Self> {
+        Ok(DiscoveredCluster::new(client, Vec::new()).connect(hosts)?.into())
+    }
+
+    /// As [`Self::discover`] for the client of an agency, without any request.
+    pub fn of_agency(client: AgencyClient) -> Self {
+        DiscoveredCluster::new(client, Vec::new()).into()
     }
 }
 
 pub(crate) struct DiscoveredCluster {
     /// The client of the agents, or of the given endpoints if the agents cannot be used.
     pub(crate) agency: AgencyClient,
+    /// The client of the given coordinators, if `agency` is that of the agents behind them.
+    coordinators: Option<AgencyClient>,
     pub(crate) harness: Option<Harness>,
     seen: Mutex<SeenServers>,
 }
@@ -63,6 +68,7 @@ impl DiscoveredCluster {
     pub(crate) fn new(agency: AgencyClient, given: Vec<Server>) -> Self {
         Self {
             agency,
+            coordinators: None,
             harness: None,
             seen: Mutex::new(SeenServers {
                 given,
@@ -71,27 +77,31 @@ impl DiscoveredCluster {
         }
     }
 
-    /// Finds out which kind of server the endpoints lead to.
-    pub(crate) fn connect(mut self) -> Result<Self> {
+    /// Finds out which kind of server the endpoints lead to. `hosts` is as for [`Cluster::discover_within`].
+    pub(crate) fn connect(mut self, hosts: Option<&AllowedHosts>) -> Result<Self> {
         if self.is_single() {
             return Ok(self);
         }
-        let url = match self.agency.config(None) {
+        let client = match hosts {
+            Some(hosts) => self.agency.clone().restrict_hosts(hosts),
+            None => self.agency.clone(),
+        };
+        let url = match client.config(None) {
             Ok(_) => return Ok(self),
             Err(ClientError::NotAnAgent { endpoint, .. }) => endpoint,
             Err(error) => return Err(error.into()),
         };
 
-        match self.agency.server_report("/_admin/server/role")?["role"].as_str() {
+        match client.server_report("/_admin/server/role")?["role"].as_str() {
             Some("SINGLE") if self.last_servers().is_empty() => {
                 let single = Server::new(format!("{}1", Role::Single), Role::Single, url);
                 lock(&self.seen).given.push(single);
             }
             Some("COORDINATOR") => {
-                let own = self.agency.server_report("/_admin/server/id")?;
-                self.servers(self.agency.control())?;
+                let own = client.server_report("/_admin/server/id")?;
+                self.servers_through(&client)?;
                 lock(&self.seen).keep_address(own["id"].as_str(), url);
-                self.switch_to_agents();
+                self.switch_to_agents(&client);
             }
             _ => {
                 return Err(ClusterError::NotOurs(format!(
@@ -104,15 +114,15 @@ impl DiscoveredCluster {
 
     /// Sends later requests directly to the agents behind a coordinator, if that is allowed and works. Agents reject
     /// the credentials of a user, for example. The tree can still be read through the coordinator then.
-    fn switch_to_agents(&mut self) {
+    fn switch_to_agents(&mut self, restricted: &AgencyClient) {
         let urls = agent_urls(&self.last_servers());
         let mut endpoints: Vec<_> = urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect();
-        endpoints.retain(|endpoint| self.agency.may_use(endpoint) && self.agency.http().check_host(endpoint).is_ok());
+        endpoints.retain(|endpoint| restricted.may_use(endpoint) && restricted.http().check_host(endpoint).is_ok());
 
         if let Ok(agents) = self.agency.with_agents(endpoints)
             && agents.probe(AGENT_PROBE_TIMEOUT).config(None).is_ok()
         {
-            self.agency = agents;
+            self.coordinators = Some(std::mem::replace(&mut self.agency, agents));
         }
     }
 
@@ -233,6 +243,21 @@ impl Backend for DiscoveredCluster {
         Some(&self.agency)
     }
 
+    fn given_agency_within(&self, hosts: &AllowedHosts) -> Option<AgencyClient> {
+        // The scripts of a harness need no permission for its servers.
+        let (Some(coordinators), None) = (&self.coordinators, &self.harness) else {
+            return Some(self.agency.clone());
+        };
+
+        let mut allowed = self.agency.options().endpoints.clone();
+        allowed.retain(|agent| hosts.contains_endpoint(agent) || self.agency.known_servers().is_given(agent));
+        Some(
+            self.agency
+                .with_agents(allowed)
+                .unwrap_or_else(|_| coordinators.clone()),
+        )
+    }
+
     fn has_harness(&self) -> bool {
         self.harness.is_some()
     }
@@ -257,10 +282,20 @@ impl Backend for DiscoveredCluster {
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
+        self.servers_through(&self.agency.lend_to(control.clone()))
+    }
+
+    fn servers_through(&self, agency: &AgencyClient) -> Result<Vec<Server>> {
         if !self.is_single() {
-            let list = self.agency.lend_to(control.clone()).servers()?;
+            let list = agency.servers()?;
             lock(&self.seen).update(list);
         }
+        Ok(self.last_servers())
+    }
+
+    fn agents_through(&self, agency: &AgencyClient) -> Result<Vec<Server>> {
+        let agents = agency.agents()?;
+        lock(&self.seen).record_agents(&agents);
         Ok(self.last_servers())
     }
 

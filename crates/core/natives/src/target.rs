@@ -11,8 +11,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, Routing, TlsOptions};
-use agencysh_client::{ClientOptions, Discovery, ServerAccess};
-use agencysh_cluster::{BackendKind, Cluster};
+use agencysh_client::{ClientError, ClientOptions, Discovery, ServerAccess};
+use agencysh_cluster::BackendKind;
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
@@ -168,10 +168,11 @@ impl TargetAccess {
         let Ok(Some(client)) = self.agency.client(&self.control) else {
             return false;
         };
-        let listed = Cluster::discover(client.with_timeout(DISCOVERY_TIMEOUT)).and_then(|cluster| cluster.servers());
+        let listed = client.with_timeout(DISCOVERY_TIMEOUT).servers();
         // The listing is not used itself: the client records the servers that it learns of in `known`.
         self.add_servers(self.own.known.learnt());
-        listed.is_ok()
+        // A single server has no others to list.
+        matches!(listed, Ok(_) | Err(ClientError::NotAnAgent { .. }))
     }
 
     /// Adds the agents that the agency names, if it responds.

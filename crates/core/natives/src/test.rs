@@ -364,8 +364,8 @@ pub(super) mod natives {
     /// ```rhai
     /// test::skip_without("replication2");
     /// ```
-    fn skip_without(ctx: &Call, run: &Run, feature: &str) -> Result<()> {
-        let cluster = crate::cluster::natives::current(ctx, run)?;
+    fn skip_without(run: &Run, feature: &str) -> Result<()> {
+        let cluster = crate::cluster::natives::current(run)?;
         match missing_feature(&cluster, feature)? {
             Some(reason) => skip(reason),
             None => Ok(()),
@@ -549,7 +549,7 @@ pub(super) mod natives {
     /// assert::equal(test::run_file(file).tests[0].verdict, "passed");
     /// fs::remove_file(file);
     /// ```
-    fn run_file(ctx: &Call, run: &Run, file: &str, options: CallOptions) -> Result<Dynamic> {
+    fn run_file(run: &Run, file: &str, options: CallOptions) -> Result<Dynamic> {
         // Like a child shell, each file counts its operations and memory anew.
         run.require(Permission::Processes)?;
         let file: PathBuf = run.permitted_path(file.as_ref(), FinalSymlink::Follow)?.into();
@@ -570,7 +570,7 @@ pub(super) mod natives {
                 .clone()
                 .try_cast::<Cluster>()
                 .ok_or_else(|| wrong_type("cluster", "a Cluster", value))?,
-            None => crate::cluster::natives::current(ctx, run)?,
+            None => crate::cluster::natives::current(run)?,
         };
         ensure!(
             cluster.seed().is_none(),

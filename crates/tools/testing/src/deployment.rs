@@ -1,7 +1,7 @@
 //! The kind of servers that tests run on: a cluster or a single server, with or without a usable agency.
 //!
-//! A host either has a cluster of its own, or only an endpoint, behind which the runner discovers the servers once. In
-//! the second case it may reach no more than the *frontend*, the coordinator or single server that takes the requests
+//! The runner uses the same cluster as the tests. If that was found through an endpoint, the runner
+//! may reach no more than the *frontend*, the coordinator or single server that takes the requests
 //! of tests. Checks therefore ask for the access that they need: `deployment` for the frontend, `cluster` for every
 //! server, and `probe_agency` for the agents.
 
@@ -12,6 +12,7 @@ use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, ClusterError, Role, ServerWatch, State};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster_error;
+use agencysh_runtime::Permission;
 use agencysh_runtime::script::ScriptError;
 use serde_json::Value;
 
@@ -20,7 +21,7 @@ use crate::cluster_checks::PROBE_TIMEOUT;
 use crate::host::HostResult;
 use crate::test_host::TestHost;
 
-/// The deployment behind the endpoint of a host that has no cluster of its own.
+/// What the runner reaches of the cluster behind the endpoint of a host.
 #[derive(Default)]
 struct DeploymentCache(OnceLock<DiscoveredDeployment>);
 
@@ -39,8 +40,14 @@ impl TestHost {
         if self.own_cluster().is_none()
             && let Some(client) = self.0.probe_agency(PROBE_TIMEOUT)
         {
-            let cluster = Cluster::discover(client.clone()).map_err(script_error)?;
-            let cluster = cluster.with_read_only(self.context().permissions().is_read_only());
+            // The runner also watches and cleans up the servers to which scripts have no network access.
+            let permissions = self.context().permissions().clone().allow(Permission::Network);
+            let cluster =
+                Clusters::of_endpoints(self.context(), &permissions).map_err(|error| Box::new(error.into()))?;
+            let cluster = cluster
+                .with_control(cluster.control().independent())
+                .with_operation_timeout(Some(PROBE_TIMEOUT));
+
             let agency = cluster.agency().ok().filter(|agency| agency.config(None).is_ok());
             let is_agent_endpoint = match client.config(None) {
                 Ok(_) => true,

@@ -9,11 +9,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientError, Outcome};
 use agencysh_cluster::{Cluster, ClusterError, Role, Server, State};
 use agencysh_model::{Transaction, paths};
-use agencysh_natives::agency::current_client;
 use agencysh_natives::with_causes;
 use serde_json::Value;
 
@@ -151,7 +149,7 @@ pub(crate) fn end_faults(host: &TestHost, before: &ActiveFaults) -> Result<(Vec<
 /// Resets the maintenance keys to their values `before`. It fails rather than interfere with a hot backup, or overwrite
 /// a key that another client changes at the same time.
 fn restore_maintenance(host: &TestHost, before: &ActiveFaults, actions: &mut Vec<String>) -> Result<(), HealingError> {
-    let Some(probe) = host.probe_agency(AGENCY_TIMEOUT) else {
+    let (Some(probe), Some(cluster)) = (host.probe_agency(AGENCY_TIMEOUT), host.deployment()) else {
         return Ok(());
     };
     let now = maintenance_in(&probe.read(&[paths::MAINTENANCE, paths::TARGET_SERVER_MAINTENANCE])?);
@@ -159,7 +157,9 @@ fn restore_maintenance(host: &TestHost, before: &ActiveFaults, actions: &mut Vec
         return Ok(());
     }
 
-    let agency = writing_client(host, &probe)?;
+    // The deadline of the test may have passed.
+    let agency = cluster.with_control(probe.control().clone()).agency()?;
+    let agency = agency.with_timeout(AGENCY_TIMEOUT);
     let snapshot = agency.snapshot_of_tree()?;
     if snapshot.tree.hot_backup_lock(snapshot.now).is_active() {
         return Err(remaining_fault("a hot backup holds it"));
@@ -183,20 +183,6 @@ fn restore_maintenance(host: &TestHost, before: &ActiveFaults, actions: &mut Vec
         actions.push(format!("{verb} the maintenance in {}", paths::short(path)));
     }
     Ok(())
-}
-
-/// Returns a client for the same agents as the read-only `probe`. It has the test's permissions, but not its deadline.
-fn writing_client(host: &TestHost, probe: &AgencyClient) -> Result<AgencyClient, HealingError> {
-    let agents = probe
-        .endpoints()
-        .iter()
-        .filter_map(|url| Endpoint::parse(url).ok())
-        .collect();
-    let client = current_client(host.context()).map_err(|error| remaining_fault(error.message()))?;
-    Ok(client
-        .with_agents(agents)?
-        .with_control(probe.control().clone())
-        .with_timeout(AGENCY_TIMEOUT))
 }
 
 fn remaining_fault(reason: &str) -> HealingError {

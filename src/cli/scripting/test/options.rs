@@ -142,7 +142,7 @@ impl TestArgs {
         let backend = match choice.servers {
             Servers::Started(backend) => backend,
             Servers::Missing(message) => return Err(UsageError::Other(message)),
-            _ => return Ok(TestTarget::Existing(connection.target_of(choice)?)),
+            _ => return Ok(TestTarget::Existing(connection.target_of(choice)?.opened())),
         };
         if connection.cluster_size().is_some() {
             // This rejects impossible numbers now, instead of skipping each file.

@@ -64,7 +64,7 @@ pub(super) struct HarnessProbe {
 
 impl HarnessProbe {
     pub(super) fn new(client: AgencyClient, timeout: Duration) -> Self {
-        let cluster = DiscoveredCluster::new(client, Vec::new()).into();
+        let cluster = Cluster::of_agency(client);
         Self { cluster, timeout }
     }
 
@@ -90,7 +90,7 @@ impl HarnessProbe {
         }
 
         let connect = || -> Result<_> {
-            let backend = DiscoveredCluster::new(self.cluster.agency()?, listed.to_vec()).connect()?;
+            let backend = DiscoveredCluster::new(self.cluster.agency()?, listed.to_vec()).connect(None)?;
             backend.servers(self.cluster.control())?;
             Ok(backend)
         };

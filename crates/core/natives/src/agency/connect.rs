@@ -4,12 +4,10 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_client::http::{Endpoint, KnownServers};
 use agencysh_client::{AgencyClient, ClientOptions};
-use agencysh_cluster::Cluster;
 use agencysh_control::RunControl;
-use agencysh_runtime::NativeContext;
 use agencysh_runtime::prelude::*;
 
-use crate::{cluster_error, connection_settings};
+use crate::connection_settings;
 
 /// Returns the client of the agency that a run was started with, with the permissions of the run; `None` if there is
 /// no such agency.
@@ -32,24 +30,8 @@ pub fn current_client(run: &Run) -> Result<AgencyClient> {
     })
 }
 
-/// Returns the cluster behind the run's endpoint, the same one on every call; `None` if the run has no endpoint.
-pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
-    let run = NativeContext::of(ctx)?;
-    let target = run.extension::<AgencyTarget>();
-    let Some(client) = target.client(&run.control)? else {
-        return Ok(None);
-    };
-
-    let mut cluster = lock(&target.cluster);
-    if cluster.is_none() {
-        let found = Cluster::discover(with_permissions(&run, client)).map_err(cluster_error)?;
-        *cluster = Some(crate::cluster::restricted(found, run.permissions()));
-    }
-    Ok(cluster.clone())
-}
-
 /// Restricts a client to what the run may do: whether it may write, and which hosts it may contact.
-pub(crate) fn with_permissions(run: &Run, mut client: AgencyClient) -> AgencyClient {
+fn with_permissions(run: &Run, mut client: AgencyClient) -> AgencyClient {
     if run.permissions().is_read_only() {
         client = client.read_only();
     }
@@ -108,8 +90,6 @@ pub type AgencyConnector = Arc<dyn Fn(&RunControl) -> Result<AgencyClient> + Sen
 pub struct AgencyTarget {
     connector: Option<AgencyConnector>,
     client: Mutex<Option<AgencyClient>>,
-    /// See [`discovered_cluster`].
-    cluster: Mutex<Option<Cluster>>,
 }
 
 impl AgencyTarget {
@@ -124,7 +104,6 @@ impl AgencyTarget {
     /// Switches to another agency. Clients that scripts already hold stay connected to the old one.
     pub fn replace(&self, client: AgencyClient) {
         *lock(&self.client) = Some(client);
-        *lock(&self.cluster) = None;
     }
 
     /// Returns the client if it exists. Does not wait for one that is still being created.

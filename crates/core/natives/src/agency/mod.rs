@@ -22,8 +22,6 @@ use crate::handle::Handle;
 use crate::http::{new_request, set_body};
 use crate::response::text_response;
 
-pub(super) use connect::{discovered_cluster, with_permissions};
-
 pub use connect::{AgencyConnector, AgencyTarget, current_client, target_client};
 
 /// Adds the requested agency operation to the context of an error.
@@ -52,7 +50,7 @@ fn agent_id(ctx: &Call, agency: &AgencyClient, agent: &Dynamic) -> Result<String
     }
 
     let ids: Vec<String> = agency.agents()?.into_iter().map(|agent| agent.id).collect();
-    let agents = Run::of(ctx)?.extension::<Clusters>().agents(agency, &ids)?;
+    let agents = Clusters::agents(Run::of(ctx)?.as_ref(), agency, &ids)?;
     for (agent, id) in agents.iter().zip(ids) {
         if agent.has_any_name(&[&name])? {
             return Ok(id);
@@ -221,7 +219,7 @@ pub mod natives {
         within_timeout(agency, &options, |agency| {
             let id = agency.leader()?.id;
             // There is exactly one handle for each id.
-            Ok(run.extension::<Clusters>().agents(agency, &[id])?.remove(0))
+            Ok(Clusters::agents(run, agency, &[id])?.remove(0))
         })
     }
 
@@ -240,7 +238,7 @@ pub mod natives {
     fn agents(run: &Run, agency: &mut Agency, options: CallOptions) -> Result<Array> {
         within_timeout(agency, &options, |agency| {
             let ids: Vec<String> = agency.agents()?.into_iter().map(|agent| agent.id).collect();
-            let agents = run.extension::<Clusters>().agents(agency, &ids)?;
+            let agents = Clusters::agents(run, agency, &ids)?;
             Ok(agents.into_iter().map(Dynamic::from).collect())
         })
     }

@@ -121,8 +121,8 @@ pub mod natives {
     /// Option `transaction: string`: the id of a stream transaction.
     /// Option `query: any`: a map of parameters; those that are `()` are left out.
     /// Option `headers: any`: a map, as for `query`.
-    /// Option `avoid_agents: boolean = false`: if the current server says that it is an agent, a coordinator of its
-    ///   cluster gets the request. Without one, this raises `arango.no_coordinator`. `db` sets this option.
+    /// Option `avoid_agents: boolean = false`: if the current server says that it is an agent, a coordinator of the
+    ///   run's cluster gets the request. Without one, this raises `arango.no_coordinator`. `db` sets this option.
     /// Option `unless: array`: the error numbers for which the result is `()`.
     /// Errors: `arango.error` with the server's number and status; `arango.timeout`, `arango.unreachable` and other
     /// transport errors, whose `context.transport` is a kind such as `http.closed`; `arango.bad_response` for a

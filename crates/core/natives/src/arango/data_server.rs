@@ -7,28 +7,32 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::connection::{Connection, ConnectionOptions, ServerRequest};
-use agencysh_client::http::{Endpoint, Request};
-use agencysh_client::{AgencyClient, ClientOptions, Discovery};
+use agencysh_client::http::{Endpoint, HttpError, Request};
+use agencysh_client::{ClientError, Discovery};
 use agencysh_cluster::{Cluster, Role};
+use agencysh_model::copy;
 use agencysh_runtime::prelude::*;
 use serde_json::Value;
 
 use super::ArangoTarget;
 use super::error::to_script_error;
 use super::requests::to_failed_request;
-use crate::agency::with_permissions;
+use crate::agency::current_client;
+use crate::cluster::Clusters;
 use crate::cluster_error;
-use crate::target::TargetSettings;
+use crate::target::{TargetAccess, TargetSettings};
 
 /// An agent has no other database.
 const ROLE_PATH: &str = "/_db/_system/_admin/server/role";
+const CONFIG_PATH: &str = "/_db/_system/_api/agency/config";
 const ROLE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The connection of `arango` for which a server was last chosen, and the connection to that server.
 #[derive(Default)]
 struct LastChoice(Mutex<Option<(Arc<Connection>, Arc<Connection>)>>);
 
-/// Returns the current connection of `arango`, or if that leads to an agent, one to a coordinator of its cluster.
+/// Returns the current connection of `arango`, or if that leads to an agent, one to a coordinator of the run's
+/// cluster.
 ///
 /// # Errors
 /// `arango.no_coordinator`. Also fails if the current server does not respond, since it may be an agent.
@@ -58,7 +62,7 @@ pub(crate) fn connection(run: &Run) -> Result<Arc<Connection>> {
     }
 
     let chosen = if response.parsed.is_some_and(|body| body["role"] == "AGENT") {
-        Arc::new(connect_to_coordinator(run, current.to_options())?)
+        Arc::new(connect_to_coordinator(run, &current)?)
     } else {
         Arc::clone(&current)
     };
@@ -71,66 +75,106 @@ pub(super) fn forget_coordinator(run: &Run) {
     lock(&run.extension::<LastChoice>().0).take_if(|(asked, chosen)| !Arc::ptr_eq(asked, chosen));
 }
 
-fn connect_to_coordinator(run: &Run, agent: ConnectionOptions) -> Result<Connection> {
-    let options = ClientOptions {
-        endpoints: vec![agent.endpoint.clone()],
-        access: agent.access.clone(),
-        discovery: run.extension::<TargetSettings>().discovery(),
-        ..ClientOptions::default()
+/// Connects to a coordinator of the run's cluster, to which the agent of `connection` has to belong.
+fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connection> {
+    let agent = connection.to_options();
+    let url = agent.endpoint.url();
+    let refuse = |problem: &str| {
+        let message = format!("db does not work on the agent {url}, and {problem}; connect to a coordinator");
+        NativeError::arango("arango.no_coordinator", ErrorCode::SimpleClientCouldNotConnect, message)
     };
-    let client = with_permissions(run, AgencyClient::new(options, run.control.clone())?);
 
-    if let Some(endpoint) = find_coordinator(&client)? {
-        // The servers that the user has given need no permission.
-        let hosts = if client.known_servers().is_given(&endpoint) {
-            None
-        } else {
-            run.hosts()?
-        };
-        let coordinator = ConnectionOptions {
-            database: agent.database,
-            access: agent.access,
-            hosts,
-            ..ConnectionOptions::new(endpoint)
-        };
-        return Connection::new(coordinator).map_err(|error| to_script_error(error, "db", None));
+    let target = TargetAccess::of(run)?;
+    if !target.contains(&[&url]) && !is_agent_of_run(run, connection) {
+        return Err(refuse("that does not belong to the target of the run"));
     }
 
-    let problem = match client.options().discovery {
-        Discovery::Off => "discovery is off",
-        _ => "its cluster has no coordinator that responds",
+    let found = match given_coordinator(run, &agent)? {
+        Some(endpoint) => Some(endpoint),
+        None => listed_coordinator(&Clusters::of_target(run)?)?,
     };
-    let message = format!(
-        "db does not work on the agent {}, and {problem}; connect to a coordinator",
-        agent.endpoint.url()
-    );
-    Err(NativeError::arango(
-        "arango.no_coordinator",
-        ErrorCode::SimpleClientCouldNotConnect,
-        message,
-    ))
+    let Some(endpoint) = found else {
+        reject_copy(run)?;
+        return Err(match run.extension::<TargetSettings>().discovery() {
+            Discovery::Off => refuse("discovery is off"),
+            _ => refuse("its cluster has no coordinator that responds"),
+        });
+    };
+
+    // The servers that the user has given or the run has started need no permission.
+    let own_urls = run
+        .extension::<Clusters>()
+        .current()
+        .map(|own| own.backend().known_urls());
+    let is_own = agent.access.known.is_given(&endpoint) || own_urls.is_ok_and(|urls| urls.contains(&endpoint.url()));
+    let coordinator = ConnectionOptions {
+        database: agent.database,
+        access: agent.access,
+        hosts: if is_own { None } else { run.hosts()? },
+        ..ConnectionOptions::new(endpoint)
+    };
+    Connection::new(coordinator).map_err(|error| to_script_error(error, "db", None))
 }
 
-/// Returns a coordinator among the given endpoints, or else one that the agency names and that is not down.
-fn find_coordinator(client: &AgencyClient) -> Result<Option<Endpoint>> {
-    // The agency may know a given coordinator at another address, so each endpoint is asked for its role.
+/// Returns whether a connection leads to an agent of the run's cluster. Its address may be spelled in any way.
+fn is_agent_of_run(run: &Run, connection: &Connection) -> bool {
+    let Ok(cluster) = Clusters::of_target(run) else {
+        return false;
+    };
+    let settings = run.extension::<ArangoTarget>().connections.settings();
+    let response = connection.send(ServerRequest::new("GET", CONFIG_PATH), settings, &run.control);
+    let config = response.ok().and_then(|response| response.parsed).unwrap_or_default();
+    let Some(id) = config["configuration"]["id"].as_str() else {
+        return false;
+    };
+
+    let agents = cluster.agency().ok().and_then(|agency| agency.agents().ok());
+    agents.is_some_and(|agents| agents.iter().any(|agent| agent.id == id))
+}
+
+/// Fails if the run's agency is the copy of a dump. The advice to connect to a coordinator would lead to the original.
+fn reject_copy(run: &Run) -> Result<()> {
+    let members = current_client(run)?.servers().map(|list| list.members);
+    let mut endpoints = members.into_iter().flatten().filter_map(|member| member.endpoint);
+    match endpoints.rfind(|endpoint| copy::is_moved(endpoint)) {
+        Some(endpoint) => Err(ClientError::Http(HttpError::CopiedServer { endpoint }).into()),
+        None => Ok(()),
+    }
+}
+
+/// Returns a coordinator among the endpoints that the user has given. The agency may know it at another address, so
+/// each endpoint is asked for its role.
+fn given_coordinator(run: &Run, agent: &ConnectionOptions) -> Result<Option<Endpoint>> {
+    // Such a cluster has its servers at the given addresses.
+    if run.extension::<Clusters>().current().is_ok() {
+        return Ok(None);
+    }
+
+    let client = current_client(run)?;
     let mut given = client.known_servers().given();
-    given.retain(|endpoint| !client.options().endpoints.contains(endpoint));
+    given.retain(|endpoint| *endpoint != agent.endpoint);
     given.sort_by_key(Endpoint::url);
     for endpoint in given {
         let mut request = Request::new("GET", endpoint.url() + ROLE_PATH).timeout(ROLE_TIMEOUT);
-        request.auth = client.auth().header().map_err(|error| cluster_error(error.into()))?;
+        request.auth = client.auth().header()?;
         if let Ok(response) = client.http().send(request, client.control())
             && serde_json::from_slice::<Value>(&response.body).is_ok_and(|body| body["role"] == "COORDINATOR")
         {
             return Ok(Some(endpoint));
         }
     }
+    Ok(None)
+}
 
-    let cluster = Cluster::discover(client.clone()).map_err(cluster_error)?;
-    for server in cluster.servers_with(Role::Coordinator).map_err(cluster_error)? {
+/// Returns a coordinator of a cluster that is not down.
+fn listed_coordinator(cluster: &Cluster) -> Result<Option<Endpoint>> {
+    let mut coordinators = cluster.servers_with(Role::Coordinator).map_err(cluster_error)?;
+    coordinators.retain(|server| !copy::is_moved(&server.url));
+
+    let agency = cluster.backend().given_agency();
+    for server in coordinators {
         if let Ok(endpoint) = Endpoint::parse(&server.url)
-            && client.may_use(&endpoint)
+            && agency.is_none_or(|agency| agency.may_use(&endpoint))
             && !cluster.observe(server).map_err(cluster_error)?.state.is_down()
         {
             return Ok(Some(endpoint));

@@ -3,16 +3,19 @@
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, Crash, Server};
+use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::{NativeContext, Permissions};
 use serde_json::{Map as JsonMap, Value};
 
+use crate::agency::AgencyTarget;
 use crate::cluster_error;
+use crate::target::TargetAccess;
 
 /// A script's handle to one server. Scripts see it as a `Server`, which always shows the current state.
 #[derive(Clone, Debug, PartialEq)]
@@ -131,10 +134,37 @@ pub enum ClusterSource {
 
 /// Returns a handle that obeys these permissions. Every cluster passes through here on its way into a run, so that
 /// the restrictions bind the test runner as they bind scripts.
-pub(crate) fn restricted(cluster: Cluster, permissions: &Permissions) -> Cluster {
+fn restricted(cluster: Cluster, permissions: &Permissions) -> Cluster {
     cluster
         .restrict_hosts(permissions.hosts())
         .with_read_only(permissions.is_read_only())
+}
+
+/// The cluster of a target of running servers, once it has been found.
+///
+/// Clones share it. The hosts of a test run each have one, so that all files and the runner use the same cluster.
+#[derive(Debug, Clone, Default)]
+pub struct FoundCluster(Arc<OnceLock<Cluster>>);
+
+impl FoundCluster {
+    /// Returns a handle of the cluster with this control. `find` is called if there is no cluster yet.
+    ///
+    /// # Errors
+    /// Those of `find`, which is then tried again next time.
+    pub fn get_or_find<E>(
+        &self,
+        control: &RunControl,
+        find: impl FnOnce() -> std::result::Result<Cluster, E>,
+    ) -> std::result::Result<Cluster, E> {
+        let cluster = match self.0.get() {
+            Some(cluster) => cluster,
+            None => {
+                let found = find()?;
+                self.0.get_or_init(|| found)
+            }
+        };
+        Ok(cluster.with_control(control.clone()))
+    }
 }
 
 /// The cluster that a run was started with, and those that its scripts have launched.
@@ -151,8 +181,10 @@ pub struct Clusters {
     owned: Mutex<Vec<Cluster>>,
     /// The clusters that were running already when the run attached to them, oldest first. They outlive the run.
     adopted: Mutex<Vec<Cluster>>,
-    /// The cluster of the test harness, once it has been found. It is in `adopted` too.
-    inherited: Mutex<Option<Cluster>>,
+    /// Takes the place of `current` if only endpoints are known.
+    found: Mutex<FoundCluster>,
+    /// The scripts' handle of `found`. It is kept for the sake of its agency client.
+    found_handle: Mutex<Option<Cluster>>,
     /// The time of the last call of [`Self::take_unsupported`]; `None` in a run that cannot have clusters.
     unsupported_taken: Mutex<Option<SystemTime>>,
 }
@@ -170,21 +202,58 @@ impl Clusters {
         }
     }
 
+    /// Lets a run whose target is only known by its endpoints share its cluster with other runs.
+    #[must_use]
+    pub fn sharing(self, found: FoundCluster) -> Self {
+        *lock(&self.found) = found;
+        self
+    }
+
     /// Records that the run has switched to another target. Its first cluster keeps running until the run ends.
     pub fn leave_current(&self) {
         self.has_left_current.store(true, Ordering::Relaxed);
-        *lock(&self.inherited) = None;
+        *lock(&self.found) = FoundCluster::default();
+        *lock(&self.found_handle) = None;
     }
 
-    /// The cluster of the harness that has started this process. It does not end with the run.
-    pub(crate) fn inherited(&self, run: &Run) -> Option<Cluster> {
-        let mut inherited = lock(&self.inherited);
-        if inherited.is_none() {
-            let cluster = self.launcher.as_ref()?.inherit(run);
-            *inherited = cluster.map(|cluster| restricted(cluster, run.permissions()));
-            lock(&self.adopted).extend(inherited.clone());
+    /// The cluster of the run's target, which is `cluster::current()` in scripts. Whatever needs the servers of the run
+    /// gets them from here.
+    ///
+    /// The run's own cluster comes first, then that of the harness which has started this process, then the one behind
+    /// the run's endpoints.
+    ///
+    /// # Errors
+    /// `cluster.not_ours` if the run has no target. Also fails if its endpoints do not respond.
+    pub fn of_target(run: &Run) -> Result<Cluster> {
+        let clusters = run.extension::<Self>();
+        if let Ok(own) = clusters.current() {
+            return Ok(own.clone());
         }
-        inherited.clone()
+        if let Some(handle) = &*lock(&clusters.found_handle) {
+            return Ok(handle.clone());
+        }
+
+        let handle = Self::of_endpoints(run, run.permissions())?;
+        *lock(&clusters.found_handle) = Some(handle.clone());
+        Ok(handle)
+    }
+
+    /// As [`Self::of_target`] for a run without a cluster of its own, and with other permissions than its scripts have.
+    ///
+    /// # Errors
+    /// As [`Self::of_target`].
+    pub fn of_endpoints(run: &Run, permissions: &Permissions) -> Result<Cluster> {
+        let clusters = run.extension::<Self>();
+        let found = lock(&clusters.found).clone();
+        let cluster = found.get_or_find(&run.control, || {
+            if let Some(inherited) = clusters.launcher.as_ref().and_then(|launcher| launcher.inherit(run)) {
+                return Ok(inherited);
+            }
+            let client = run.extension::<AgencyTarget>().client(&run.control)?;
+            Cluster::discover_within(client.ok_or_else(no_cluster)?, permissions.hosts().as_deref())
+                .map_err(cluster_error)
+        })?;
+        Ok(restricted(cluster, permissions))
     }
 
     /// The cluster that the run was started with, unless it has switched to another target.
@@ -196,8 +265,7 @@ impl Clusters {
         if !has_left && let Some(cluster) = &self.current {
             return Ok(cluster);
         }
-        let message = "this run has no cluster: give it a target with servers";
-        Err(NativeError::arango("cluster.not_ours", ErrorCode::Forbidden, message))
+        Err(no_cluster())
     }
 
     /// Starts a cluster with the options of `cluster::launch`. It stops with the run.
@@ -222,21 +290,27 @@ impl Clusters {
 
     /// Returns the handles of the agents with these ids. They belong to a cluster of this run if it has them all, so
     /// that scripts can control them, and otherwise to one that is known only through `agency`.
-    pub(crate) fn agents(&self, agency: &AgencyClient, ids: &[String]) -> Result<Vec<ServerHandle>> {
-        let mut clusters = self.started_clusters();
+    pub(crate) fn agents(run: &Run, agency: &AgencyClient, ids: &[String]) -> Result<Vec<ServerHandle>> {
+        let own = run.extension::<Self>();
+        let mut clusters = own.started_clusters();
         // Listing the servers of an unused cluster would start it.
         clusters.retain(|cluster| cluster.backend().is_started());
-        clusters.extend(lock(&self.adopted).iter().rev().cloned());
+        clusters.extend(lock(&own.adopted).iter().rev().cloned());
+        // The target is not contacted for the sake of another agency.
+        if own.current().is_err() && TargetAccess::of(run)?.contains(&agency.endpoints()) {
+            clusters.extend(Self::of_target(run).ok());
+        }
+
         for cluster in &clusters {
-            if let Ok(servers) = cluster.servers()
+            if let Ok(servers) = cluster.agents()
                 && let Some(agents) = handles_of(cluster, &servers, ids)
             {
                 return Ok(agents);
             }
         }
 
-        let (cluster, agents) = Cluster::discover_agents(agency.clone()).map_err(cluster_error)?;
-        let cluster = cluster.with_read_only(agency.check_writable().is_err());
+        let cluster = Cluster::of_agency(agency.clone()).with_read_only(agency.check_writable().is_err());
+        let agents = cluster.agents().map_err(cluster_error)?;
         handles_of(&cluster, &agents, ids).ok_or_else(|| {
             let message = format!("the agency no longer lists all of {}; try again", ids.join(", "));
             NativeError::arango("agency.unknown_agent", ErrorCode::BadParameter, message)
@@ -280,6 +354,11 @@ impl Clusters {
             NativeError::arango("cluster.unsupported", ErrorCode::NotImplemented, message)
         })
     }
+}
+
+fn no_cluster() -> NativeError {
+    let message = "this run has no cluster: give it a target with servers";
+    NativeError::arango("cluster.not_ours", ErrorCode::Forbidden, message)
 }
 
 /// Returns a handle for each id; `None` if one is not among `servers`.

@@ -23,12 +23,10 @@ use agencysh_runtime::prelude::*;
 use properties::{crashes_json, exit_json, paths_json, port_of, status_json};
 use serde_json::Value;
 
-use crate::agency::discovered_cluster;
 use crate::cluster_error;
 use crate::connection_settings::to_member;
 
-pub(crate) use handles::restricted;
-pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
+pub use handles::{ClusterLauncher, ClusterSource, Clusters, FoundCluster, ServerHandle, Shard};
 
 /// Reads an argument that is a `Server` or one of its names, as a string for [`Cluster::find`].
 pub(crate) fn identifier(server: &Dynamic) -> Result<String> {
@@ -164,17 +162,9 @@ pub mod natives {
     /// ```rhai
     /// assert::equal(cluster::current().find("agent1").role, "agent");
     /// ```
-    fn current(ctx: &Call, run: &Run) -> Result<Cluster> {
+    fn current(run: &Run) -> Result<Cluster> {
         run.control.check()?;
-        let clusters = run.extension::<Clusters>();
-        // The run's own cluster comes first, then that of a test harness, then the one behind the run's endpoint.
-        let cluster = match clusters.current() {
-            Ok(own) => own.clone(),
-            Err(error) => match clusters.inherited(run) {
-                Some(inherited) => inherited,
-                None => discovered_cluster(ctx)?.ok_or(error)?,
-            },
-        };
+        let cluster = Clusters::of_target(run)?;
         cluster
             .backend()
             .start_deferred_members(cluster.control())
