@@ -357,8 +357,7 @@ fn dropping_a_host_stops_its_servers_whatever_its_scripts_hold() {
 fn our_own_actions_hide_no_crash() {
     let harness = Harness::new(ALL);
     let cluster = harness.attach();
-    // The runner and the test need not have the same handle.
-    let mut watch = ServerWatch::start(&harness.attach());
+    let watch = ServerWatch::start(&cluster);
 
     // Each scenario is one test, with the number of losses that it has to report.
     for (steps, losses) in [
@@ -379,7 +378,7 @@ fn our_own_actions_hide_no_crash() {
     ] {
         for step in steps.split(' ') {
             match step {
-                "announce" => ServerWatch::expect_down(&cluster.find("coordinator1").unwrap()),
+                "announce" => cluster.expect_down("coordinator1").unwrap(),
                 "crash" => harness.servers.kill("coordinator1").unwrap(),
                 "revive" => {
                     harness.servers.restart("coordinator1").unwrap();
@@ -445,29 +444,71 @@ fn the_last_list_applies_only_while_the_agency_is_down() {
 }
 
 #[test]
-fn a_server_is_the_same_at_another_address() {
+fn whoever_attaches_twice_has_two_records() {
     let harness = Harness::new(ALL);
-    let mut watch = ServerWatch::start(&harness.attach());
-    let url = |name| {
-        harness
-            .servers
-            .find(name)
-            .unwrap()
-            .url
-            .replace("127.0.0.1", "localhost")
-    };
-    let listed = json!({ "agents": [url("agent1")], "dbservers": [url("dbserver1")] });
-    let cluster = Cluster::from(attach_described(&listed, harness.clone(), TIMEOUT).unwrap());
+    let clusters = [harness.attach(), harness.attach()];
+    let watches = clusters.each_ref().map(ServerWatch::start);
 
-    cluster.kill("dbserver1").unwrap();
-    assert_eq!(watch.end_test(), [""; 0]);
+    clusters[0].kill("dbserver1").unwrap();
+    assert_eq!(watches.map(|watch| watch.end_test().len()), [0, 1]);
+}
+
+#[test]
+fn a_loss_between_two_tests_is_reported_once() {
+    let harness = Harness::new(ALL);
+    let cluster = harness.attach();
+    let losses_of_a_test = || ServerWatch::start(&cluster).end_test().len();
+
+    // `attach` has seen the server running.
+    harness.servers.kill("dbserver1").unwrap();
+    assert_eq!([losses_of_a_test(), losses_of_a_test()], [1, 0]);
+
+    harness.servers.kill("coordinator1").unwrap();
+    cluster.restart("dbserver1").unwrap();
+    cluster.restart("coordinator1").unwrap();
+    assert_eq!([losses_of_a_test(), losses_of_a_test()], [1, 0]);
+}
+
+#[test]
+fn a_pause_excuses_only_the_losses_during_it() {
+    let harness = Harness::new(ALL);
+    let cluster = harness.attach();
+    harness.servers.kill("coordinator1").unwrap();
+
+    let pause = ServerWatch::pause(&cluster);
+    // Another watch does not end the pause, and an announcement does not outlast it.
+    let watch = ServerWatch::start(&cluster);
+    cluster.expect_down("agent1").unwrap();
+    harness.servers.kill("dbserver1").unwrap();
+    drop(pause);
+
+    let lost = watch.lost_servers();
+    assert!(
+        matches!(&lost[..], [only] if only.starts_with("coordinator1")),
+        "{lost:?}"
+    );
+
+    harness.servers.kill("agent1").unwrap();
+    assert_eq!(watch.lost_servers().len(), 1);
+}
+
+#[test]
+fn neither_a_restart_nor_an_announcement_before_the_first_test_hides_a_crash() {
+    let harness = Harness::new(ALL);
+    let cluster = harness.attach();
+    harness.servers.kill("dbserver1").unwrap();
+    harness.servers.kill("coordinator1").unwrap();
+
+    cluster.restart("dbserver1").unwrap();
+    cluster.expect_down("coordinator1").unwrap();
+    assert_eq!(ServerWatch::start(&cluster).end_test().len(), 2);
 }
 
 #[test]
 fn a_server_that_joins_during_a_test_is_watched_once_it_was_seen() {
     let harness = Harness::new(ALL);
     let cluster = harness.attach();
-    let mut watch = ServerWatch::start(&cluster);
+    let watch = ServerWatch::start(&cluster);
 
     harness.servers.add_dbserver().unwrap();
     assert_eq!(state(&cluster, "dbserver2"), State::Running);
@@ -476,14 +517,23 @@ fn a_server_that_joins_during_a_test_is_watched_once_it_was_seen() {
 }
 
 #[test]
-fn an_announced_stop_holds_for_all_watches_of_a_test() {
+fn an_announced_stop_holds_for_all_watches_of_a_test_and_ends_with_it() {
     let harness = Harness::new(ALL);
-    let mut watches = [harness.attach(), harness.attach()].map(|cluster| ServerWatch::start(&cluster));
-    ServerWatch::expect_down(&harness.attach().find("dbserver1").unwrap());
+    let cluster = harness.attach();
+    let watches = [&cluster, &cluster.borrowed()].map(ServerWatch::start);
+    cluster.expect_down("dbserver1").unwrap();
+    cluster.expect_down("coordinator1").unwrap();
     harness.servers.kill("dbserver1").unwrap();
-    for watch in &mut watches {
+    for watch in &watches {
         assert_eq!(watch.end_test(), Vec::<String>::new());
     }
+
+    harness.servers.kill("coordinator1").unwrap();
+    let lost = watches[0].end_test();
+    assert!(
+        matches!(&lost[..], [only] if only.starts_with("coordinator1")),
+        "{lost:?}"
+    );
 }
 
 #[test]

@@ -273,7 +273,7 @@ fn servers_that_scripts_cannot_observe_are_watched() {
         agencysh_cluster::ServerWatch::start(&cluster)
     });
     own.act("dbserver2", &Action::KILL).unwrap();
-    for mut watch in watches {
+    for watch in watches {
         assert_eq!(watch.end_test().len(), 1);
     }
 }

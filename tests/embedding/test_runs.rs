@@ -205,7 +205,7 @@ fn a_dbserver_that_is_out_of_reach_is_not_asked_for_each_test() {
     let heartbeat = r#"agency::current().transient([[#{ "Sync/ServerStates/PRMR-x/status": "SERVING" }]])"#;
     owner.eval(heartbeat).unwrap();
 
-    // Watches hear of all servers that the process observes, and another cluster has one of the same name.
+    // Another cluster of this process has a server of the same name.
     let other = Cluster::launch(LaunchOptions::embedded(1, 1, 0)).unwrap();
     let other_endpoints = endpoints_of(&Host::builder().target(other.clone()).build().unwrap());
     let mut harness = agencysh::rhai::Module::new();
@@ -395,4 +395,42 @@ fn tests_can_use_functions_and_modules_of_the_host() {
         .unwrap();
     let run = run(&host, folder.path());
     assert!(run.succeeded(), "{}", run.to_json());
+}
+
+#[test]
+fn a_server_that_goes_between_two_runs_fails_the_first_test_of_the_second() {
+    let folder = folder(&[("a_test.rhai", "fn test_first() {} fn test_second() {}")]);
+    let options = serde_json::json!({
+        "agents": 1, "dbservers": 2, "root": folder.path().join("cluster"), "program": env!("CARGO_BIN_EXE_agencysh"),
+    });
+    let servers = Cluster::launch(LaunchOptions::from_json(&options).unwrap()).unwrap();
+    let owner = Host::builder().permissions(agencysh::Permissions::all());
+    let owner = owner.target(servers.clone()).build().unwrap();
+
+    let targets = [
+        ("dbserver1", RunningServers::new(endpoints_of(&owner))),
+        (
+            "dbserver2",
+            RunningServers::from_topology(folder.path().join("cluster/topology.json")),
+        ),
+    ];
+    for (server, target) in targets {
+        let host = Host::builder().target(target.unwrap()).build().unwrap();
+        let test = folder.path().join("a_test.rhai");
+        assert!(run(&host, &test).succeeded(), "{server}");
+
+        let crash = format!(
+            "let server = cluster::current().find(`{server}`);
+            process::kill(server.status().pid, 9);
+            wait::poll(|| server.state() == `crashed`)"
+        );
+        owner.eval(&crash).unwrap();
+        let found = verdicts(&run(&host, &test)).into_iter().map(|(_, verdict)| verdict);
+        assert_eq!(Vec::from_iter(found), [Verdict::Failed, Verdict::Passed], "{server}");
+    }
+
+    // This host has never seen the two running.
+    let late = RunningServers::from_topology(folder.path().join("cluster/topology.json")).unwrap();
+    let late = Host::builder().target(late).build().unwrap();
+    assert!(run(&late, &folder.path().join("a_test.rhai")).succeeded());
 }

@@ -117,6 +117,16 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         pytest.fail(error, pytrace=False)
 
 
+@pytest.hookimpl(hookwrapper=True, specname="pytest_runtest_setup")
+def pytest_runtest_setup_wrapper(item: pytest.Item) -> Generator[None, Any, None]:
+    outcome = yield
+    # a fixture may skip each of the remaining tests just because a server is gone
+    if "agencysh._cluster" in sys.modules and _is_excused(outcome):
+        of_test: dict[int, ServerWatch] = {}
+        _watch_servers(item, of_test)
+        _report_lost_servers(item, of_test, outcome)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> None:
     if pyfuncitem.get_closest_marker("agency_cluster") is not None:
@@ -230,43 +240,53 @@ def agency_shell(
         yield shell
 
 
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
-    watches: dict[int, ServerWatch] = {}
+def _is_excused(outcome: Any) -> bool:
+    from agencysh._pytest import watches
 
-    def watch_servers() -> None:
-        # not loaded means not used, and the runner watches the servers of a script itself
-        if "agencysh._cluster" in sys.modules and item.path.suffix not in _SCRIPT_SUFFIXES:
-            from agencysh._pytest import harnesses
+    return outcome.excinfo is not None and issubclass(outcome.excinfo[0], watches.EXCUSES)
 
-            harnesses.watch_servers(item, watches)
 
-    watch_servers()
-    with private_api.after_getfixturevalue(item, watch_servers):
-        outcome = yield
-    if "agencysh._cluster" not in sys.modules:
-        return
-    from agencysh._pytest import clusters
+def _watch_servers(item: pytest.Item, of_test: dict[int, ServerWatch]) -> None:
+    # not loaded means not used
+    if "agencysh._cluster" in sys.modules:
+        from agencysh._pytest import watches
 
-    lost = [message for watch in watches.values() for message in watch.end_test()]
-    message = "\n".join([*lost, clusters.crash_message(clusters.crashes_of(item))]).strip()
+        watches.begin_test(item, of_test)
+
+
+def _report_lost_servers(item: pytest.Item, of_test: dict[int, ServerWatch], outcome: Any) -> None:
+    message = "\n".join(lost for watch in of_test.values() for lost in watch.lost_servers())
     if not message:
         return
 
     unsupported.keep_failure(item.config, is_crash=True)
-    if outcome.excinfo is None or issubclass(outcome.excinfo[0], pytest.skip.Exception):
+    if outcome.excinfo is None or _is_excused(outcome):
         item.stash[_CRASH] = message
     else:
         item.add_report_section("call", "agencysh", message)
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_teardown() -> Generator[None, Any, None]:
+def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
+    # the runner watches the servers of a script itself
+    if item.path.suffix in _SCRIPT_SUFFIXES:
+        yield
+        return
+
+    of_test: dict[int, ServerWatch] = {}
+    _watch_servers(item, of_test)
+    with private_api.after_getfixturevalue(item, lambda: _watch_servers(item, of_test)):
+        outcome = yield
+    _report_lost_servers(item, of_test, outcome)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_teardown(item: pytest.Item) -> Generator[None, Any, None]:
     yield
     # not loaded means not used
-    extension = sys.modules.get("agencysh._agencysh")
-    if extension is not None:
-        extension.ServerWatch.end_cleanup()
+    watches = sys.modules.get("agencysh._pytest.watches")
+    if watches is not None:
+        watches.end_teardown(item.config)
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
@@ -300,6 +320,12 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
 
         harnesses.watch(request, outcome.get_result())
     unsupported.record_fixture(request)
+
+    # not loaded means not used
+    if "agencysh._cluster" in sys.modules and outcome.excinfo is None:
+        from agencysh._pytest import watches
+
+        watches.begin_fixture(request, outcome.get_result())
 
     # not loaded means not used
     scripts = sys.modules.get("agencysh._pytest.scripts")

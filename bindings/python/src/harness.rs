@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::error::Error;
 
-use agencysh::unstable::{BackendKind, Cluster, Crash};
+use agencysh::unstable::{Cluster, Crash};
 use agencysh::{Action, ServerControl};
 use pyo3::prelude::*;
 
@@ -75,13 +75,11 @@ impl SharedServers {
     }
 }
 
-/// For the pytest plugin: notices the servers of a cluster that disappear during a test.
-#[pyclass(module = "agencysh._agencysh")]
+/// For the pytest plugin: notices the servers of a cluster that crash or disappear.
+#[pyclass(frozen, module = "agencysh._agencysh")]
 pub(crate) struct ServerWatch {
     watch: agencysh::unstable::ServerWatch,
     cluster: Cluster,
-    /// The process ids of the servers that had crashed before the test.
-    earlier_crashes: Vec<i64>,
 }
 
 #[pymethods]
@@ -92,35 +90,36 @@ impl ServerWatch {
         let cluster = cluster.with_control(cluster.control().independent());
         let start = || Self {
             watch: agencysh::unstable::ServerWatch::start(&cluster),
-            earlier_crashes: reported_crashes(&cluster).iter().map(|crash| crash.pid).collect(),
             cluster,
         };
         signals::run_interruptible(py, || (), start)
     }
 
-    /// Returns a message for each server that is gone, or has crashed.
-    fn end_test(&mut self, py: Python<'_>) -> PyResult<Vec<String>> {
-        let end = || {
-            let mut crashes = reported_crashes(&self.cluster);
-            crashes.retain(|crash| !self.earlier_crashes.contains(&crash.pid));
-            let mut messages = self.watch.end_test();
-            messages.extend(crashes.iter().map(Crash::to_string));
+    /// Returns a message for each server that is gone or has crashed, unless that has been reported before.
+    fn lost_servers(&self, py: Python<'_>) -> PyResult<Vec<String>> {
+        let check = || {
+            let mut messages = self.watch.lost_servers();
+            messages.extend(self.cluster.take_new_crashes().iter().map(describe));
             messages
         };
-        signals::run_interruptible(py, || (), end)
+        signals::run_interruptible(py, || (), check)
     }
 
-    /// Keeps the stops that fixtures have announced in their teardown from applying to the next test.
-    #[staticmethod]
-    fn end_cleanup(py: Python<'_>) {
-        py.detach(agencysh::unstable::ServerWatch::end_cleanup);
+    /// Keeps the stops that a test and its fixtures have announced from applying to the next test.
+    fn end_announcements(&self, py: Python<'_>) -> PyResult<()> {
+        signals::run_interruptible(py, || (), || self.watch.end_announcements())
     }
 }
 
-/// The crashes that a `cluster up` has seen. The plugin itself checks the clusters that it has started.
-fn reported_crashes(cluster: &Cluster) -> Vec<Crash> {
-    if cluster.backend().kind() != BackendKind::Attached {
-        return Vec::new();
-    }
-    cluster.crashes().unwrap_or_default()
+/// A crash with the end of the server's log, and the files that it has left.
+fn describe(crash: &Crash) -> String {
+    let mut lines = vec![crash.to_string()];
+    lines.extend(crash.log.lines().map(|line| format!("  {line}")));
+    lines.extend(
+        crash
+            .files
+            .iter()
+            .map(|file| format!("  left behind: {}", file.display())),
+    );
+    lines.join("\n")
 }

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use agencysh::unstable::ConnectionSettings;
 use agencysh::unstable::target_choice::{self, ArangoshUsage, RunKind, TargetSetting};
+use agencysh::unstable::{ConnectionSettings, share_cluster};
 use agencysh::{HostBuilder, LaunchOptions};
 use pyo3::exceptions::{PyTypeError, PyValueError};
 use pyo3::prelude::*;
@@ -14,6 +14,7 @@ use serde_json::{Map, Value};
 use crate::callbacks::Callbacks;
 use crate::exit::ExitGuard;
 use crate::handles::cluster_of;
+use crate::shell::Shell;
 use crate::{errors, functions, program, signals, sinks, values};
 
 /// The settings for [`HostBuilder::from_json`], apart from those of [`ConnectionSettings`].
@@ -41,8 +42,9 @@ fn json_settings() -> impl Iterator<Item = &'static str> {
     HOST_SETTINGS.iter().copied().chain(ConnectionSettings::NAMES)
 }
 
-/// The settings whose values are Python objects.
-const OBJECT_SETTINGS: &[&str] = &["cluster", "functions", "output"];
+/// The settings whose values are Python objects. Only the pytest plugin uses `_cluster_of`: it is another shell with
+/// the same `endpoints` or `topology`, whose cluster this one shares.
+const OBJECT_SETTINGS: &[&str] = &["cluster", "functions", "output", "_cluster_of"];
 
 /// Keyword arguments of `Shell`.
 pub(crate) struct ShellSettings<'py>(HashMap<String, Bound<'py, PyAny>>);
@@ -94,6 +96,11 @@ impl<'py> ShellSettings<'py> {
                 return Err(PyTypeError::new_err(format!("cluster cannot be used with {other}")));
             }
             builder = builder.target(cluster_of(&cluster)?);
+        }
+        if let Some(other) = self.get("_cluster_of") {
+            let other = other.cast::<Shell>()?.get().open(py)?;
+            let sharing = other.with_host(py, |host| share_cluster(builder, host))?;
+            builder = sharing.ok_or_else(|| errors::closed(py, "shell"))?;
         }
         if let Some(functions) = self.get("functions") {
             for (name, module) in functions::modules(&functions, callbacks)? {

@@ -77,7 +77,7 @@ impl Shell {
 #[pymethods]
 impl Shell {
     /// The settings are arguments of `__init__`, so that subclasses can have others.
-    // The signature must list the same keywords as `JSON_SETTINGS` and `OBJECT_SETTINGS` in settings.rs.
+    // The signature must list the public keywords that `ShellSettings` accepts.
     #[new]
     #[pyo3(
         signature = (*_arguments, **_settings),

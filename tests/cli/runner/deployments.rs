@@ -192,3 +192,21 @@ fn all_files_have_one_cluster_with_the_permissions_of_scripts() {
     let code = "agency::current().leader().cluster.number == cluster::current().number";
     assert_eq!(agencysh(&["--endpoint", &agent, "eval", code]).stdout, "true\n");
 }
+
+#[test]
+fn a_test_fails_if_cluster_up_ends_with_its_servers() {
+    let cluster = RunningCluster::start(&["--agents", "1"]);
+    let folder = Folder::new();
+    let script = format!(
+        "fn test_a() {{
+            let url = cluster::current().find(`agent1`).url;
+            process::kill({}, 9);
+            wait::poll(|| http::get(url).transport_error == `connect`);
+        }}",
+        cluster.process.id()
+    );
+    folder.file("a_test.rhai", script);
+
+    let result = test(&folder, &["--topology", cluster.file(), "--no-dump"]);
+    assert_contains(&result.stdout, "agent1 was running and then stopped");
+}

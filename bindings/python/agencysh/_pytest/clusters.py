@@ -19,28 +19,6 @@ MARKER = "agency_cluster"
 
 _SIZES = ("agents", "dbservers", "coordinators")
 
-_CLUSTER = pytest.StashKey["TestCluster"]()
-
-
-class TestCluster(StartedServers):
-    """The cluster of one test, with its crashes."""
-
-    def __init__(self, cluster: Cluster) -> None:
-        super().__init__(cluster)
-        self._reported = 0
-
-    def crashes(self) -> list[dict[str, Any]]:
-        """Returns the crashes since the last call."""
-        try:
-            crashes = self.cluster.check_alive()
-        except Exception:
-            # the test has closed the cluster
-            return []
-
-        new = crashes[self._reported :]
-        self._reported = len(crashes)
-        return new
-
 
 def options_of(item: pytest.Item) -> dict[str, Any]:
     """Returns the options of a test's cluster: those of the command line, overridden by the markers."""
@@ -77,20 +55,22 @@ def _given_cluster(node: Any, options: dict[str, Any], fixture: str | None) -> I
 
     session = session_of(node.config)
     servers = session.shared()
-    with Shell(permissions="all", **session.target.shell()) as shell:
+    with Shell(permissions="all", **session.given_settings()) as shell:
         for name, value in options.items():
             if name not in _SIZES:
                 pytest.skip(f"needs servers that are started with {name}={value!r}, but running ones are given")
-        skip_if_too_small(shell.cluster, options)
+        cluster = shell.cluster
+        skip_if_too_small(cluster, options)
 
         with dumps.registered(node, servers, fixture), unsupported.watched(node.config, shell, fixture):
-            yield shell.cluster
+            yield cluster
 
 
 @contextlib.contextmanager
 def provide_cluster(item: pytest.Item) -> Iterator[Cluster]:
     """Starts the cluster of a test and stops it afterwards. A crashed server fails the test."""
     from agencysh import AgencyshError, Cluster
+    from agencysh._agencysh import ServerWatch
 
     if not session_of(item.config).target.is_own:
         with _given_cluster(item, marked_options(item), None) as given:
@@ -105,19 +85,20 @@ def provide_cluster(item: pytest.Item) -> Iterator[Cluster]:
             raise pytest.fail.Exception(f"@pytest.mark.{MARKER}: {error}", pytrace=False) from None
         raise
 
-    started = TestCluster(cluster)
+    started = StartedServers(cluster)
     with contextlib.ExitStack() as stack:
         stack.callback(started.close)
         stack.enter_context(dumps.registered(item, started))
         stack.enter_context(unsupported.watched(item.config, started.shell()))
-        item.stash[_CLUSTER] = started
-        yield started.cluster
-        crashes = started.crashes()
+        watch = ServerWatch(cluster)
+        yield cluster
+        # no later test could report a crash in the teardown
+        crashes = watch.lost_servers()
 
     # outside of the block, so that the cluster is stopped first
     if crashes:
         unsupported.keep_failure(item.config)
-        pytest.fail(crash_message(crashes), pytrace=False)
+        pytest.fail("\n".join(crashes), pytrace=False)
 
 
 @contextlib.contextmanager
@@ -125,9 +106,12 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
     """Starts a cluster for a fixture of any scope and stops it afterwards."""
     from agencysh import Cluster
 
+    from . import watches
+
     if not session_of(request.config).target.is_own:
         with _given_cluster(request.node, options, request.fixturename) as given:
-            yield given
+            with watches.no_excuse_for_losses(request.config, given):
+                yield given
         return
 
     launch = _with_common_options(request.config, options)
@@ -137,7 +121,8 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
     with contextlib.closing(started), dumps.registered(request.node, started, request.fixturename):
         try:
             with unsupported.watched(request.config, started.shell(), request.fixturename):
-                yield started.cluster
+                with watches.no_excuse_for_losses(request.config, started.cluster):
+                    yield started.cluster
         except (Exception, pytest.fail.Exception):
             # the cluster is stopped before there is a report; a failed dump must not hide the failure
             with contextlib.suppress(Exception):
@@ -149,22 +134,6 @@ def limited(config: pytest.Config, cluster: Cluster) -> Cluster:
     """Applies the deadline for one test to its cluster."""
     deadline = session_of(config).deadline
     return cluster if deadline is None else cluster.within(deadline)
-
-
-def crashes_of(item: pytest.Item) -> list[dict[str, Any]]:
-    """Returns the crashes in the test's cluster since the last call."""
-    cluster = item.stash.get(_CLUSTER, None)
-    return [] if cluster is None else cluster.crashes()
-
-
-def crash_message(crashes: list[dict[str, Any]]) -> str:
-    """Returns a message about crashes for the user."""
-    lines = []
-    for crash in crashes:
-        lines.append(f"{crash['server']} (process {crash['pid']}) crashed: {crash['end']}")
-        lines.extend(f"  {line}" for line in str(crash["log"]).splitlines())
-        lines.extend(f"  left behind: {file}" for file in crash["files"])
-    return "\n".join(lines)
 
 
 def check(item: pytest.Item) -> None:

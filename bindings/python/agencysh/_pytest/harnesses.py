@@ -8,12 +8,11 @@ from typing import TYPE_CHECKING, Optional
 import pytest
 
 from . import clusters, dumps, private_api, unsupported
-from .servers import ClusterServers, RunningServers
+from .servers import ClusterServers
 from .session import session_of
 
 if TYPE_CHECKING:
     from agencysh import Cluster
-    from agencysh._agencysh import ServerWatch
 
 FIXTURE = "agency_cluster"
 SETTINGS = "agency_shell_settings"
@@ -62,32 +61,6 @@ def watch(request: pytest.FixtureRequest, cluster: object) -> None:
     request.addfinalizer(stack.close)
     stack.enter_context(dumps.registered(request.node, servers, FIXTURE))
     stack.enter_context(unsupported.watched(request.config, servers.shell(), FIXTURE))
-
-
-def _clusters_of(item: pytest.Item) -> list[Cluster]:
-    """Returns the clusters of a test's fixtures."""
-    from agencysh import Cluster
-
-    values = private_api.fixture_values(item)
-    found = [value for value in values.values() if isinstance(value, Cluster)]
-    if not found and "_agencysh_servers" in values:
-        servers, _ = values["_agencysh_servers"]
-        if isinstance(servers, RunningServers):
-            found.append(servers.cluster)
-    return found
-
-
-def watch_servers(item: pytest.Item, watches: dict[int, ServerWatch]) -> None:
-    """Starts to watch each cluster of a test whose number is not in `watches` yet."""
-    from agencysh import AgencyshError
-    from agencysh._agencysh import ServerWatch
-
-    for cluster in _clusters_of(item):
-        number = cluster._script_value.cluster_number
-        if number is not None and number not in watches:
-            # an earlier test may have closed it
-            with contextlib.suppress(AgencyshError):
-                watches[number] = ServerWatch(cluster)
 
 
 def check_marker(item: pytest.Item) -> None:

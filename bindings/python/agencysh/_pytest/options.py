@@ -152,9 +152,7 @@ class Target:
         return {**where, **self.access, **self.route}
 
     def script_shell(self) -> dict[str, Any]:
-        """Returns the settings of `agencysh.Shell` for tests in scripts."""
-        if not self.is_own:
-            return self.shell()
+        """Returns the settings of `agencysh.Shell` for tests in scripts, if their servers are started for them."""
         if not self.is_explicit:
             # each file declares its own servers
             return self.route

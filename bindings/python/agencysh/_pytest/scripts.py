@@ -239,8 +239,14 @@ class ScriptFile(pytest.Module):
     def _shell_settings(self, cluster: Optional[Cluster], settings: Mapping[str, Any]) -> dict[str, Any]:
         from agencysh._agencysh import random_seed
 
-        target = session_of(self.config).target
-        servers = target.script_shell() if cluster is None else {"cluster": cluster, **target.route}
+        session = session_of(self.config)
+        target = session.target
+        if cluster is not None:
+            servers = {"cluster": cluster, **target.route}
+        elif target.is_own:
+            servers = target.script_shell()
+        else:
+            servers = session.given_settings()
         self.seed = settings.get("seed", random_seed() if target.seed is None else target.seed)
         return shell_settings({"seed": self.seed, **servers}, settings)
 

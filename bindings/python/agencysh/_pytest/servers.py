@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional
@@ -108,11 +109,11 @@ def processes(launch: dict[str, Any], output: Path) -> dict[str, Any]:
 class RunningServers(Servers):
     """Servers that run already and are not stopped."""
 
-    def __init__(self, target: Target, deadline: Optional[float]) -> None:
+    def __init__(self, settings: dict[str, Any], deadline: Optional[float]) -> None:
         """Waits for the leader, so that connection problems are reported before the first test."""
         from agencysh import Shell
 
-        self._settings = target.shell()
+        self._settings = settings
         self._shell = Shell(permissions="all", **self._settings)
         try:
             (self.agency if deadline is None else self.agency.within(deadline)).leader()
@@ -124,7 +125,7 @@ class RunningServers(Servers):
     def agency(self) -> Agency:
         return self._shell.agency
 
-    @property
+    @functools.cached_property
     def cluster(self) -> Cluster:
         """The servers that the agency knows."""
         return self._shell.cluster

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import os
-from typing import Optional
+from typing import TYPE_CHECKING, Any, Optional
 
 import pytest
 
 from .dumps import folder_of
 from .options import PROCESS, PluginOptions
 from .servers import RunningServers, Servers, StartedServers
+
+if TYPE_CHECKING:
+    from agencysh import Shell
 
 # Parent of the path prefixes of all tests.
 TESTS = "Tests"
@@ -30,11 +33,23 @@ class Session:
         self.deadline = given.deadline()
         self.dumps = given.dumps()
         self._shared: Optional[Servers] = None
+        self._given: Optional[Shell] = None
 
     @property
     def is_forked(self) -> bool:
         """Whether this is a forked child, as with pytest-forked: it runs one test and does not finish the session."""
         return self.process != self._config.stash[PROCESS]
+
+    def given_settings(self) -> dict[str, Any]:
+        """Returns the settings of `agencysh.Shell` for the running servers that the options name.
+
+        All shells with these settings have the same cluster, so each test knows what the earlier ones have seen.
+        """
+        from agencysh import Shell
+
+        if self._given is None:
+            self._given = Shell(**self.target.shell())
+        return {**self.target.shell(), "_cluster_of": self._given}
 
     def shared(self) -> Servers:
         """Returns the shared servers; starts new ones if a test has changed them."""
@@ -45,7 +60,7 @@ class Session:
             if self.target.is_own:
                 self._shared = StartedServers.start(self.target, folder_of(self._config, "shared"))
             else:
-                self._shared = RunningServers(self.target, self.deadline)
+                self._shared = RunningServers(self.given_settings(), self.deadline)
         return self._shared
 
     def discard(self) -> None:
@@ -61,6 +76,8 @@ class Session:
                 _remove_if_empty(self._shared)
         finally:
             self.discard()
+            if self._given is not None:
+                self._given.close()
 
 
 def _remove_if_empty(servers: Servers) -> None:

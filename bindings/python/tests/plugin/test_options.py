@@ -62,7 +62,8 @@ def test_explicit_settings_give_the_same_target_as_on_the_command_line(pytester)
             with pytest.raises(agencysh.AgencyshError, match="cannot be"):
                 agencysh.Shell(**row["settings"])
             continue
-        for settings in (row["settings"], options.target().script_shell()):
+        target = options.target()
+        for settings in (row["settings"], target.script_shell() if target.is_own else target.shell()):
             with agencysh.Shell(**settings) as shell:
                 assert shell.eval(table["probe"]) == row["target"]
 

@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+import agencysh
+
 pytest_plugins = "pytester"
 
 EXAMPLE = next(path for folder in Path(__file__).parents for path in folder.glob("examples/pytest_harness"))
@@ -250,3 +252,129 @@ def test_a_cluster_that_the_body_of_a_test_requests_is_watched(suite):
             own.find("dbserver1").kill()
     """)
     suite.passes(passed=0, failed=2).stdout.fnmatch_lines(["*dbserver1 was running and then stopped*"] * 2)
+
+
+def test_a_server_that_goes_outside_of_a_watched_test_fails_the_next_one(suite):
+    suite.python(ATTACHED.replace("@pytest.fixture", "@pytest.fixture(scope='session')"), "conftest.py")
+    suite.python("""
+        kept = []
+        @pytest.fixture
+        def crashing(agency_cluster, own): own.find("dbserver1").kill()
+
+        def test_crash_in_fixture(crashing): pass
+        def test_reported_once(agency_cluster, own):
+            own.find("dbserver1").restart()
+            kept.extend([agency_cluster.find("dbserver1"), own.find("dbserver1")])
+        def test_unwatched_announces():
+            kept[0].expect_down()
+            kept[1].kill()
+        def test_announced(agency_cluster, own): own.find("dbserver1").restart()
+        def test_unwatched_only_announces(): kept[0].expect_down()
+        def test_unwatched_crashes(): kept[1].kill()
+        def test_crash_before(agency_cluster): pass
+    """)
+    result = suite.passes(passed=5, failed=2)
+    result.stdout.fnmatch_lines(["FAILED *test_crash_in_fixture*", "FAILED *test_crash_before*"])
+
+
+def test_fixtures_and_scripts_share_the_cluster_of_an_endpoint(suite):
+    with agencysh.Cluster(agents=1, dbservers=2, backend="processes") as servers:
+        first, second = (server.status()["pid"] for server in servers.servers("dbserver"))
+        suite.python(
+            f"""
+            import os, time
+            def kill(cluster, name, pid):
+                server = cluster.find(name)
+                os.kill(pid, 9)
+                while server.state() == "running": time.sleep(0.01)
+
+            @pytest.fixture
+            def crashing_late(agency_cluster):
+                yield
+                agency_cluster.find("dbserver1").expect_down()
+                kill(agency_cluster, "dbserver1", {first})
+                kill(agency_cluster, "dbserver2", {second})
+            def test_first(crashing_late): pass
+            """,
+            "test_first.py",
+        )
+        (suite.path / "second_test.rhai").write_text("fn test_finds_it() {} fn test_next() {}")
+        endpoint = f"--agencysh-endpoint={servers.leader().url}"
+        result = suite.passes(endpoint, "test_first.py", "second_test.rhai", passed=2, failed=1)
+    result.stdout.fnmatch_lines(["*dbserver2 was running and then*"])
+    result.stdout.no_fnmatch_line("*dbserver1 was running and then*")
+
+
+def test_a_crash_in_a_cluster_of_any_fixture_fails_a_test(suite):
+    suite.python("""
+        import os, time
+        @pytest.fixture(scope="module")
+        def mine():
+            with agencysh.Cluster(agents=1, dbservers=1, backend="processes") as cluster:
+                yield cluster
+        def test_crash(mine):
+            os.kill(mine.find("dbserver1").status()["pid"], 9)
+            while not mine.check_alive(): time.sleep(0.01)
+        def test_reported_once(mine): pass
+    """)
+    suite.passes(passed=1, failed=1).stdout.fnmatch_lines(["*dbserver1 (process *) crashed*"])
+
+
+@pytest.mark.parametrize("skip", ["pytest.skip()", "raise unittest.SkipTest()"])
+def test_a_fixture_that_skips_its_tests_hides_no_crash(suite, skip):
+    suite.python(ATTACHED.replace("@pytest.fixture", "@pytest.fixture(scope='session')"), "conftest.py")
+    suite.python(f"""
+        import unittest
+        @pytest.fixture
+        def healthy(agency_cluster):
+            if agency_cluster.find("dbserver1").state() != "running": {skip}
+        @pytest.fixture
+        def crashing_late(healthy, own):
+            yield
+            own.find("dbserver1").kill()
+        def test_first(crashing_late): pass
+        def test_second(healthy): pass
+        def test_third(healthy): pass
+    """)
+    suite.passes(passed=1, errors=1, skipped=1).stdout.fnmatch_lines(["*dbserver1 was running and then stopped*"])
+
+
+def test_an_announcement_ends_with_its_test_even_if_no_fixture_has_the_cluster_then(suite):
+    rig = """
+    @pytest.fixture(scope="session")
+    def rig(own):
+        servers = {"agents": [own.find("agent1").url], "dbservers": [own.find("dbserver1").url]}
+        with agencysh.Cluster.attach(servers) as cluster:
+            yield types.SimpleNamespace(cluster=cluster, crash=own.find("dbserver1").kill)
+    """
+    suite.python(ATTACHED.replace("@pytest.fixture", "@pytest.fixture(scope='session')") + rig, "conftest.py")
+    suite.python("""
+        @pytest.fixture
+        def agency_cluster(rig): return rig.cluster
+        def test_first(agency_cluster): pass
+        def test_unwatched(rig): rig.cluster.find("dbserver1").expect_down()
+        def test_crash(agency_cluster, rig): rig.crash()
+    """)
+    suite.passes(passed=2, failed=1)
+
+
+def test_all_tests_of_an_unchecked_script_may_stop_servers(suite):
+    suite.python(ATTACHED.replace("@pytest.fixture", "@pytest.fixture(scope='session')"), "conftest.py")
+    suite.script('fn unchecked() { ["servers"] } fn test_first() {} fn test_second() { rig::crash(); }')
+    suite.python("def test_after(agency_cluster): pass")
+    suite.passes("some_test.rhai", "test_it.py", passed=3)
+
+
+def test_a_fixture_that_gives_up_on_its_own_cluster_hides_no_crash(suite):
+    suite.python("""
+        import time
+        from agencysh.pytest_plugin import start_cluster
+        @pytest.fixture
+        def loaded(request):
+            with start_cluster(request, agents=1, dbservers=1, backend="processes") as cluster:
+                os.kill(cluster.find("dbserver1").status()["pid"], 9)
+                while not cluster.check_alive(): time.sleep(0.01)
+                pytest.xfail("a server is down")
+        def test_a(loaded): pass
+    """)
+    suite.passes(passed=0, errors=1).stdout.fnmatch_lines(["*dbserver1 (process *) crashed*"])

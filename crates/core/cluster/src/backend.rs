@@ -249,9 +249,19 @@ pub trait Backend: Send + Sync {
     /// Forwards the Raft trace to the log of a host. Only agents in this process do so, as the others have log files.
     fn add_host_log(&self, _log: Weak<LogQueue>) {}
 
+    /// Returns whether the backend sees the processes of the servers, so that [`Self::crashes`] is complete.
+    fn reports_crashes(&self) -> bool {
+        self.kind() != BackendKind::Attached
+    }
+
     /// Servers that have crashed so far.
     fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {
         Ok(Vec::new())
+    }
+
+    /// Returns whether a crash had already happened when the owner of the servers was first asked about them.
+    fn is_earlier_crash(&self, _crash: &Crash) -> bool {
+        false
     }
 
     /// The unsupported features that its servers have recorded. Does not start the servers or send a request.

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, Request, Response};
@@ -17,6 +17,7 @@ use agencysh_os::{OwnerProcess, POLL_INTERVAL, lock};
 use serde_json::Value;
 
 use crate::backend::no_faults;
+use crate::expectations::Expectations;
 use crate::{Action, Backend, BackendKind, ClusterError, Crash, Fault, Result, Role, Server, State};
 
 /// Number of the newest cluster in this process. Names of dumps contain it, so that they are unique.
@@ -66,9 +67,7 @@ pub struct Cluster {
     agency: Arc<Mutex<Option<AgencyClient>>>,
     /// The short names that have been read so far, by server id. They outlast the removal of a server.
     short_names: Arc<Mutex<BTreeMap<String, String>>>,
-    /// The servers that were stopped or suspended on request, and have not been seen running since, each with the
-    /// requested state. That need not be its actual one.
-    pub(crate) taken_down: Arc<Mutex<BTreeMap<String, State>>>,
+    expectations: Arc<Mutex<Expectations>>,
     /// Held during each change of its servers.
     turn: Arc<RunLock>,
 }
@@ -131,7 +130,7 @@ impl Cluster {
             is_read_only: false,
             agency: Arc::default(),
             short_names: Arc::default(),
-            taken_down: Arc::default(),
+            expectations: Arc::default(),
             turn: Arc::default(),
         }
     }
@@ -231,6 +230,11 @@ impl Cluster {
     /// Returns the backend that runs the servers, so that callers can query its kind and capabilities.
     pub fn backend(&self) -> &dyn Backend {
         &*self.backend
+    }
+
+    /// What is expected of the servers. No request may be sent while this is held.
+    pub(crate) fn expectations(&self) -> MutexGuard<'_, Expectations> {
+        lock(&self.expectations)
     }
 
     /// The seed of a simulated cluster.
@@ -392,7 +396,8 @@ impl Cluster {
     /// Omits the servers that are down and were removed from the Plan. If the agency does not respond, it omits none.
     pub fn without_removed(&self, mut servers: Vec<Server>) -> Vec<Server> {
         let is_down = |server: &Server| {
-            let was_taken_down = server.state == State::Unknown && lock(&self.taken_down).contains_key(&server.name);
+            let expected = self.expectations().state_of(server);
+            let was_taken_down = server.state == State::Unknown && expected.is_some_and(State::is_down);
             server.role != Role::Agent && (was_taken_down || !server.state.is_alive())
         };
         if servers.iter().any(is_down)

@@ -112,7 +112,7 @@ impl Cluster {
         };
 
         if server.state == State::Running {
-            self.note_state(&server, State::Running);
+            self.expectations().expect(&server, State::Running);
         }
         Ok(server)
     }
@@ -168,7 +168,7 @@ impl Cluster {
         // A server that is merely silent may be behind a slow link. It counts only after a complete second probe.
         let (mut down, silent): (Vec<_>, Vec<_>) = suspects
             .into_iter()
-            .partition(|server| server.state == State::Stopped || self.is_down_on_purpose(server));
+            .partition(|server| server.state == State::Stopped || self.expectations().is_down_on_purpose(server));
         let remaining = self.control().operation_remaining().unwrap_or(Duration::MAX);
         if !is_outage(&down) && remaining > SECOND_PROBE_TIMEOUT {
             down.extend(self.down_among(silent, SECOND_PROBE_TIMEOUT)?);
@@ -197,7 +197,7 @@ impl Cluster {
         unknown.retain(|server| server.state == State::Unknown);
 
         let mut missing = self.down_among(unknown, self.probe_timeout())?;
-        missing.retain(|server| !self.is_down_on_purpose(server));
+        missing.retain(|server| !self.expectations().is_down_on_purpose(server));
         Ok(missing)
     }
 

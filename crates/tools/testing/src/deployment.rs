@@ -1,9 +1,8 @@
 //! The kind of servers that tests run on: a cluster or a single server, with or without a usable agency.
 //!
-//! The runner uses the same cluster as the tests. If that was found through an endpoint, the runner
-//! may reach no more than the *frontend*, the coordinator or single server that takes the requests
-//! of tests. Checks therefore ask for the access that they need: `deployment` for the frontend, `cluster` for every
-//! server, and `probe_agency` for the agents.
+//! The runner uses the same cluster as the tests. If that was found through an endpoint, the runner may reach no more
+//! than the *frontend*, the coordinator or single server that takes the requests of tests. Checks therefore ask for the
+//! access that they need: `deployment` for the frontend, `cluster` for every server, and `probe_agency` for the agents.
 
 use std::sync::OnceLock;
 use std::time::Duration;

@@ -32,6 +32,7 @@ impl Attachment {
                 topology: path.to_owned(),
                 final_statuses: OnceLock::new(),
                 crashes: Mutex::default(),
+                earlier_crashes: OnceLock::new(),
             }))
         } else {
             None
@@ -53,14 +54,26 @@ pub(super) struct ClusterUp {
     final_statuses: OnceLock<Vec<ServerStatus>>,
     /// The crashes so far. `cluster up` reports one only until the server is restarted.
     crashes: Mutex<Vec<Crash>>,
+    /// The process ids of the servers that had crashed according to its first response.
+    earlier_crashes: OnceLock<Vec<i64>>,
 }
 
 impl ClusterUp {
     fn statuses(&self, control: &RunControl) -> Result<Vec<ServerStatus>> {
-        match self.final_statuses.get() {
-            Some(statuses) => Ok(statuses.clone()),
-            None => send_request(&self.topology, &ControlRequest::Status, control),
+        if let Some(statuses) = self.final_statuses.get() {
+            return Ok(statuses.clone());
         }
+
+        let statuses = send_request(&self.topology, &ControlRequest::Status, control)?;
+        self.earlier_crashes.get_or_init(|| {
+            let crashed = statuses.iter().filter(|status| status.state == State::Crashed);
+            crashed.map(|status| status.server.pid.into()).collect()
+        });
+        Ok(statuses)
+    }
+
+    pub(super) fn is_earlier_crash(&self, crash: &Crash) -> bool {
+        self.earlier_crashes.get().is_some_and(|pids| pids.contains(&crash.pid))
     }
 
     pub(super) fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {

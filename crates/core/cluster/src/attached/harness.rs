@@ -103,7 +103,7 @@ impl Cluster {
         // Servers that were down from the beginning must not be reported as missing later.
         let cluster = Self::from(backend);
         for server in cluster.missing_servers()? {
-            cluster.set_intended_state(&server.name, State::Stopped);
+            cluster.expectations().expect(&server, State::Stopped);
         }
         Ok(cluster)
     }

@@ -244,12 +244,20 @@ impl Backend for Attached {
         self.owner()?.act(server, action, control)
     }
 
+    fn reports_crashes(&self) -> bool {
+        self.owner.is_some()
+    }
+
     fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
         match &self.owner {
             Some(owner) => owner.crashes(control),
             // Nothing monitors servers that are known only by their endpoints.
             None => Ok(Vec::new()),
         }
+    }
+
+    fn is_earlier_crash(&self, crash: &Crash) -> bool {
+        self.owner.as_ref().is_some_and(|owner| owner.is_earlier_crash(crash))
     }
 
     fn check_shutdown_allowed(&self) -> Result<()> {

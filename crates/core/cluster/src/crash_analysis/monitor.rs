@@ -4,7 +4,7 @@
 //! each server as they grow. Hangs are found by sending a request, and by attaching a debugger to the live process. The
 //! analysis itself never fails: if there are no stacks, the incident says why.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -53,14 +53,6 @@ pub struct ServerIncident {
     pub details: Vec<(&'static str, String)>,
 }
 
-/// Identifies a crash. It includes the pid, because a restarted server can crash again.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct CrashId {
-    cluster: i64,
-    server: String,
-    pid: i64,
-}
-
 /// A running server that may be hung.
 struct HangSuspect {
     name: String,
@@ -86,8 +78,6 @@ struct HangSuspect {
 #[derive(Debug)]
 pub struct IncidentMonitor {
     output: PathBuf,
-    /// The crashes that have been reported.
-    crashes: BTreeSet<CrashId>,
     /// The report readers, by cluster number and server name.
     readers: BTreeMap<(i64, String), ReportReader>,
 }
@@ -97,15 +87,14 @@ impl IncidentMonitor {
     pub fn new(output: PathBuf) -> Self {
         Self {
             output,
-            crashes: BTreeSet::new(),
             readers: BTreeMap::new(),
         }
     }
 
-    /// Ignores everything that has happened so far. This is for clusters that earlier runs have used.
-    pub fn ignore_past(&mut self, clusters: &[Cluster]) {
+    /// Ignores the sanitizer errors so far. This is for clusters that earlier runs have used. A cluster knows itself
+    /// which of its crashes have been reported.
+    pub fn ignore_past_reports(&mut self, clusters: &[Cluster]) {
         for cluster in clusters {
-            self.take_new_crashes(cluster);
             self.take_new_reports(cluster, &processes(cluster));
         }
     }
@@ -116,7 +105,7 @@ impl IncidentMonitor {
         let mut incidents = Vec::new();
         for cluster in clusters {
             let servers = settled_processes(cluster, limit);
-            let crashes = self.take_new_crashes(cluster);
+            let crashes = cluster.take_new_crashes();
             let mut reports = self.take_new_reports(cluster, &servers);
 
             for crash in crashes {
@@ -161,20 +150,6 @@ impl IncidentMonitor {
             .iter()
             .map(|suspect| self.analyse_hang(&suspect.name, suspect.pid, suspect.responds, limit))
             .collect()
-    }
-
-    /// Returns the crashes that have not been reported yet, and marks them as reported.
-    fn take_new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
-        // If `cluster up` is gone, nothing records crashes; the next action on the cluster reports its absence.
-        let mut crashes = cluster.crashes().unwrap_or_default();
-        crashes.retain(|crash| {
-            self.crashes.insert(CrashId {
-                cluster: cluster.number(),
-                server: crash.server.clone(),
-                pid: crash.pid,
-            })
-        });
-        crashes
     }
 
     /// New sanitizer errors, keyed by server name.

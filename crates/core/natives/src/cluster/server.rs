@@ -151,22 +151,20 @@ pub mod natives {
         act(run, server, &options, Action::Resume)
     }
 
-    /// Says that the test or its harness stops an attached server by its own means.
+    /// Says that the test or its harness is going to stop an attached server by its own means.
     ///
     /// `server.expect_down() -> ()`
     ///
     /// Otherwise, a test fails with `cluster.crashed` if such a server stops responding, even if `restart` follows.
-    /// The call applies to the current test, or to the next one if none is running, until `restart` is called. Under
-    /// pytest, a test includes its fixtures. `kill`, `stop` and `suspend` do not need the call, and it has no effect on
-    /// servers that agencysh has started.
+    /// The call applies to the current test, or to the next one if none is running, until `restart` is called. A
+    /// server that is down by then may stay so. A test in Python includes its fixtures. `kill`, `stop` and `suspend` do
+    /// not need the call, and it has no effect on servers that agencysh has started.
     ///
     /// ```rhai
     /// cluster::current().find("dbserver1").expect_down();
     /// ```
     fn expect_down(server: &mut ServerHandle) -> Result<()> {
-        let server = server.cluster().find(server.name()).map_err(cluster_error)?;
-        agencysh_cluster::ServerWatch::expect_down(&server);
-        Ok(())
+        server.cluster().expect_down(server.name()).map_err(cluster_error)
     }
 
     /// Kills a server without a shutdown, and waits until its state is "stopped".

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use agencysh_cluster::{IncidentKind, IncidentMonitor, ServerWatch};
+use agencysh_cluster::{IncidentKind, IncidentMonitor, ServerWatch, WatchPause};
 use agencysh_natives::js::loader::PortHeader;
 use agencysh_natives::test::{SuiteCounts, TestSuite};
 use agencysh_natives::{ScriptOwner, end_scripts};
@@ -55,10 +55,12 @@ pub(crate) struct ClusterRecord {
     pub(crate) state_before_test: Option<StateSnapshot>,
     /// For each new object, the test after which it was first seen.
     pub(super) first_seen: BTreeMap<String, String>,
-    /// Tracks which crashes and sanitizer errors have been reported.
+    /// Finds crashes and sanitizer errors.
     pub(super) monitor: IncidentMonitor,
     /// Notices the end of servers whose processes the monitor cannot see.
     pub(super) watch: Option<ServerWatch>,
+    /// Takes the place of `watch` for a file that may do anything to shared servers.
+    _pause: Option<WatchPause>,
     /// Set once a crash has been reported.
     pub(super) has_crashed: bool,
 }
@@ -78,21 +80,30 @@ impl ClusterRecord {
             None
         };
 
-        // Servers that were already running may have had incidents that this file did not cause.
+        // Servers that were already running may have had sanitizer errors that this file did not cause.
         let mut monitor = IncidentMonitor::new(settings.output_directory.clone());
         if hosts.reuses_clusters() || hosts.shares_servers() {
-            monitor.ignore_past(&host.clusters());
+            monitor.ignore_past_reports(&host.clusters());
         }
 
-        let mut skipped_checks = settings.skipped_checks.iter().chain(&script.skipped_checks);
-        let is_checked = hosts.shares_servers() && !skipped_checks.any(|check| check == "servers");
-        // Under ArangoDB's framework, suites stop servers by their process ids, and the framework watches them.
-        let watched = host
-            .deployment()
-            .filter(|cluster| is_checked && (cluster.backend().has_harness() || !script.is_ported));
+        let mut watch = None;
+        let mut pause = None;
+        if hosts.shares_servers()
+            && let Some(cluster) = host.deployment()
+        {
+            let mut skipped_checks = settings.skipped_checks.iter().chain(&script.skipped_checks);
+            // Under ArangoDB's framework, suites stop servers by their process ids, and the framework watches them.
+            let is_exempt = script.is_ported && !cluster.backend().has_harness();
+            if is_exempt || skipped_checks.any(|check| check == "servers") {
+                pause = Some(ServerWatch::pause(&cluster));
+            } else {
+                watch = Some(host.watch(&cluster));
+            }
+        }
 
         Self {
-            watch: watched.map(|cluster| host.watch(&cluster)),
+            watch,
+            _pause: pause,
             state_before_file,
             tree_before_file,
             state_before_test: None,
@@ -207,12 +218,12 @@ impl FileHost<'_> {
     }
 
     /// Returns a failure for each attached server that `check` finds to be gone.
-    pub(crate) fn lost_servers(&mut self, check: fn(&mut ServerWatch) -> Vec<String>) -> Vec<Failure> {
+    pub(crate) fn lost_servers(&mut self, check: fn(&ServerWatch) -> Vec<String>) -> Vec<Failure> {
         // Ctrl-C also reaches the servers of a harness.
         if self.test_host.is_cancelled() || self.settings.has_ended() {
             return Vec::new();
         }
-        let lost = self.cluster.watch.as_mut().map(check).unwrap_or_default();
+        let lost = self.cluster.watch.as_ref().map(check).unwrap_or_default();
         self.cluster.has_crashed |= !lost.is_empty();
         let failure = |message| Failure::new(Phase::Cluster, ScriptError::new(crash_analysis::CRASHED_KIND, message));
         lost.into_iter().map(failure).collect()

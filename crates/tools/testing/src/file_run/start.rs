@@ -146,7 +146,11 @@ impl<'a> FileRun<'a> {
         // The data written in this phase is meant to stay, and the phase may end with a crash.
         host.cluster.state_before_file = cluster_checks::take_snapshot(&host.test_host);
         host.cluster.tree_before_file = None;
-        host.cluster.monitor.ignore_past(&host.test_host.clusters());
+        let clusters = host.test_host.clusters();
+        for cluster in &clusters {
+            cluster.take_new_crashes();
+        }
+        host.cluster.monitor.ignore_past_reports(&clusters);
         Ok(host)
     }
 }
