@@ -402,7 +402,7 @@ fn the_last_list_applies_only_while_the_agency_is_down() {
     let own = &harness.servers;
     let listed = json!({ "agents": own.agent_urls().unwrap() });
     let cluster = Cluster::from(attach_described(&listed, harness.clone(), TIMEOUT).unwrap());
-    let without_harness = Cluster::discover(own.agency().unwrap()).unwrap();
+    let without_harness = Cluster::discover(own.agency().unwrap(), None).unwrap();
     let fails = |cluster: &Cluster| {
         let limited = cluster.control().independent_after(Duration::from_secs(5));
         cluster.with_control(limited).servers().is_err()
@@ -541,7 +541,7 @@ fn an_agency_is_no_longer_standalone_once_it_gets_a_heartbeat() {
     let own = launch_cluster(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let agency = own.agency().unwrap();
     agency.set("Plan/DBServers/PRMR-x", json!("none")).unwrap();
-    let cluster = Cluster::discover(agency.clone()).unwrap();
+    let cluster = Cluster::discover(agency.clone(), None).unwrap();
     let own_servers = || cluster.without_foreign(cluster.servers().unwrap()).unwrap().len();
     assert_eq!(own_servers(), 1);
 

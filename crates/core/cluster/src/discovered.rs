@@ -26,18 +26,12 @@ impl Cluster {
     /// The deployment behind a client's endpoint, which may belong to an agent, a coordinator or a single server.
     /// Its servers can be observed and sent requests, but not controlled.
     ///
-    /// # Errors
-    /// [`ClusterError::NotOurs`] if the server has another role. Also fails if the server does not respond.
-    pub fn discover(client: AgencyClient) -> Result<Self> {
-        Self::discover_within(client, None)
-    }
-
-    /// As [`Self::discover`], and contacts only the given servers and `hosts` for it; `None` means all. That does not
+    /// It contacts only the given servers and `hosts`; `None` means all. That does not
     /// [restrict](Self::restrict_hosts) the result.
     ///
     /// # Errors
-    /// As [`Self::discover`].
-    pub fn discover_within(client: AgencyClient, hosts: Option<&AllowedHosts>) -> Result<Self> {
+    /// [`ClusterError::NotOurs`] if the server has another role. Also fails if the server does not respond.
+    pub fn discover(client: AgencyClient, hosts: Option<&AllowedHosts>) -> Result<Self> {
         Ok(DiscoveredCluster::new(client, Vec::new()).connect(hosts)?.into())
     }
 
@@ -77,7 +71,7 @@ impl DiscoveredCluster {
         }
     }
 
-    /// Finds out which kind of server the endpoints lead to. `hosts` is as for [`Cluster::discover_within`].
+    /// Finds out which kind of server the endpoints lead to. `hosts` is as for [`Cluster::discover`].
     pub(crate) fn connect(mut self, hosts: Option<&AllowedHosts>) -> Result<Self> {
         if self.is_single() {
             return Ok(self);

@@ -250,8 +250,7 @@ impl Clusters {
                 return Ok(inherited);
             }
             let client = run.extension::<AgencyTarget>().client(&run.control)?;
-            Cluster::discover_within(client.ok_or_else(no_cluster)?, permissions.hosts().as_deref())
-                .map_err(cluster_error)
+            Cluster::discover(client.ok_or_else(no_cluster)?, permissions.hosts().as_deref()).map_err(cluster_error)
         })?;
         Ok(restricted(cluster, permissions))
     }
