@@ -216,7 +216,7 @@ fn db_uses_a_coordinator_in_place_of_an_agent_or_refuses() {
     let reconnected = format!("arango::reconnect(`{agent}`); db::collections()");
     for target in ["--endpoint=none", "--embedded=1,1,1"] {
         let result = agencysh(&[target, "eval", &reconnected]);
-        assert_exit(&result, 1, "does not belong to the target of the run");
+        assert_exit(&result, 1, "is not known to belong to the target of the run");
     }
     let own_agent = "arango::reconnect(`tcp://localhost:${cluster::current().leader().port}`); db::create(`a`).name";
     assert_prints(&agencysh(&["--embedded=1,1,1", "eval", own_agent]), "a\n");

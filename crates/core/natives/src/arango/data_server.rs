@@ -85,8 +85,8 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
     };
 
     let target = TargetAccess::of(run)?;
-    if !target.contains(&[&url]) && !is_agent_of_run(run, connection) {
-        return Err(refuse("that does not belong to the target of the run"));
+    if !target.contains(&[&url]) && !is_known_agent_of_run(run, connection) {
+        return Err(refuse("that is not known to belong to the target of the run"));
     }
 
     let found = match given_coordinator(run, &agent)? {
@@ -116,8 +116,9 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
     Connection::new(coordinator).map_err(|error| to_script_error(error, "db", None))
 }
 
-/// Returns whether a connection leads to an agent of the run's cluster. Its address may be spelled in any way.
-fn is_agent_of_run(run: &Run, connection: &Connection) -> bool {
+/// Returns whether a connection leads to an agent of the run's cluster. Its address may be spelled in any way. If the
+/// agent or the cluster does not show its ids, the result is false too.
+fn is_known_agent_of_run(run: &Run, connection: &Connection) -> bool {
     let Ok(cluster) = Clusters::of_target(run) else {
         return false;
     };
