@@ -121,7 +121,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 def pytest_runtest_setup_wrapper(item: pytest.Item) -> Generator[None, Any, None]:
     outcome = yield
     # a fixture may skip each of the remaining tests just because a server is gone
-    if "agencysh._cluster" in sys.modules and _is_excused(outcome):
+    if "agencysh._cluster" in sys.modules and _is_skip_or_xfail(outcome):
         of_test: dict[int, ServerWatch] = {}
         _watch_servers(item, of_test)
         _report_lost_servers(item, of_test, outcome)
@@ -240,10 +240,10 @@ def agency_shell(
         yield shell
 
 
-def _is_excused(outcome: Any) -> bool:
+def _is_skip_or_xfail(outcome: Any) -> bool:
     from agencysh._pytest import watches
 
-    return outcome.excinfo is not None and issubclass(outcome.excinfo[0], watches.EXCUSES)
+    return outcome.excinfo is not None and issubclass(outcome.excinfo[0], watches.SKIP_OR_XFAIL)
 
 
 def _watch_servers(item: pytest.Item, of_test: dict[int, ServerWatch]) -> None:
@@ -260,7 +260,7 @@ def _report_lost_servers(item: pytest.Item, of_test: dict[int, ServerWatch], out
         return
 
     unsupported.keep_failure(item.config, is_crash=True)
-    if outcome.excinfo is None or _is_excused(outcome):
+    if outcome.excinfo is None or _is_skip_or_xfail(outcome):
         item.stash[_CRASH] = message
     else:
         item.add_report_section("call", "agencysh", message)

@@ -110,7 +110,7 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
 
     if not session_of(request.config).target.is_own:
         with _given_cluster(request.node, options, request.fixturename) as given:
-            with watches.no_excuse_for_losses(request.config, given):
+            with watches.fail_skip_after_loss(request.config, given):
                 yield given
         return
 
@@ -121,7 +121,7 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
     with contextlib.closing(started), dumps.registered(request.node, started, request.fixturename):
         try:
             with unsupported.watched(request.config, started.shell(), request.fixturename):
-                with watches.no_excuse_for_losses(request.config, started.cluster):
+                with watches.fail_skip_after_loss(request.config, started.cluster):
                     yield started.cluster
         except (Exception, pytest.fail.Exception):
             # the cluster is stopped before there is a report; a failed dump must not hide the failure

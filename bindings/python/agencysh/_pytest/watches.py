@@ -20,7 +20,7 @@ from . import private_api, unsupported
 from .servers import ClusterServers, RunningServers
 
 # The exceptions that end a test without failing it.
-EXCUSES = (pytest.skip.Exception, pytest.xfail.Exception, unittest.SkipTest)
+SKIP_OR_XFAIL = (pytest.skip.Exception, pytest.xfail.Exception, unittest.SkipTest)
 
 # The fixture behind ``agency`` and ``agency_shell``.
 _SERVERS = "_agencysh_servers"
@@ -49,12 +49,12 @@ def begin_fixture(request: pytest.FixtureRequest, value: object) -> None:
 
 
 @contextlib.contextmanager
-def no_excuse_for_losses(config: pytest.Config, cluster: Cluster) -> Iterator[None]:
+def fail_skip_after_loss(config: pytest.Config, cluster: Cluster) -> Iterator[None]:
     """Watches a cluster in a fixture that has not provided it yet, and fails instead of a skip after a loss."""
     watch = ServerWatch(cluster)
     try:
         yield
-    except EXCUSES:
+    except SKIP_OR_XFAIL:
         lost = watch.lost_servers()
         if not lost:
             raise

@@ -75,14 +75,14 @@ impl Expectations {
     }
 
     /// Returns whether the end of a server would be a loss.
-    pub(crate) fn has_to_live(&self, server: &Server) -> bool {
+    pub(crate) fn is_expected_alive(&self, server: &Server) -> bool {
         let is_expected = |entry: &Expectation| entry.state.is_some_and(State::is_alive) && !entry.is_stop_announced;
         !self.is_paused && self.servers.get(&server.name).is_some_and(is_expected)
     }
 
     /// Returns whether the observed state of a server means that it is lost.
     pub(crate) fn is_lost(&self, server: &Server) -> bool {
-        server.state.is_down() && !self.is_down_on_purpose(server) && self.has_to_live(server)
+        server.state.is_down() && !self.is_down_on_purpose(server) && self.is_expected_alive(server)
     }
 
     /// Notes the state in which a probe has found a server.

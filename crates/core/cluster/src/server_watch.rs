@@ -4,8 +4,8 @@
 //! nobody has asked for that, has crashed or hangs. The servers are probed before and after each test. A test may
 //! restart such a server before it ends, so the cluster also probes it before each action.
 //!
-//! A watch remembers nothing itself: the cluster has the `Expectations`. So a loss between two tests is reported by the
-//! second one, whichever handle or test framework that uses.
+//! The `Expectations` belong to the cluster, and not to a watch. So a loss between two tests is reported by the second
+//! one, whichever handle or test framework that uses.
 
 use std::time::Duration;
 
@@ -119,7 +119,7 @@ impl ServerWatch {
         environment.map_concurrently(servers, |server| self.cluster.check_server(server));
     }
 
-    /// The servers that have to live, and whose loss only a probe would show.
+    /// The servers that are expected to be alive, and whose loss only a probe would show.
     fn expected_servers(&self) -> Vec<Server> {
         let mut servers = self.cluster.expectations().servers();
         servers.retain(|server| self.cluster.needs_probe(server));
@@ -216,7 +216,7 @@ impl Cluster {
 
     /// Returns whether a server may be lost without our knowledge.
     fn needs_probe(&self, server: &Server) -> bool {
-        !self.backend().reports_crashes() && self.expectations().has_to_live(server)
+        !self.backend().reports_crashes() && self.expectations().is_expected_alive(server)
     }
 
     /// Probes a server, and notes the result. The deadline of the caller does not apply, since a probe that is cut
