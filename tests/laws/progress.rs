@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use agencysh::Permissions;
 
+use crate::gate::{Exchange, Interception};
 use crate::once::outcome;
 use crate::operation::{Exemption, Operation, Subject, row};
 use crate::runner::Law;
@@ -158,6 +159,33 @@ fn reads_and_waits_leave_a_suspended_leader_soon_after_the_election() {
         world.other.run("leader.suspend()");
         // An election takes up to 2 s.
         assert_within(&world.call(code, None), 4.0);
+    }
+}
+
+/// The former leader still holds the first attempt when it resumes: during the inquiry, or after the call.
+#[test]
+fn a_write_leaves_a_suspended_leader_soon_after_the_election_and_is_applied_once() {
+    let mut world = prepared(Subject::Keys, 3);
+    for (code, expected) in [
+        ("agency.increment(`Test/own/count`)", 1),
+        ("agency.write(fixture::increments(3))", 3),
+        ("agency.transact(fixture::increments(1))", 1),
+    ] {
+        for number in 3..=8 {
+            world.needs_reset = true;
+            world.prepare(&row("", &[]));
+            world.other.run("leader.suspend()");
+            let other = world.other.clone();
+            let handle = Box::new(move |exchange: Exchange| {
+                other.run("leader.resume()");
+                exchange.send()
+            });
+            assert_within(&world.call(code, Some(Interception { number, handle })), 4.0);
+
+            world.other.run("fixture::end_faults(); agents::wait_until_ready()");
+            let count = world.other.value("agency.get(`Test/own/count`)").as_int();
+            assert_eq!(count, Ok(expected), "{code}, resumed before request {number}");
+        }
     }
 }
 

@@ -9,7 +9,7 @@
 //! * `velocypack`: converts requests and responses, if the client speaks VelocyPack
 //! * `endpoints`: known agents, the likely leader first; `discovery`: learns further ones
 //! * `selection`: chooses the endpoint of each attempt, and decides when to give up
-//! * `silence`: leaves an agent that does not respond to a read, once another one leads
+//! * `silence`: leaves an agent that does not respond, once another one leads
 //! * `write`: transactions with client ids; `once`: applies each at most once, even after a lost response
 //! * `operations`: a method for each everyday operation
 //! * `deserialize`: reads of large values into the caller's type

@@ -3,7 +3,7 @@
 //! Agents do not detect a repeated transaction, and a request whose response is missing may only be late. So each write
 //! gets a *fence*: the precondition that the agency is still in the term in which it was sent. Once the agency is in a
 //! later term, that request cannot apply any more, so the client can ask which writes were applied (an *inquiry*), rely
-//! on the answer, and resend the rest.
+//! on the answer, and resend the rest. It need not wait for a silent agent any longer, either.
 //!
 //! A redirect or "no leader" proves that a single transaction was not applied. But an agent works through a *batch* of
 //! them in chunks of unknown size, and can lose its leadership in between. So a refused batch needs an inquiry, too.
@@ -20,6 +20,7 @@ use serde_json::{Value, json};
 
 use super::error::unknown_outcome;
 use super::retry::{ApiCall, AttemptError, MIN_ATTEMPT_TIMEOUT, to_json};
+use super::silence::OnSilence;
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::write::{log_indices, results};
 use super::{AgencyClient, ClientError, Result, RetryBudget};
@@ -226,6 +227,7 @@ impl AgencyClient {
         let request = ApiCall {
             is_idempotent: false,
             is_batch,
+            on_silence: fence.term.map_or(OnSilence::TimeOut, OnSilence::WaitWhileInTerm),
             ..ApiCall::post(call.path(), &body)
         };
 

@@ -1,4 +1,4 @@
-//! The rule for an agent that does not respond to a read.
+//! The rule for an agent that does not respond.
 //!
 //! Silence alone says little: a leader may need many seconds for a large tree, and would need them again for a second
 //! request. So the read stays open, while the other agents are asked who leads. It is abandoned for a leader of a
@@ -6,7 +6,9 @@
 //!
 //! The request itself may also have been lost, so it is sent once more before its operation ends. That happens after a
 //! third of the timeout if nobody confirms that the agent leads, and otherwise only when nearly all of it has passed.
-//! Writes are never abandoned in this way; see `once`.
+//!
+//! A write is abandoned only if it has a fence, and another agent leads in a later term than that. It can then no
+//! longer be applied, so an inquiry is conclusive; see `once`. The second paragraph does not apply to writes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,6 +38,8 @@ pub(super) enum OnSilence {
     AskOthers,
     /// It ends only then, or with its operation.
     StayOpen,
+    /// It ends by its timeout, or when another agent leads in a term after this one.
+    WaitWhileInTerm(u64),
 }
 
 /// An agent that has said that it leads.
@@ -66,30 +70,43 @@ impl AgencyClient {
         endpoint: &Endpoint,
         remaining: Duration,
     ) -> Option<SilenceCheck> {
-        if call.on_silence == OnSilence::TimeOut {
-            return None;
-        }
+        let fenced_term = match call.on_silence {
+            OnSilence::TimeOut => return None,
+            OnSilence::AskOthers | OnSilence::StayOpen => None,
+            OnSilence::WaitWhileInTerm(term) => Some(term),
+        };
 
+        // A leader ends a long poll on time, however busy it is.
+        let (interval, idle_limit) = if call.poll_until.is_some() {
+            (POLL_INTERVAL, Duration::ZERO)
+        } else if fenced_term.is_some() {
+            (INTERVAL, Duration::ZERO)
+        } else {
+            (INTERVAL, remaining.mul_f64(IDLE_TIMEOUT_SHARE))
+        };
         let client = self.clone();
         let silent = endpoint.clone();
-        // A leader ends a long poll on time, however busy it is.
-        let (interval, idle_limit) = match call.poll_until {
-            Some(_) => (POLL_INTERVAL, Duration::ZERO),
-            None => (INTERVAL, remaining.mul_f64(IDLE_TIMEOUT_SHARE)),
-        };
-        let ask = Arc::new(move |timeout: Duration| client.ask_who_leads(&silent, timeout.min(INTERVAL), idle_limit));
+        let ask = Arc::new(move |timeout: Duration| {
+            client.ask_who_leads(&silent, fenced_term, timeout.min(INTERVAL), idle_limit)
+        });
         Some(SilenceCheck { interval, ask })
     }
 
     /// Asks the other agents who leads. If one of them does, it becomes the current endpoint.
-    fn ask_who_leads(&self, silent: &Endpoint, timeout: Duration, idle_limit: Duration) -> SilenceVerdict {
+    fn ask_who_leads(
+        &self,
+        silent: &Endpoint,
+        fenced_term: Option<u64>,
+        timeout: Duration,
+        idle_limit: Duration,
+    ) -> SilenceVerdict {
         // A former leader may not know yet that it has been replaced, and an agent may have two addresses.
         let known = self.inner.endpoints.latest_leadership();
         let own_term = known
             .as_ref()
             .filter(|known| known.endpoint == *silent)
             .map(|known| known.term);
-        let mut min_term = match own_term {
+        let mut min_term = match own_term.max(fenced_term) {
             Some(term) => term.saturating_add(1),
             None => known.map_or(0, |known| known.term),
         };

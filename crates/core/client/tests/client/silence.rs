@@ -1,4 +1,4 @@
-//! The agency client with an agent that does not respond to a read.
+//! The agency client with an agent that does not respond.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -7,7 +7,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use serde_json::json as value;
 
-use crate::agents::{client, leader_response};
+use crate::agents::{client_with, leader_response};
 use crate::server::{MockResponse, MockServer, json};
 use crate::wait::wait_until;
 
@@ -43,7 +43,10 @@ fn requests_during(leader: &'static str, term: u64, call: impl FnOnce(&AgencyCli
         leader_response(request)
     });
 
-    let client = client(&[&silent.url, &other.url]).with_timeout(Duration::from_secs(600));
+    let client = client_with(&[&silent.url, &other.url], |options| {
+        options.fence_writes = true;
+        options.timeout = Duration::from_secs(600);
+    });
     client.config(None).unwrap();
     call(&client);
     [&silent, &other].map(|agent| {
@@ -68,4 +71,12 @@ fn a_read_and_a_long_poll_go_to_the_leader_of_a_later_term() {
     let [_, reads] = requests_during("B", 6, |client| drop(client.get("x").unwrap()));
     let [_, polls] = requests_during("B", 6, |client| drop(client.poll(8, Duration::from_secs(60)).unwrap()));
     assert_eq!([reads, polls], [1, 1]);
+}
+
+#[test]
+fn a_write_stays_open_unless_a_term_after_its_fence_has_a_leader() {
+    for (leader, term) in [("A", 5), ("B", 5), ("", 9)] {
+        let requests = requests_during(leader, term, |client| assert!(client.set("x", value!(1)).is_ok()));
+        assert_eq!(requests, [1, 0], "{leader} in term {term}");
+    }
 }
