@@ -281,8 +281,9 @@ fn register_running(
     let arango = match first_connection(&options, frontend) {
         Some(connection) => {
             let connection = settings.with_database(connection);
+            let database = connection.database.clone();
             let connector = Arc::new(move |_: &_| Ok(connection.clone()));
-            ArangoTarget::lazy(connector, shared)
+            ArangoTarget::lazy(connector, Some(database), shared)
         }
         None => ArangoTarget::none(shared),
     };
@@ -310,10 +311,10 @@ fn register_cluster(
     let cluster = cluster.borrowed();
     let first_connection = {
         let cluster = cluster.clone();
-        move |_: &_| Ok(settings.with_database(first_server(&cluster).map_err(cluster_error)?))
+        move |_: &_| first_server(&cluster).map_err(cluster_error)
     };
     let connector = Arc::new(move |_: &_| cluster.agency().map_err(cluster_error));
-    let arango = ArangoTarget::lazy(Arc::new(first_connection), shared);
+    let arango = ArangoTarget::lazy(Arc::new(first_connection), settings.database, shared);
 
     context
         .extension(Arc::new(AgencyTarget::lazy(connector)))

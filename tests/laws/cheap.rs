@@ -119,8 +119,10 @@ fn a_collection_is_found_without_a_coordinator() {
         .run("agency.set(`Plan/Collections/_system/${classic.collection_id}/name`, `renamed`)");
     world
         .caller
-        .run("assert::throws(|| cluster.shards(`classic`), `cluster.unknown_shard`)");
-    world.caller.run("assert::equal(cluster.shards(`renamed`)[0], classic)");
+        .run("assert::throws(|| cluster.shards(`classic`, `_system`), `cluster.unknown_shard`)");
+    world
+        .caller
+        .run("assert::equal(cluster.shards(`renamed`, `_system`)[0], classic)");
 
     world.other.run("cluster.find(`coordinator1`).suspend()");
     world

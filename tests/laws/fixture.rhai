@@ -18,7 +18,7 @@ fn reset(subject) {
         _ => reset_shards(cluster),
     }
     if subject == "Job" {
-        let classic = cluster.shards("classic")[0];
+        let classic = cluster.shards("classic", "_system")[0];
         servers::set_maintenance(true);
         let job = jobs::move_shard(classic, #{ to: classic.followers()[0] });
         agency.set("Fixture/job", job.id);
@@ -80,7 +80,7 @@ private fn reset_shards(cluster) {
     try { cluster.shards("orders", "shop"); } catch {
         db::create("orders", #{ numberOfShards: 2, replicationFactor: 3, writeConcern: 2 });
     }
-    try { cluster.shards("classic"); } catch {
+    try { cluster.shards("classic", "_system"); } catch {
         db::create("classic", #{ numberOfShards: 2, replicationFactor: 2, writeConcern: 2 }, #{ database: "_system" });
     }
 }
@@ -116,7 +116,7 @@ fn handles(subject) {
     let used = logs::of_shard(shard).participants();
     handles += #{ shard: shard, spare: dbservers.find(|each| each !in used) };
 
-    let classic = cluster.shards("classic");
+    let classic = cluster.shards("classic", "_system");
     handles += #{ classic: classic[0], classic_spare: outsider(classic[0]) };
     handles += #{ sibling: classic[1], sibling_spare: outsider(classic[1]) };
     if subject == "Job" {

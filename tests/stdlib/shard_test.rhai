@@ -120,7 +120,8 @@ fn test_shards_are_found_until_they_are_dropped() {
     let shards = c.shards("orders", "shop");
     assert::equal(shards.len(), 2);
     assert(orders.shard("first") in shards && c.shard(shards[1].name) == shards[1]);
-    assert::throws(|| c.shards("orders"), "cluster.unknown_shard");
+    assert::equal([c.shards("orders"), c.diverged_shards("orders")], [shards, []]);
+    assert::throws(|| c.shards("orders", "_system"), "cluster.unknown_shard");
     assert::throws(|| c.leader().wait_until_failed(), "usage.role");
 
     orders.drop();

@@ -24,7 +24,7 @@ use agencysh_control::RunControl;
 const SERVER_ID: &str = "arangosh";
 
 /// Default database.
-const SYSTEM_DATABASE: &str = "_system";
+pub const SYSTEM_DATABASE: &str = "_system";
 
 const VERSION_PATH: &str = "/_api/version?details=true";
 /// Path prefix before the name of a database.

@@ -18,7 +18,7 @@ mod settings;
 #[cfg(test)]
 mod tests;
 
-pub use connection::{Connection, ConnectionError, ConnectionOptions, PATH_SEGMENT, with_database};
+pub use connection::{Connection, ConnectionError, ConnectionOptions, PATH_SEGMENT, SYSTEM_DATABASE, with_database};
 pub use connections::Connections;
 pub use message::{RequestBody, ResponseContent, ServerDetails, ServerRequest, ServerResponse};
 pub use settings::SharedConnectionSettings;

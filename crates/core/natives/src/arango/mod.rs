@@ -12,7 +12,9 @@ pub mod requests;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::connection::{Connection, ConnectionOptions, Connections, SharedConnectionSettings};
+use agencysh_client::connection::{
+    Connection, ConnectionOptions, Connections, SYSTEM_DATABASE, SharedConnectionSettings,
+};
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 use error::{to_number_and_message, to_script_error};
@@ -28,6 +30,8 @@ pub struct ArangoTarget {
     pub(super) connections: Connections,
     /// Set until the first connection exists.
     first: Mutex<Option<ArangoConnector>>,
+    /// The database of that connection, which is known without starting or contacting a server.
+    first_database: String,
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
     /// The message of the error for a use without a server.
@@ -46,6 +50,7 @@ impl ArangoTarget {
         Self {
             connections: Connections::new(settings),
             first: Mutex::default(),
+            first_database: SYSTEM_DATABASE.to_owned(),
             has_reconnected: AtomicBool::new(false),
             no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
                 .to_owned(),
@@ -60,11 +65,20 @@ impl ArangoTarget {
         }
     }
 
-    /// Connects on first use. After an error the next use tries again.
-    pub fn lazy(connector: ArangoConnector, settings: SharedConnectionSettings) -> Self {
+    /// Connects on first use, to `database` or else to `_system`. After an error the next use tries again.
+    pub fn lazy(connector: ArangoConnector, database: Option<String>, settings: SharedConnectionSettings) -> Self {
         Self {
             first: Mutex::new(Some(connector)),
+            first_database: database.unwrap_or_else(|| SYSTEM_DATABASE.to_owned()),
             ..Self::none(settings)
+        }
+    }
+
+    /// The name of the current database.
+    pub(crate) fn database(&self) -> String {
+        match self.existing() {
+            Some(connection) => connection.database(),
+            None => self.first_database.clone(),
         }
     }
 
@@ -112,7 +126,10 @@ impl ArangoTarget {
             ));
         };
 
-        let connection = Connection::new(connector(control)?);
+        let connection = Connection::new(ConnectionOptions {
+            database: self.first_database.clone(),
+            ..connector(control)?
+        });
         let connection = Arc::new(connection.map_err(|error| to_script_error(error, "arango", None))?);
 
         self.connections.set_current(Arc::clone(&connection));

@@ -376,7 +376,7 @@ pub mod natives {
     ///
     /// `cluster.shards(collection: string, database?: string, options?: map) -> array`
     ///
-    /// `database` defaults to `_system`. A `Shard` has the properties `name`, `collection`, `collection_id`,
+    /// `database` defaults to the current one. A `Shard` has the properties `name`, `collection`, `collection_id`,
     /// `database`, `log_id` (`()` with replication version 1) and `cluster`, and the methods in `agencysh doc shard`,
     /// which read the agency at each call. A coordinator is asked for the id of the collection. If none names it
     /// promptly, all collections of the database are read.
@@ -387,9 +387,15 @@ pub mod natives {
     /// let leaders = cluster::current().shards("orders").map(|shard| shard.leader().name);
     /// assert::equal(leaders, ["dbserver1", "dbserver1"]);
     /// ```
-    fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>, options: CallOptions) -> Result<Array> {
+    fn shards(
+        run: &Run,
+        cluster: &mut Cluster,
+        collection: &str,
+        database: Option<&str>,
+        options: CallOptions,
+    ) -> Result<Array> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let shards = shards_of(cluster, agency, collection, database)?;
+            let shards = shards_of(run, cluster, agency, collection, database)?;
             Ok(shards.into_iter().map(Dynamic::from).collect())
         })
     }
@@ -409,13 +415,14 @@ pub mod natives {
     /// assert::equal(cluster::current().diverged_shards("orders"), []);
     /// ```
     fn diverged_shards(
+        run: &Run,
         cluster: &mut Cluster,
         collection: &str,
         database: Option<&str>,
         options: CallOptions,
     ) -> Result<Array> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let shards = shards_of(cluster, agency, collection, database)?;
+            let shards = shards_of(run, cluster, agency, collection, database)?;
             Ok(keep_diverged(agency, shards)?.into_iter().map(Dynamic::from).collect())
         })
     }

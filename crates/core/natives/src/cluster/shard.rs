@@ -7,6 +7,7 @@ use agencysh_runtime::prelude::*;
 use super::wait::{CheckResult, Observation, wait_for};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
+use crate::arango::ArangoTarget;
 use crate::cluster_error;
 
 /// The error for a shard or a collection that is not in the Plan.
@@ -27,14 +28,16 @@ pub(super) fn shard_handle(cluster: &Cluster, shard: &PlannedShard<'_>) -> Shard
     }
 }
 
-/// The shards of a collection, in the order of their numbers.
+/// The shards of a collection, in the order of their numbers. `database` defaults to the current one.
 pub(super) fn shards_of(
+    run: &Run,
     cluster: &Cluster,
     agency: &AgencyClient,
     collection: &str,
     database: Option<&str>,
 ) -> Result<Vec<Shard>> {
-    let database = database.unwrap_or("_system");
+    let current = run.extension::<ArangoTarget>().database();
+    let database = database.unwrap_or(&current);
     // The Plan is keyed by id, so finding a name there takes all collections of the database.
     let likely_id = if agency.reads_from_agents() {
         cluster
