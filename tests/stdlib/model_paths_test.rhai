@@ -44,3 +44,53 @@ fn test_doctor_finds_nothing_in_what_was_not_read() {
         assert::equal(findings.map(|finding| finding.id), ["tree-incomplete"], path);
     }
 }
+
+/// Returns whether the preconditions of a model still hold after a key has been written.
+fn holds_after(model, path) {
+    let preconditions = model.preconditions();
+    let agency = agency::current();
+    let holds = || agency.preview([[#{ "Test/decision": true }, preconditions]]).applied[0];
+    assert(holds.call());
+
+    let old = agency.get(path);
+    agency.set(path, "changed");
+    let result = holds.call();
+    if old == () { agency.remove(path) } else { agency.set(path, old) }
+    result
+}
+
+fn test_the_preconditions_cover_all_values_from_which_an_answer_came() {
+    db::create_database("shop", #{ replicationVersion: "2" });
+    let log = logs::create(#{ replicationFactor: 2 }, #{ database: "shop" });
+    let shard = db::create("required", #{ replicationFactor: 2 }).shards()[0];
+    let cluster = shard.cluster;
+    cluster.wait_until_healthy();
+    servers::set_maintenance(true);
+
+    let id = log.leader().id;
+    let collection = `Collections/_system/${shard.collection_id}`;
+    let planned_shard = `Plan/${collection}/shards/${shard.name}`;
+    let planned_log = `Plan/ReplicatedLogs/shop/${log.id}`;
+    let shards = |model| model.shards();
+    let logs = |model| model.logs();
+    let servers = |model| model.servers();
+    for row in [
+        [[planned_shard], shards, `Current/${collection}/${shard.name}/failoverCandidates`],
+        [[planned_shard], shards, `Plan/${collection}/writeConcern`],
+        [[], shards, `Plan/${collection}/writeConcern`],
+        [[planned_log], logs, `Current/ReplicatedLogs/shop/${log.id}/leader/leadershipEstablished`],
+        [[planned_log], logs, `Target/ReplicatedLogs/shop/${log.id}/leader`],
+        [["Plan/DBServers"], servers, `Target/MapUniqueToShortID/${id}/ShortName`],
+    ] {
+        let model = model::read(cluster, row[0]);
+        row[1].call(model);
+        assert(holds_after(model, "Plan/Collections/_system/999") || row[0].is_empty(), row[2]);
+        assert(holds_after(model, "Plan/Version"), row[2]);
+        assert(!holds_after(model, row[2]), row[2]);
+        cluster.wait_until_healthy();
+    }
+
+    servers::set_maintenance(false);
+    db::drop("required");
+    db::drop_database("shop");
+}

@@ -205,9 +205,7 @@ impl Change {
         let after = self.after.tree.after(&step.edits);
         self.after.tree = after.map_err(|error| Refusal::WrongState(error.to_string()))?;
 
-        for (path, read) in reads.paths {
-            self.reads.add(path, read);
-        }
+        self.reads.extend(reads);
         self.record_writes(&step.edits);
         self.steps.push(step);
         Ok(())

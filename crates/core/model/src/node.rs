@@ -101,7 +101,7 @@ impl<'a> Node<'a> {
     /// Returns this node with recording off, for reads that no decision depends on, such as a name for a message.
     pub fn unrecorded(&self) -> Self {
         Self {
-            is_recorded: false,
+            is_recorded: self.tree.is_recording_all(),
             ..self.clone()
         }
     }
@@ -109,7 +109,7 @@ impl<'a> Node<'a> {
     /// Returns this node for a search through its subtree. Instead of each read, only the version of its section, such
     /// as `Plan/Version`, is recorded.
     pub fn searched(&self) -> Self {
-        if self.is_recorded && self.tree.is_recording() {
+        if self.is_recorded && self.tree.is_recording() && !self.tree.is_recording_all() {
             // These reads are made only to be recorded.
             self.exists();
             let path = self.short_path();

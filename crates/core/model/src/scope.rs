@@ -77,6 +77,13 @@ impl Scope {
         ancestors(path).chain([path, "/"]).any(|outer| self.0.contains(outer))
     }
 
+    /// Those of its paths that are below an absolute path.
+    pub(crate) fn paths_below(&self, path: &str) -> impl Iterator<Item = &str> {
+        let prefix = format!("{}/", path.trim_end_matches('/'));
+        let later = self.0.range(prefix.clone()..).map(String::as_str);
+        later.take_while(move |inner| inner.starts_with(&prefix))
+    }
+
     /// Returns the result of `rule` for a tree that has all that it looks at, and keeps those paths.
     ///
     /// `read` reads a scope in one request, and may enlarge it. `rule` also runs on trees that lack something, so it

@@ -38,7 +38,16 @@ pub struct Tree {
     index: Arc<TreeIndex>,
     /// `None` unless the tree is recording.
     reads: Option<Arc<Mutex<Reads>>>,
+    exemptions: Exemptions,
     liveness: Arc<LivenessReport>,
+}
+
+/// What a recording tree does with the reads that a rule leaves out, such as those of an [`Node::unrecorded`] name.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Exemptions {
+    #[default]
+    Honored,
+    Ignored,
 }
 
 impl Tree {
@@ -100,20 +109,33 @@ impl Tree {
 
     /// Notes a miss if the scope lacks an absolute path. `exists` says whether the read has found a value.
     pub(crate) fn check_scope(&self, path: impl FnOnce() -> String, read: Read, exists: bool) {
-        let Some(coverage) = &self.coverage else { return };
-        // A response includes the parents of its paths, so these are known to exist.
-        if exists && read == Read::Presence {
+        if self.coverage.is_none() {
             return;
         }
         let path = path();
-        if coverage.scope.covers(&path) {
+        let Some(coverage) = self.coverage_lacking(&path, read, exists) else {
             return;
-        }
+        };
 
         coverage.misses().push(path);
         if let Some(reads) = &self.reads {
             reads.lock().unwrap_or_else(PoisonError::into_inner).is_uncertain = true;
         }
+    }
+
+    /// Returns the tree's coverage if a read of an absolute path is a miss.
+    fn coverage_lacking(&self, path: &str, read: Read, exists: bool) -> Option<&Coverage> {
+        let coverage = self.coverage.as_deref()?;
+        // A response includes the parents of its paths, so these are known to exist.
+        let is_known = (exists && read == Read::Presence) || coverage.scope.covers(path);
+        if is_known { None } else { Some(coverage) }
+    }
+
+    /// Returns whether the tree has the whole value at an absolute path, as far as its scope is concerned.
+    pub(crate) fn covers(&self, path: &str) -> bool {
+        self.coverage
+            .as_ref()
+            .is_none_or(|coverage| coverage.scope.covers(path))
     }
 
     /// Returns a copy whose servers are judged by this report as well as by their health records.
@@ -149,16 +171,33 @@ impl Tree {
         !self.missing.is_empty()
     }
 
-    /// Returns a copy that records every read from it and from its clones.
+    /// Returns a copy that records the reads from it and from its clones on which a decision depends.
     pub fn recording(&self) -> Self {
         Self {
             reads: Some(Arc::default()),
+            exemptions: Exemptions::Honored,
             ..self.clone()
         }
     }
 
-    /// Returns a copy that records nothing, for reads that no decision depends on.
+    /// As [`Self::recording`], but also records what a rule reads for a message, and each value that a search meets.
+    /// This is for a caller that passes the answers on, and cannot know which of their parts will matter.
+    pub fn recording_all(&self) -> Self {
+        Self {
+            exemptions: Exemptions::Ignored,
+            ..self.recording()
+        }
+    }
+
+    pub(crate) fn is_recording_all(&self) -> bool {
+        self.exemptions == Exemptions::Ignored
+    }
+
+    /// Returns a copy for reads that no decision depends on. It records nothing, unless this tree records all.
     pub fn without_recording(&self) -> Self {
+        if self.is_recording_all() {
+            return self.clone();
+        }
         Self {
             reads: None,
             ..self.clone()
@@ -193,7 +232,16 @@ impl Tree {
         if !exists && !self.missing.is_absence_certain(&self.root, &path) {
             reads.is_uncertain = true;
         }
-        reads.add(path, read);
+
+        match self.coverage_lacking(&path, read, exists) {
+            None => reads.add(path, read),
+            // The reader has seen only those parts of the value that are in the scope.
+            Some(coverage) => {
+                for part in coverage.scope.paths_below(&path) {
+                    reads.add(part.to_owned(), Read::Value);
+                }
+            }
+        }
     }
 
     /// The tree after the operations of a transaction; its preconditions are not checked.
@@ -219,6 +267,7 @@ impl Tree {
             coverage: self.coverage.clone(),
             index,
             reads: None,
+            exemptions: Exemptions::default(),
             liveness: Arc::clone(&self.liveness),
         })
     }
@@ -516,6 +565,13 @@ pub struct Reads {
 }
 
 impl Reads {
+    /// Adds the paths of another read set.
+    pub fn extend(&mut self, other: Self) {
+        for (path, read) in other.paths {
+            self.add(path, read);
+        }
+    }
+
     /// Adds a read of an absolute path. If the path was read before, a read of its value outranks one of its presence.
     pub fn add(&mut self, path: String, read: Read) {
         let known = self.paths.entry(path).or_insert(read);

@@ -10,7 +10,7 @@ use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
-use agencysh_model::{Agents, Change, JobState, Read, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths};
+use agencysh_model::{Agents, Change, JobState, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
@@ -43,35 +43,33 @@ impl Model {
         }
     }
 
-    /// The snapshot for one call, whose misses are not mixed with those of others.
+    /// The snapshot for a diagnosis, which depends on all that was read.
     #[cfg(feature = "doctor")]
     pub(crate) fn snapshot(&self) -> Snapshot {
+        self.ask(|tree| paths::CLUSTER.map(|path| tree.get(path).is_some()));
         Snapshot {
-            tree: self.tree(),
+            tree: self.snapshot.tree.without_misses(),
             ..Snapshot::clone(&self.snapshot)
         }
     }
 
-    /// The tree for a question that may depend on all that the model was read for.
-    fn tree(&self) -> Tree {
-        for path in self.wanted.paths() {
-            lock(&self.reads).add(path.to_owned(), Read::Value);
-        }
-        self.snapshot.tree.without_misses()
+    /// Returns the answer to a question, and records all that it has looked at. Every answer comes from here.
+    fn ask<T>(&self, question: impl FnOnce(&Tree) -> T) -> T {
+        let tree = self.snapshot.tree.without_misses().recording_all();
+        let answer = question(&tree);
+        lock(&self.reads).extend(tree.take_reads());
+        answer
     }
 
     /// Returns the result of a rule, and fails if that depends on a part that was not read.
     fn evaluate<T>(&self, rule: impl FnOnce(&Tree) -> T) -> Result<T> {
-        let tree = self.snapshot.tree.without_misses().recording();
-        let result = rule(&tree);
-        if let Some(path) = tree.misses().first() {
-            return Err(not_read(path));
-        }
-
-        for (path, read) in tree.take_reads().paths {
-            lock(&self.reads).add(path, read);
-        }
-        Ok(result)
+        self.ask(|tree| {
+            let result = rule(tree);
+            match tree.misses().first() {
+                Some(path) => Err(not_read(path)),
+                None => Ok(result),
+            }
+        })
     }
 
     /// Fails unless the script has asked for a whole entry of a list. `entry` is its path there; `*` is any key.
@@ -566,8 +564,9 @@ pub mod natives {
     ///
     /// `model.preconditions() -> map`
     ///
-    /// They are keyed by absolute path, as `agency.write` takes them. `get` and the rules add the values that they have
-    /// looked at. The lists `servers`, `shards` and `logs` add all paths for which the model was read.
+    /// They are keyed by absolute path, as `agency.write` takes them. Each answer adds the values from which it was
+    /// derived, and a diagnosis adds all that was read. The time, the agents and the state of a server's process are
+    /// not in the tree, and so cannot be required.
     ///
     /// ```rhai
     /// let plan = model::read(#{ arango: #{ Plan: #{ Version: 7, Databases: #{} } } });
@@ -683,7 +682,7 @@ pub mod natives {
     /// ```
     fn servers(model: &mut Model) -> Result<Array> {
         model.evaluate(|tree| tree.known_servers().len())?;
-        rows::servers(&model.tree())
+        model.ask(rows::servers)
     }
 
     /// Lists the planned shards within the model's paths, with the servers that hold every write or may take over.
@@ -707,7 +706,7 @@ pub mod natives {
     /// ```
     fn shards(run: &Run, model: &mut Model) -> Result<Array> {
         model.require_some_of(paths::PLAN_COLLECTIONS, "*/*/shards/*")?;
-        rows::shards(run, &model.tree(), &model.wanted)
+        model.ask(|tree| rows::shards(run, tree, &model.wanted))
     }
 
     /// Lists the planned replicated logs within the model's paths.
@@ -727,6 +726,6 @@ pub mod natives {
     /// ```
     fn logs(model: &mut Model) -> Result<Array> {
         model.require_some_of(paths::PLAN_LOGS, "*/*")?;
-        rows::logs(&model.tree(), &model.wanted)
+        model.ask(|tree| rows::logs(tree, &model.wanted))
     }
 }
