@@ -9,6 +9,10 @@
 //! raises `change.refused`, and one that is open already is returned instead of a second one. Two clients that
 //! start the same job at the same moment may both queue it. The supervision then runs one, and checks the other again.
 //!
+//! Clean-outs and resignations that start in the same round of the supervision can block each other for ever. So while
+//! one is in ToDo, the call for another server waits until it has started. In maintenance mode, that call is refused.
+//! A call that needs a resigning server as a destination waits until that resignation has finished.
+//!
 //! ```rhai
 //! let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
 //! let follower = shard.followers()[0];
@@ -63,9 +67,11 @@ fn move_shard(shard, options) {
 ///
 /// `jobs::clean_out(server: Server | string, options?: map) -> Job`
 ///
-/// The agency has no indexes, so this reads the whole tree once.
+/// With replication version 2, ArangoDB may finish the job while the server still has logs, which then have to be
+/// moved one by one. The agency has no indexes, so this reads the whole tree once.
 /// Option `timeout: seconds = 120`.
-/// Errors: `change.refused`; `argument.invalid` unless it is a DB-server; `cluster.unknown_server`.
+/// Errors: `change.refused`; `argument.invalid` unless it is a DB-server; `cluster.unknown_server`; `wait.timeout` if
+/// the job of another server does not start.
 fn clean_out(server) { clean_out(server, #{}) }
 fn clean_out(server, options) {
     let options = errors::check_options(options, global::START_OPTIONS);

@@ -188,7 +188,7 @@ fn as_json(world: &World, result: &Result<Dynamic, HostError>) -> Value {
     }
 }
 
-/// The rows of jobs are exempt from a rival that does the same, because both may queue their job.
+/// Two clients may both queue the same move. A coordinator queues any job twice.
 #[test]
 fn the_second_of_two_equal_jobs_ends_without_harm() {
     for (start, is_done) in [

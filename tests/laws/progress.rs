@@ -116,6 +116,31 @@ fn a_job_starts_while_an_application_creates_collections_in_its_database() {
 }
 
 #[test]
+fn a_clean_out_reads_only_the_queue_again_if_other_kinds_of_job_have_changed_it() {
+    let mut world = prepared(Subject::Job, 1);
+    let clean_out = row("jobs::clean_out", &["spare"]).effect("0");
+    let undisturbed = world.requests_of(&clean_out);
+
+    world.prepare(&clean_out);
+    let other = world.other.clone();
+    let interception = Interception {
+        number: undisturbed.iter().rposition(|request| request.is_write).unwrap(),
+        handle: Box::new(move |exchange: Exchange| {
+            other.run("fixture::work([`jobs`])");
+            exchange.send()
+        }),
+    };
+    let call = world.call(&clean_out.call(), Some(interception));
+    assert_within(&call, DEFAULT_SECONDS);
+
+    // A new decision would ask for the time again.
+    let responses = world.gate.take_responses();
+    let times = responses.iter().filter(|((path, _), _)| path == "/_admin/time");
+    assert_eq!(times.map(|(_, sizes)| sizes.len()).sum::<usize>(), 1);
+    assert_eq!(call.requests.iter().filter(|request| request.is_write).count(), 3);
+}
+
+#[test]
 fn a_timeout_by_conflicts_names_the_path() {
     let mut world = prepared(Subject::Log, 1);
     let toggle = "state::update(#{ \"Supervision/Maintenance\": `2001-01-01T00:00:00Z${time::now()}` })";

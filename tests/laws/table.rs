@@ -30,6 +30,7 @@ const ALL_REPLICAS: &str = "only a search finds the shards and logs of a server"
 const NEW_ID: &str = "an id is reserved by compare-and-swap";
 const WHOLE_LIST: &str = "it requires the list whose element it returns";
 const QUEUED_JOBS: &str = "only Target/ToDo as a whole shows that no further job is queued for the log";
+const SAME_ROUND: &str = "only Target/ToDo as a whole shows that no other job will lock a server in the same round";
 const NO_OPEN_JOB: &str = "a cluster is healthy only without open jobs";
 const CHECKED_AGAIN: &str = "both may queue the job, which the supervision checks again";
 
@@ -330,6 +331,7 @@ fn shards() -> Vec<Operation> {
 
 fn jobs() -> Vec<Operation> {
     let queued = "fixture::queued_jobs().len()";
+    let another_resigns = "jobs::resign_leadership(shard.leader())";
     let [remove_spare, clean_out_spare] = RETIRE_SPARE;
     vec![
         row("jobs::all", &[]).exempt(Cheap, "it lists the finished jobs"),
@@ -363,17 +365,19 @@ fn jobs() -> Vec<Operation> {
             .exempt(Cheap, "it searches its database, which is the one that gets ballast")
             .effect(queued),
         row("jobs::resign_leadership", &["spare"])
-            .exempt(SameCall, CHECKED_AGAIN)
+            .exempt(OtherJobs, SAME_ROUND)
             .exempt(OtherIds, NEW_ID)
             .exempt(Cheap, ALL_REPLICAS)
             .effect(queued)
-            .rival(remove_spare),
+            .rival(remove_spare)
+            .rival(another_resigns),
         row("jobs::clean_out", &["spare"])
-            .exempt(SameCall, CHECKED_AGAIN)
+            .exempt(OtherJobs, SAME_ROUND)
             .exempt(OtherIds, NEW_ID)
             .exempt(Cheap, ALL_REPLICAS)
             .effect(queued)
-            .rival(remove_spare),
+            .rival(remove_spare)
+            .rival(another_resigns),
     ]
 }
 

@@ -215,6 +215,29 @@ fn a_follower_that_drops_out_during_the_question_is_not_promoted() {
 }
 
 #[test]
+fn a_resignation_waits_for_a_queued_clean_out_and_for_no_other_job() {
+    let cluster = Cluster::start(3);
+    let ids = cluster.dbserver_ids();
+    let resign = format!("server resign {}", ids[1]);
+    let queue = |id: &str, kind: &str| {
+        let job = json!({"type": kind, "jobId": id, "creator": "test", "server": ids[0]});
+        cluster.set(&format!("Target/ToDo/{id}"), job);
+    };
+    // A job stays in ToDo for ever if its type is unknown, and otherwise while its server is locked.
+    assert_eq!(cluster.agree_after(&resign, || queue("6", "unknown")), Some(0));
+    cluster.set(&format!("Supervision/DBServers/{}", ids[0]), json!("1"));
+
+    let awaited = "until job 7 (cleanOutServer of DBServer0001) has started";
+    let overtaken = cluster.agree_after(&format!("{resign} --timeout 2"), || queue("7", "cleanOutServer"));
+    assert_eq!(overtaken, Some(1));
+    assert_exit(&cluster.run(&format!("{resign} --yes --timeout 2")), 1, awaited);
+    assert!(cluster.done(&format!("{resign} --dry-run")).contains(awaited));
+
+    cluster.done("maintenance on --yes");
+    assert_exit(&cluster.run(&format!("{resign} --dry-run")), 1, "is in maintenance");
+}
+
+#[test]
 fn servers_are_emptied_and_filled_again() {
     let cluster = Cluster::start(3);
     cluster.create_collection("a", 12, 2);

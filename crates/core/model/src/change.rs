@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::paths::ancestors;
-use crate::{Node, Read, Reads, Snapshot, Transaction, Tree, paths};
+use crate::{Job, Lock, Node, Read, Reads, Snapshot, Transaction, Tree, paths};
 
 /// Sections whose version the servers watch.
 const VERSIONED_SECTIONS: [&str; 2] = [paths::PLAN, paths::CURRENT];
@@ -29,6 +29,14 @@ pub enum Refusal {
     /// In the present state of the cluster the change would do harm, or could not succeed.
     #[error("{0}")]
     WrongState(String),
+    /// The supervision has to take a step first, after which the change can be decided again.
+    #[error("waiting until {until}, in order to {action}")]
+    NotYet {
+        /// Such as `job 7 has started`.
+        until: String,
+        /// The [action](Step::action) that has to wait.
+        action: String,
+    },
 }
 
 /// One decision, such as the removal of a lock.
@@ -45,6 +53,8 @@ pub struct Step {
     pub irreversible: Option<&'static str>,
     /// The id of the job that does the work. The step is complete when that job has finished.
     pub job: Option<String>,
+    /// The id of the server, if it queues a job that [vacates one](crate::JobKind::vacates_server).
+    pub(crate) vacated_server: Option<String>,
 }
 
 impl Step {
@@ -57,6 +67,7 @@ impl Step {
             warnings: Vec::new(),
             irreversible: None,
             job: None,
+            vacated_server: None,
         }
     }
 
@@ -242,6 +253,11 @@ impl Change {
         &self.steps
     }
 
+    /// The id of the first job that its steps create or resume.
+    pub fn job(&self) -> Option<&str> {
+        self.steps.iter().find_map(|step| step.job.as_deref())
+    }
+
     /// The cluster as it will be right after the change.
     pub fn result(&self) -> &Snapshot {
         &self.after
@@ -271,6 +287,30 @@ impl Change {
 
         let values = edits.iter().map(|edit| (&*edit.path, edit.after.as_ref()));
         Some(self.reads.add_preconditions(self.operations(values), &self.before))
+    }
+
+    /// Returns whether all of `Target/ToDo` is a precondition, although most jobs in it do not matter. On a busy
+    /// cluster, that list is soon out of date, so such a change is sent as [`Self::transaction_for_queue`].
+    pub fn depends_on_queue(&self) -> bool {
+        self.vacated_servers().next().is_some()
+    }
+
+    fn vacated_servers(&self) -> impl Iterator<Item = &str> {
+        self.steps.iter().filter_map(|step| step.vacated_server.as_deref())
+    }
+
+    /// As [`Self::transaction`], but requires the `Target/ToDo` of a more recent tree, which must also have the locks
+    /// of servers. Returns `None` if a job for which the change has to wait has been queued since the decision, or if
+    /// one for the same server has already left the queue again.
+    pub fn transaction_for_queue(&self, recent: &Tree) -> Option<Transaction> {
+        let is_taken = |id| matches!(recent.server(id).lock(), Lock::Exclusive(_));
+        if Job::queued_for_server(recent).is_some() || self.vacated_servers().any(is_taken) {
+            return None;
+        }
+
+        let mut queue = Reads::default();
+        queue.add(paths::TODO_JOBS.to_owned(), Read::Value);
+        Some(queue.add_preconditions(self.transaction()?, recent))
     }
 
     /// The transaction that undoes the change. It applies only if everything that the change has read still has the

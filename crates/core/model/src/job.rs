@@ -98,6 +98,14 @@ impl JobKind {
     pub fn is_cancellable(self) -> bool {
         matches!(self, Self::MoveShard | Self::CleanOutServer)
     }
+
+    /// Returns whether such a job locks a running server, and keeps it locked while its sub-jobs move shards to others.
+    ///
+    /// The supervision starts all jobs of a round from one snapshot. So two such jobs may each choose the other's
+    /// server as a destination, and then wait for each other's lock for ever.
+    pub fn vacates_server(self) -> bool {
+        matches!(self, Self::CleanOutServer | Self::ResignLeadership)
+    }
 }
 
 impl fmt::Display for JobKind {
@@ -151,6 +159,11 @@ impl Job {
     /// All jobs in the states `ToDo` and `Pending`.
     pub fn all_open(tree: &Tree) -> impl Iterator<Item = Self> + use<'_> {
         JobState::OPEN.into_iter().flat_map(|state| Self::all(tree, state))
+    }
+
+    /// Finds a job in `ToDo` that [vacates a server](JobKind::vacates_server).
+    pub(crate) fn queued_for_server(tree: &Tree) -> Option<Self> {
+        Self::all(tree, JobState::ToDo).find(|job| job.kind().is_some_and(JobKind::vacates_server))
     }
 
     /// Returns the path of the job's entry in the agency.

@@ -5,7 +5,7 @@ mod rows;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::{AgencyClient, Mirror, Outcome};
+use agencysh_client::{AgencyClient, CommitResult, Mirror};
 use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
@@ -147,7 +147,9 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
 pub fn refusal_error(refusal: Refusal) -> NativeError {
     match refusal {
         Refusal::UnknownName(message) => NativeError::plain("usage.name", message),
-        Refusal::WrongState(message) => NativeError::plain("change.refused", format!("nothing is changed: {message}")),
+        Refusal::WrongState(_) | Refusal::NotYet { .. } => {
+            NativeError::plain("change.refused", format!("nothing is changed: {refusal}"))
+        }
     }
 }
 
@@ -222,49 +224,60 @@ impl ChangeRequest {
             Self::OwnMaintenanceOff { until } => Ok(repair::maintenance::stop_own(snapshot, from_unix_time(*until))),
         }
     }
+}
 
-    /// Returns the transaction that makes the change, and the id of its job.
-    fn prepare(&self, snapshot: &Snapshot) -> Result<(Option<Transaction>, Option<String>), Refusal> {
-        let change = Change::of(snapshot, |snapshot| self.decide(snapshot))?;
-        let job = change.steps().iter().find_map(|step| step.job.clone());
-        Ok((change.transaction(), job))
+/// The attempts of one call of `model::apply`.
+struct ChangeAttempts<'a> {
+    agency: &'a AgencyClient,
+    request: ChangeRequest,
+    reserved_id: Option<u64>,
+    mirror: Mirror,
+    scope: Scope,
+    /// A decision that still holds, although its write has failed.
+    kept: Option<Change>,
+}
+
+impl ChangeAttempts<'_> {
+    /// Makes one attempt at the change, and returns the id of its job.
+    fn next(&mut self) -> Result<Result<Option<String>, Refusal>> {
+        let decided = match self.kept.take() {
+            Some(change) => Ok(change),
+            None => self.decide()?,
+        };
+        let change = match decided {
+            Ok(change) => change,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
+
+        let queue = [paths::TODO_JOBS.to_owned()];
+        match self.agency.commit(&change)? {
+            CommitResult::Applied => Ok(Ok(change.job().map(str::to_owned))),
+            CommitResult::QueueChanged => {
+                self.kept = Some(change);
+                Err(conflict(&queue))
+            }
+            CommitResult::Overtaken => Err(conflict(&queue)),
+            CommitResult::Outdated(paths) => Err(conflict(&paths)),
+        }
     }
 
-    /// Makes one attempt at the change, and returns the id of its job.
-    fn apply(
-        &self,
-        agency: &AgencyClient,
-        reserved_id: Option<u64>,
-        mirror: &mut Mirror,
-        scope: &mut Scope,
-    ) -> Result<Result<Option<String>, Refusal>> {
+    fn decide(&mut self) -> Result<Result<Change, Refusal>> {
         let mut now = None;
-        let prepared = mirror.evaluate(agency, scope, |tree| -> Result<_> {
+        self.mirror.evaluate(self.agency, &mut self.scope, |tree| {
             // The time comes after the first read, which has found an agent that responds.
             if now.is_none() {
-                now = agency.cluster_time()?;
+                now = self.agency.cluster_time()?;
             }
-            Ok(self.prepare(&Snapshot {
+            let snapshot = Snapshot {
                 tree: tree.clone(),
                 now,
-                reserved_id,
+                reserved_id: self.reserved_id,
                 ..Snapshot::default()
-            }))
-        })??;
-
-        // Without a transaction there is nothing to write, as when the same job is open already.
-        let Ok((Some(transaction), job)) = prepared else {
-            return Ok(prepared.map(|(_, job)| job));
-        };
-        let transactions = [transaction];
-        match agency.write(&transactions)?.outcome(0) {
-            Outcome::Applied { .. } => Ok(Ok(job)),
-            Outcome::PreconditionFailed => Err(conflict(&agency.preview(&transactions)?.failed)),
-            _ => Err(NativeError::plain(
-                "agency.not_applied",
-                "the agency has rejected the change",
-            )),
-        }
+            };
+            let change = Change::of(&snapshot, |snapshot| self.request.decide(snapshot));
+            // The transaction has the values of its preconditions, so building it shows what else has to be read.
+            Ok(change.inspect(|change| drop(change.transaction())))
+        })?
     }
 }
 
@@ -437,7 +450,8 @@ pub mod natives {
     /// `jobs`, `servers::set_maintenance` and `server.remove` are built on this function, and wait for the effect, too.
     /// The `type` of a change is "move_shard" with `shard`, `from` and `to`; "clean_out" or "remove_server" with
     /// `server`; "resign" with `server` and `undo_moves`; "abort_job" with `id`; "maintenance_on" with `seconds`; or
-    /// "maintenance_off" with `force`. If the same job is open already, its id is returned.
+    /// "maintenance_off" with `force`. If the same job is open already, its id is returned. While another clean-out or
+    /// resignation is queued, such a job waits until that one has started.
     /// "own_maintenance_on" and "own_maintenance_off" leave the maintenance of other clients alone. Both take its end
     /// as `until`, in whole Unix seconds by the cluster's clock. The `database` and `collection_id` of a shard are
     /// optional, and save a search of the whole tree. Without `from`, the leader moves.
@@ -447,7 +461,8 @@ pub mod natives {
     /// Option `label: string = "the change"`: completes "waiting for …" in errors.
     /// Option `timeout: seconds`: defaults to the client's timeout, or to 120 for such a wait.
     /// Errors: `change.refused` if the command would refuse it; `usage.name` for an unknown server, shard or open job;
-    /// `agency.conflict` if conflicts use up the timeout; `argument.invalid` (number 10); those of `agency.write`.
+    /// `agency.conflict` if conflicts use up the timeout, and `wait.timeout` if a wait does; `argument.invalid` (number
+    /// 10); those of `agency.write`.
     ///
     /// ```rhai
     /// let agency = agency::current();
@@ -479,15 +494,23 @@ pub mod natives {
             scope.add(JobState::ALL.map(|state| paths::job(state, id)));
         }
 
-        let mut mirror = Mirror::default();
-        let job = wait.until(run, || {
-            match request.apply(&agency, job_id, &mut mirror, &mut scope)? {
-                Ok(job) => Ok(WaitAttempt::Done(job)),
-                Err(refusal @ Refusal::WrongState(_)) if waits_while_refused => {
-                    Ok(WaitAttempt::NotYet(refusal_error(refusal).message().into()))
-                }
-                Err(refusal) => Err(refusal_error(refusal)),
+        let mut attempts = ChangeAttempts {
+            agency: &agency,
+            request,
+            reserved_id: job_id,
+            mirror: Mirror::default(),
+            scope,
+            kept: None,
+        };
+        let job = wait.until(run, || match attempts.next()? {
+            Ok(job) => Ok(WaitAttempt::Done(job)),
+            Err(Refusal::NotYet { until, .. }) => {
+                Ok(WaitAttempt::NotYet(format!("it has to wait until {until}").into()))
             }
+            Err(refusal @ Refusal::WrongState(_)) if waits_while_refused => {
+                Ok(WaitAttempt::NotYet(refusal_error(refusal).message().into()))
+            }
+            Err(refusal) => Err(refusal_error(refusal)),
         })?;
         Ok(job.map_or(Dynamic::UNIT, Dynamic::from))
     }

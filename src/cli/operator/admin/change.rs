@@ -4,12 +4,13 @@
 //! preconditions of the transaction, and the agency rejects it if any of that has changed.
 
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
-use agencysh_client::{AgencyClient, ClientError, Outcome};
+use agencysh_client::{AgencyClient, ClientError, CommitResult, Mirror};
+use agencysh_control::Stop;
 use agencysh_model::repair::Decision;
 use agencysh_model::words::shown;
-use agencysh_model::{Change, Edit, Snapshot, Step, Transaction, paths};
+use agencysh_model::{Change, Edit, Refusal, Scope, Snapshot, Step, Transaction, paths};
 use agencysh_natives::{self as natives, NativeError, NativeResult, Permission};
 use agencysh_os::atomic_file;
 use clap::Args;
@@ -25,7 +26,13 @@ const MAX_PREVIEW_LINES: usize = 30;
 const CONTINUATION_INDENT: usize = 4;
 
 /// How long a command waits for a leader before it looks for the reason.
-const LEADER_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The pause between two decisions on a change that waits for the supervision.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Maximum number of attempts to queue jobs while the cluster keeps changing.
+pub(super) const MAX_ATTEMPTS: usize = 20;
 
 /// The exit codes of all commands that change a cluster, for their help.
 const EXIT_CODES: &str = "Exit codes:
@@ -74,6 +81,8 @@ pub(crate) enum ChangeOutcome {
     Declined,
     /// The data on which the decision was based has changed since it was read.
     Outdated,
+    /// Another client has queued a job, so the change has to be decided again. Nothing has been reported yet.
+    Overtaken,
     /// The agency has applied the change. Any jobs that it creates may still be running.
     Applied,
 }
@@ -83,7 +92,7 @@ impl ChangeOutcome {
         match self {
             Self::Unneeded | Self::Shown | Self::Applied => ExitCode::OK,
             Self::Declined => ExitCode::FAILED,
-            Self::Outdated => ExitCode::PRECONDITION_FAILED,
+            Self::Outdated | Self::Overtaken => ExitCode::PRECONDITION_FAILED,
         }
     }
 }
@@ -113,22 +122,26 @@ impl CommandContext<'_> {
     pub(crate) fn change(
         &self,
         options: &ChangeOptions,
-        decide: impl FnOnce(&Snapshot) -> Decision,
+        decide: impl Fn(&Snapshot) -> Decision,
         confirm: impl FnOnce(&AgencyClient) -> NativeResult<bool>,
     ) -> NativeResult<ExitCode> {
         let client = self.client_with_quorum()?;
-        let change = Change::of(&client.snapshot_of_tree()?, decide).map_err(refusal_error)?;
-        let job = change.steps().iter().find_map(|step| step.job.as_deref());
-
-        let outcome = match job {
-            Some(job) if change.transaction().is_none() => self.report_existing_job(job, options)?,
-            _ => self.apply(&client, &change, options)?,
+        let change = loop {
+            let Some(change) = self.decide_when_possible(&client, options, &decide)? else {
+                return Ok(ChangeOutcome::Shown.exit_code());
+            };
+            let outcome = match change.job() {
+                Some(job) if change.transaction().is_none() => self.report_existing_job(job, options)?,
+                _ => self.apply(&client, &change, options)?,
+            };
+            match outcome {
+                ChangeOutcome::Applied => break change,
+                ChangeOutcome::Overtaken => self.note("another client has just queued a job; deciding again"),
+                _ => return Ok(outcome.exit_code()),
+            }
         };
-        if outcome != ChangeOutcome::Applied {
-            return Ok(outcome.exit_code());
-        }
 
-        if let Some(job) = job {
+        if let Some(job) = change.job() {
             match progress::follow(self, &client, job)? {
                 JobEnd::Finished => {}
                 JobEnd::Failed(reason) => {
@@ -144,6 +157,48 @@ impl CommandContext<'_> {
 
         self.report_done(&change);
         Ok(ExitCode::OK)
+    }
+
+    /// Decides on a change. If the supervision has to take a step first, this waits for at most the timeout of an
+    /// operation. A dry run only says so, and returns `None`.
+    fn decide_when_possible(
+        &self,
+        client: &AgencyClient,
+        options: &ChangeOptions,
+        decide: &impl Fn(&Snapshot) -> Decision,
+    ) -> NativeResult<Option<Change>> {
+        let clock = client.control().environment();
+        let start = clock.now();
+        let mut snapshot = client.snapshot_of_tree()?;
+        let mut mirror = Mirror::default();
+        let mut announced = String::new();
+        loop {
+            let (until, action) = match Change::of(&snapshot, decide) {
+                Err(Refusal::NotYet { until, action }) => (until, action),
+                decided => return decided.map(Some).map_err(refusal_error),
+            };
+            if options.dry_run {
+                self.say_wrapped(
+                    &format!("would wait until {until}, and then {action}"),
+                    CONTINUATION_INDENT,
+                );
+                self.emit(json!({ "applied": false, "actions": [action], "waits_until": until, "changes": [] }))?;
+                return self.ask(options).map(|_| None);
+            }
+
+            self.run.require(Permission::AgencyWrites)?;
+            if clock.since(start) >= client.timeout() {
+                let message = format!("nothing is changed: timeout while waiting until {until}; see `agencysh jobs`");
+                return Err(NativeError::from(Stop::Timeout).with_message(message));
+            }
+            if until != announced {
+                self.note(&format!("waiting until {until}"));
+                announced = until;
+            }
+            client.control().sleep(POLL_INTERVAL)?;
+            snapshot.tree = mirror.read(client, &Scope::whole())?;
+            snapshot.now = client.cluster_time()?;
+        }
     }
 
     /// Reports a job that is already making the change, for example after an interrupted command. Except in a dry run,
@@ -190,8 +245,11 @@ impl CommandContext<'_> {
         self.preview(change, options, undo.as_ref().err().copied());
         let outcome = match self.ask(options)? {
             Some(outcome) => outcome,
-            None => self.send_with_undo(client, &transaction, undo_file)?,
+            None => self.send_with_undo(client, change, undo_file)?,
         };
+        if outcome == ChangeOutcome::Overtaken {
+            return Ok(outcome);
+        }
 
         let is_applied = outcome == ChangeOutcome::Applied;
         let kept_undo_path = if is_applied { undo_path } else { None };
@@ -291,11 +349,11 @@ impl CommandContext<'_> {
         Ok(path)
     }
 
-    /// Sends a transaction, with the undo file for it if there is one, and reports a failed precondition.
+    /// Sends a change, with the undo file for it if there is one, and reports a failed precondition.
     fn send_with_undo(
         &self,
         client: &AgencyClient,
-        transaction: &Transaction,
+        change: &Change,
         undo: Option<UndoFile<'_>>,
     ) -> NativeResult<ChangeOutcome> {
         // The file is written first, so that it exists whatever happens to this process.
@@ -303,11 +361,17 @@ impl CommandContext<'_> {
             undo.create()?;
         }
 
-        let result = send(client, transaction);
+        let mut result = client.commit(change);
+        for _ in 1..MAX_ATTEMPTS {
+            if !matches!(result, Ok(CommitResult::QueueChanged)) {
+                break;
+            }
+            result = client.commit(change);
+        }
 
         let may_be_applied = matches!(
             result,
-            Ok(true) | Err(ClientError::UnknownOutcome { .. } | ClientError::Stopped(_))
+            Ok(CommitResult::Applied) | Err(ClientError::UnknownOutcome { .. } | ClientError::Stopped(_))
         );
         if let Some(UndoFile { path, .. }) = undo {
             if may_be_applied {
@@ -318,25 +382,16 @@ impl CommandContext<'_> {
             }
         }
 
-        let is_applied = result.map_err(NativeError::from)?;
-        if is_applied {
-            return Ok(ChangeOutcome::Applied);
-        }
-
-        self.report_failed_precondition(client, transaction);
-        Ok(ChangeOutcome::Outdated)
-    }
-
-    /// Tells the user which path has changed since the rejected transaction was prepared.
-    fn report_failed_precondition(&self, client: &AgencyClient, transaction: &Transaction) {
-        // The path only improves the message, so an error is ignored.
-        let failed_paths = client
-            .preview(std::slice::from_ref(transaction))
-            .map(|preview| preview.failed)
-            .unwrap_or_default();
+        let failed_paths = match result? {
+            CommitResult::Applied => return Ok(ChangeOutcome::Applied),
+            CommitResult::Overtaken => return Ok(ChangeOutcome::Overtaken),
+            CommitResult::QueueChanged => vec![paths::TODO_JOBS.to_owned()],
+            CommitResult::Outdated(paths) => paths,
+        };
         let changed = failed_paths.first().map_or("the cluster", |path| paths::short(path));
         self.note(&format!("precondition failed: {changed} has changed since it was read"));
         self.note("nothing is changed; run the command again");
+        Ok(ChangeOutcome::Outdated)
     }
 }
 
@@ -376,17 +431,6 @@ impl UndoFile<'_> {
                 format!("nothing is changed: {problem}; choose another --undo file"),
             )
         })
-    }
-}
-
-/// Sends a transaction; returns false if a precondition has failed.
-pub(crate) fn send(client: &AgencyClient, transaction: &Transaction) -> Result<bool, ClientError> {
-    match client.write(std::slice::from_ref(transaction))?.outcome(0) {
-        Outcome::Applied { .. } => Ok(true),
-        Outcome::PreconditionFailed => Ok(false),
-        Outcome::Forbidden | Outcome::OperationFailed => Err(ClientError::BadArgument {
-            reason: "the agency has rejected the transaction".to_owned(),
-        }),
     }
 }
 

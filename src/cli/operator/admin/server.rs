@@ -23,6 +23,9 @@ pub(crate) enum ServerSubcommand {
     /// Move all shards and logs off a DB-server, and wait until that is done; without a server, list candidates
     ///
     /// Ctrl-C only stops the progress display. Run the same command to watch again, or add --abort to stop the job.
+    ///
+    /// If another clean-out or resignation is queued, this waits until that one has started. If it needs a resigning
+    /// server as a destination, it waits until that one has finished.
     #[command(after_help = after_help(&[
         "server clean-out DBServer0003",
         "server clean-out --abort 7012",
@@ -39,6 +42,9 @@ pub(crate) enum ServerSubcommand {
     /// Hand the shards that a DB-server leads over to their followers, for example before a restart, and wait
     ///
     /// The server keeps its data as a follower, and gets the leaderships back after its restart.
+    ///
+    /// If another clean-out or resignation is queued, this waits until that one has started. If it needs a resigning
+    /// server as a destination, it waits until that one has finished.
     #[command(after_help = after_help(&["server resign DBServer0002"]))]
     Resign {
         /// Id, short name or endpoint of the DB-server

@@ -8,7 +8,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, Mirror};
+use agencysh_client::{AgencyClient, CommitResult, Mirror};
 use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_model::repair::shard;
 use agencysh_model::words::{count, names, server_with_state};
@@ -17,12 +17,9 @@ use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
-use super::change::{self, ChangeOptions, after_help};
+use super::change::{ChangeOptions, MAX_ATTEMPTS, after_help};
 use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
 use super::{CommandContext, ExitCode, usage_error};
-
-/// Maximum number of attempts to plan moves. The cluster often changes under a rebalancing, which forces a new plan.
-const MAX_ATTEMPTS: usize = 20;
 
 /// Time to wait for the replacement of a diverged follower, and the pause between two checks.
 const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(120);
@@ -435,9 +432,7 @@ impl MoveQueue<'_> {
                 }
             }
 
-            if let Some(transaction) = change.transaction()
-                && !change::send(self.client, &transaction)?
-            {
+            if self.client.commit(&change)? != CommitResult::Applied {
                 continue;
             }
 

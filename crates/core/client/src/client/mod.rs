@@ -18,6 +18,7 @@
 //! * `asynchronous`: the same client for asynchronous programs; `blocking`: runs its operations without a runtime
 //! * `preview`: the effect of transactions, without writing them
 //! * `snapshot`: reads the leader's tree, or what a rule needs of it, into the model
+//! * `commit`: sends a change that the model has decided on
 //! * `liveness`: finds dead servers before the supervision does
 //! * `replicas`: compares the checksums of the replicas of shards
 //! * `route`: what can be read through a forwarded port or a coordinator
@@ -29,6 +30,7 @@
 mod asynchronous;
 mod blocking;
 mod changes;
+mod commit;
 mod deserialize;
 mod discovery;
 mod endpoints;
@@ -72,6 +74,7 @@ use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 
 pub use asynchronous::{AsyncAgencyClient, AsyncTransport, BoxFuture};
 pub use changes::ChangeSubscription;
+pub use commit::CommitResult;
 pub use error::ClientError;
 pub use members::{Member, ServerList};
 pub use mirror::Mirror;

@@ -18,11 +18,22 @@ pub(super) fn busy(id: &str, subject: &str) -> Refusal {
     ))
 }
 
+/// The refusal of a step that has to wait `until` the supervision has done something. That is final in maintenance.
+pub(super) fn postponed(snapshot: &Snapshot, action: String, until: String) -> Refusal {
+    if snapshot.tree.maintenance(snapshot.now).is_active() {
+        return Refusal::WrongState(format!(
+            "cannot {action} until {until}, and the supervision is in maintenance: agencysh maintenance off"
+        ));
+    }
+    Refusal::NotYet { until, action }
+}
+
 /// Takes back the preconditions that the work of others on other collections and jobs would break.
 ///
 /// The supervision checks these again before it starts a job: it searches the Plan for the shards concerned, waits for
 /// the locks of other jobs, and fails a job that has become impossible (cluster-model.md §7.4). So two clients that ask
-/// for the same job at the same moment may both queue it, and the second one then fails or finds nothing to do.
+/// for the same job at the same moment may both queue it, and the second one then fails or finds nothing to do. What
+/// it does not check is [whether jobs start in the same round](JobKind::vacates_server).
 pub(super) fn leave_to_supervision(snapshot: &Snapshot) {
     for path in [
         paths::PLAN_VERSION,

@@ -7,7 +7,7 @@ use super::shard::{move_replica, needs_failover};
 use super::{Decision, find_server, job, refuse};
 use crate::timestamp::timestamp;
 use crate::words::{count, listed, server_with_state, word};
-use crate::{Job, JobKind, Log, Refusal, Role, Server, Snapshot, Step, Tree};
+use crate::{Job, JobKind, JobState, Lock, Log, Refusal, Role, Server, Snapshot, Step, Transaction, Tree, paths};
 
 /// The objects that are keyed by server id, and from which a removal deletes the server.
 const SERVER_ENTRIES: [&str; 11] = [
@@ -69,7 +69,7 @@ fn server_job(
     kind: JobKind,
     undo_moves: Option<bool>,
     step: Step,
-    check: impl FnOnce(Step) -> Decision,
+    check: impl Fn(&Snapshot, Step) -> Decision,
 ) -> Decision {
     // Repeating a command resumes its job. A job of another type, or with other parameters, is a conflict.
     if let Some(open) = Job::all_open(&snapshot.tree).find(|job| job.string("server") == Some(server.id)) {
@@ -91,12 +91,72 @@ fn server_job(
     if let Some(undo_moves) = undo_moves {
         parameters.push(("undoMoves", json!(undo_moves)));
     }
-    let step = check(step)?;
+
+    let tree = &snapshot.tree;
+    let mut step = match check(snapshot, step.clone()) {
+        Ok(step) => step,
+        Err(refusal) => {
+            // A server that resigns can take no shards, but only until its job has ended.
+            let running = Job::all(tree, JobState::Pending);
+            let resignations: Vec<Job> = running
+                .filter(|job| job.kind() == Some(JobKind::ResignLeadership))
+                .collect();
+            let Some(first) = resignations.first() else {
+                return Err(refusal);
+            };
+            let later = check(&after_resignations(snapshot, &resignations)?, step)?;
+            return Err(behind(snapshot, later.action(), first, "finished"));
+        }
+    };
+    let holders = server.lock().holders().to_vec();
+    if !holders.is_empty() {
+        let name = server.name();
+        step = step.warn(format!(
+            "the job starts only when {name} is no longer locked by job {}",
+            listed(holders)
+        ));
+    }
+
+    // The queue is read after this, so that it stays a precondition.
     job::leave_to_supervision(snapshot);
+    if let Some(other) = Job::queued_for_server(tree) {
+        return Err(behind(snapshot, step.action(), &other, "started"));
+    }
+    step.vacated_server = Some(server.id.to_owned());
     job::create(snapshot, step, kind, parameters)
 }
 
-/// Requires that a DB-server can hand over its shards: it is running, still in use, and not locked.
+/// The cluster as it will be when these jobs have released their servers.
+fn after_resignations(snapshot: &Snapshot, jobs: &[Job]) -> Result<Snapshot, Refusal> {
+    let tree = &snapshot.tree;
+    let resigning: Vec<&str> = jobs.iter().filter_map(|job| job.string("server")).collect();
+    let mut leaving = tree.node(paths::TO_BE_CLEANED_SERVERS).strings();
+    leaving.retain(|id| !resigning.contains(id));
+
+    let mut release = Transaction::new().set(paths::TO_BE_CLEANED_SERVERS, json!(leaving));
+    for id in resigning {
+        release = release.delete(format!("{}/{id}", paths::SERVER_LOCKS));
+    }
+    let tree = tree.after(&release);
+    Ok(Snapshot {
+        tree: tree.map_err(|error| Refusal::WrongState(error.to_string()))?,
+        ..snapshot.clone()
+    })
+}
+
+/// The refusal of an action that has to wait until the job of another server has `reached` a state.
+fn behind(snapshot: &Snapshot, action: String, other: &Job, reached: &str) -> Refusal {
+    let server = snapshot.tree.server(other.string("server").unwrap_or("no server"));
+    let until = format!(
+        "job {} ({} of {}) has {reached}",
+        other.id,
+        other.type_name(),
+        server.name()
+    );
+    job::postponed(snapshot, action, until)
+}
+
+/// Requires that a DB-server can hand over its shards: it is running, still in use, and not locked for good.
 fn require_ready_for_job(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> {
     if !server.is_good() || !server.is_planned() {
         refuse!(
@@ -116,7 +176,13 @@ fn require_ready_for_job(snapshot: &Snapshot, server: &Server<'_>) -> Result<(),
         );
     }
 
-    if !server.lock().holders().is_empty() {
+    // Moves to the server, such as those of another clean-out, share its lock. The supervision waits for them.
+    let is_lock_passing = match server.lock() {
+        Lock::Free => true,
+        Lock::Shared(holders) => holders.iter().all(|id| Job::find_open(&snapshot.tree, id).is_some()),
+        Lock::Exclusive(_) => false,
+    };
+    if !is_lock_passing {
         refuse!(
             "{} is locked by job {}; see `agencysh doctor`",
             server.name(),
@@ -157,37 +223,43 @@ pub fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<Strin
 /// Moves all shards and logs away from a DB-server, so that it can be removed.
 ///
 /// # Errors
-/// The server is unknown, not `GOOD` or busy, or the others cannot take its shards.
+/// The server is unknown, not `GOOD` or busy, or the others cannot take its shards. [`Refusal::NotYet`] while another
+/// clean-out or resignation is queued, or while a server that has to take shards is resigning.
 pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
-    // The job finds the replicas itself, so they need not be preconditions.
-    let tree = &snapshot.tree.without_recording();
     let server = find_server(snapshot, name, Some(Role::DbServer))?;
-    let replicas = count(replicas_on(tree, server.id, Replicas::All).len(), "replica");
+    // The job finds the replicas itself, so they need not be preconditions.
+    let replicas = replicas_on(&snapshot.tree.without_recording(), server.id, Replicas::All);
+    let replicas = count(replicas.len(), "replica");
     let step = Step::new("clean", format!("out {} with its {replicas}", server.name()));
 
     let undo_moves = None;
-    server_job(snapshot, &server, JobKind::CleanOutServer, undo_moves, step, |step| {
-        if let Some(shortage) = server_shortage(snapshot, &server) {
-            refuse!("{shortage}; add one first");
-        }
-        let mut own = tree.shards().filter(|shard| shard.planned().contains(&server.id));
-        if let Some(shard) = own.find(needs_failover) {
-            refuse!(
-                "{} has lost its leader, and cannot be moved; see `agencysh doctor`",
-                shard.name
-            );
-        }
-        Ok(step)
-    })
+    let check = |snapshot: &Snapshot, step| check_clean_out(snapshot, &server, step);
+    server_job(snapshot, &server, JobKind::CleanOutServer, undo_moves, step, check)
+}
+
+/// Refuses if the other DB-servers are too few, or if a shard cannot be moved.
+fn check_clean_out(snapshot: &Snapshot, server: &Server<'_>, step: Step) -> Decision {
+    if let Some(shortage) = server_shortage(snapshot, server) {
+        refuse!("{shortage}; add one first");
+    }
+
+    let tree = snapshot.tree.without_recording();
+    let mut own = tree.shards().filter(|shard| shard.planned().contains(&server.id));
+    if let Some(shard) = own.find(needs_failover) {
+        refuse!(
+            "{} has lost its leader, and cannot be moved; see `agencysh doctor`",
+            shard.name
+        );
+    }
+    Ok(step)
 }
 
 /// Hands the leaderships of a DB-server to in-sync followers before a restart. With `undo_moves`, they
 /// move back afterwards.
 ///
 /// # Errors
-/// The server is unknown, not `GOOD` or busy.
+/// The server is unknown, not `GOOD` or busy. [`Refusal::NotYet`] as for [`clean_out`].
 pub fn resign(snapshot: &Snapshot, name: &str, undo_moves: bool) -> Decision {
-    let tree = &snapshot.tree;
     let server = find_server(snapshot, name, Some(Role::DbServer))?;
     let step = Step::new("move", format!("the leaderships of {} to its followers", server.name()));
 
@@ -197,7 +269,7 @@ pub fn resign(snapshot: &Snapshot, name: &str, undo_moves: bool) -> Decision {
         JobKind::ResignLeadership,
         Some(undo_moves),
         step,
-        |step| check_resignation(tree, &server, step),
+        |snapshot, step| check_resignation(&snapshot.tree, &server, step),
     )
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh_model::repair::collection::Settings;
 use agencysh_model::repair::{Decision, collection, job, maintenance, rebalance, server, shard};
-use agencysh_model::{Change, Snapshot, Step};
+use agencysh_model::{Change, Refusal, Snapshot, Step};
 use serde_json::{Value as Json, json};
 
 use super::{FUTURE, PAST, TestCluster, ids};
@@ -247,6 +247,62 @@ fn a_server_is_cleaned_out_only_if_the_others_can_take_its_shards() {
         resignation.steps()[0].warnings,
         ["it stays the leader of s31 of d/c30: no follower can take over"]
     );
+}
+
+#[test]
+fn a_job_for_a_server_waits_for_another_one_and_requires_the_queue() {
+    let resign_b = |snapshot: &Snapshot| server::resign(snapshot, "PRMR-B", true);
+    let awaited = |cluster: &TestCluster, decide: &dyn Fn(&Snapshot) -> Decision| match decide(&cluster.snapshot()) {
+        Err(Refusal::NotYet { until, .. }) => until,
+        other => panic!("{other:?}"),
+    };
+    let mut cluster = group();
+    let early = Change::of(&cluster.snapshot(), resign_b).unwrap();
+
+    // A move changes the queue, but does not matter.
+    cluster.set("Target/ToDo/5", json!({"type": "moveShard", "jobId": "5"}));
+    assert!(!cluster.clone().apply(&early.transaction().unwrap()));
+    let renewed = early.transaction_for_queue(&cluster.snapshot().tree);
+    assert!(cluster.clone().apply(&renewed.unwrap()));
+
+    // The same job of another client has been queued and started meanwhile.
+    let overtaken = cluster
+        .clone()
+        .set("Supervision/DBServers/PRMR-B", json!("6"))
+        .snapshot();
+    assert_eq!(early.transaction_for_queue(&overtaken.tree), None);
+
+    let resignation = json!({"type": "resignLeadership", "jobId": "7", "server": "PRMR-A"});
+    cluster.set("Target/ToDo/7", resignation.clone());
+    assert_eq!(early.transaction_for_queue(&cluster.snapshot().tree), None);
+    assert_eq!(
+        awaited(&cluster, &resign_b),
+        "job 7 (resignLeadership of DBServer0001) has started"
+    );
+    assert_refused(
+        cluster.clone().set("Supervision/Maintenance", json!(FUTURE)),
+        resign_b,
+        "is in maintenance",
+    );
+
+    // Once it runs, its moves share the locks of other servers, and its own server takes no shards.
+    cluster.with(
+        json!({"Target/ToDo/7": null, "Target/Pending/7": resignation, "Target/Pending/7-0": {},
+        "Target/ToBeCleanedServers": ids("A"), "Supervision/DBServers": {"PRMR-A": "7", "PRMR-B": ["7-0"]}}),
+    );
+    let clean_out_b = |snapshot: &Snapshot| server::clean_out(snapshot, "PRMR-B");
+    assert_eq!(
+        awaited(&cluster, &clean_out_b),
+        "job 7 (resignLeadership of DBServer0001) has finished"
+    );
+    // The end of that job would not help here.
+    assert_refused(cluster.clone().health("C", "FAILED"), clean_out_b, "add one first");
+    assert_refused(
+        cluster.clone().set("Target/Pending/7-0", Json::Null),
+        resign_b,
+        "locked by job 7-0",
+    );
+    repair(&mut cluster, resign_b);
 }
 
 #[test]
