@@ -244,6 +244,16 @@ fn a_queued_failover_is_named_as_the_reason_why_another_job_waits() {
 }
 
 #[test]
+fn clean_outs_that_block_each_other_are_reported_with_an_abort() {
+    let dump = incident("two-clean-outs");
+    for command in [&["doctor"][..], &["status"], &["jobs", "10010001"]] {
+        let shown = agencysh(&[command, &["--json", "--dump", &dump]].concat()).stdout;
+        assert_contains(&shown, "jobs 10010001 and 10010002");
+        assert_contains(&shown, "agencysh server clean-out --abort 10010002");
+    }
+}
+
+#[test]
 fn a_coordinator_has_not_restarted_when_the_supervision_raises_its_reboot_id() {
     let events = agencysh(&["events", &incident("dead-coordinator")]).stdout;
     let has_restart_at = |time| {

@@ -6,6 +6,7 @@
 //! * [`can_restart`] decides whether servers can go down without an outage.
 
 mod checks;
+mod deadlock;
 mod diagnosis;
 mod events;
 mod finding;

@@ -11,6 +11,8 @@ use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::words::{bring_back, count, duration, listed, names, plain, server_with_state, word};
 use agencysh_model::{Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, paths};
 
+use crate::deadlock::deadlock_of;
+
 #[derive(Debug)]
 pub(crate) struct WaitReason {
     pub(crate) reason: String,
@@ -216,6 +218,11 @@ fn wait_for_good_server(snapshot: &Snapshot, id: &str) -> Option<WaitReason> {
 
 /// Explains a job that waits for its sub-jobs, with the obstacle of one of them as an example.
 fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
+    if let Some(deadlock) = deadlock_of(&snapshot.tree, job) {
+        let ids = listed(deadlock.jobs.iter().map(|member| &member.id));
+        return Some(WaitReason::new(format!("jobs {ids} wait for each other's locks")).next(deadlock.remedy));
+    }
+
     let subjobs: Vec<Job> = Job::all_open(&snapshot.tree)
         .filter(|other| other.parent() == Some(&job.id))
         .collect();

@@ -12,7 +12,8 @@ use agencysh_model::{Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot,
 use agencysh_store::Value;
 
 use super::TreeEntry;
-use crate::Impact::{self, Degraded, Leftover, Note};
+use crate::Impact::{self, Blocked, Degraded, Leftover, Note};
+use crate::deadlock::{blocked_parent, deadlock_of, deadlocks};
 use crate::finding::Problem;
 use crate::waiting::why_waiting;
 
@@ -25,6 +26,7 @@ checks! {
     "job-without-parent": OpenJobs => without_parent;
     "job-without-lock": OpenJobs => without_lock;
     "job-part-failed": Entries["Target/Failed"] => part_failed;
+    "job-deadlock": Cluster => deadlocked;
     "job-slow": OpenJobs => slow;
     "server-cleanout-failed": Servers => cleanout_failed;
     "jobs-failed": Cluster => failed;
@@ -336,6 +338,31 @@ fn part_failed(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     Some(problem.next(format!("agencysh jobs {}", word(&job.id))))
 }
 
+/// Reports each set of jobs that wait for each other's locks. They never end, so their age does not matter.
+fn deadlocked(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for deadlock in deadlocks(tree) {
+        let mut servers = Vec::new();
+        let mut locks = Vec::new();
+        for job in &deadlock.jobs {
+            let server = tree.server(job.string("server").unwrap_or("its server"));
+            locks.push(format!("{} {} has locked {}", job.type_name(), job.id, server.name()));
+            servers.push(server.id);
+        }
+
+        let cause = format!("{}, and each has moves to another of these servers", locks.join(", "));
+        let problem = Blocked.at(&tree.node(deadlock.jobs[0].path()), "block each other for ever", cause);
+        let ids = listed(deadlock.jobs.iter().map(|job| &job.id));
+        problems.push(
+            problem
+                .about(format!("jobs {ids}"))
+                .servers(servers)
+                .next(&deadlock.remedy),
+        );
+    }
+    problems
+}
+
 fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
     let is_running = job.state == JobState::Pending;
@@ -346,6 +373,10 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     };
     let age = snapshot.since(entered_state)?;
     if age <= MAX_JOB_DURATION {
+        return None;
+    }
+    // A deadlock is one finding. A move that waits for the lock of a server is left to its parent, which is older.
+    if deadlock_of(tree, job).is_some() || blocked_parent(tree, job).is_some() {
         return None;
     }
 

@@ -197,6 +197,7 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
         ("job-without-parent", STAYS, json!({"Target/ToDo/6-0": move_of_s11()})),
         ("job-without-lock", STAYS, json!({"Target/Pending/7": move_of_s11()})),
         ("job-part-failed", STAYS, json!({"Target/Pending/7": clean_out, "Target/Failed/7-0": move_of_s11()})),
+        ("job-deadlock", STAYS, waiting_jobs(&[("cleanOutServer", 'A', "B"), ("cleanOutServer", 'B', "A")])),
         ("job-slow", STAYS, json!({"Target/ToDo/7": clean_out, "Target/ToDo/7/timeCreated": PAST})),
         ("server-cleanout-failed", STAYS, json!({"Target/Failed/7": clean_out, "Target/Failed/7/timeFinished": PAST})),
         ("shard-leader-change-stuck", STAYS, json!({"Target/Pending/7": move_of_s11(),
@@ -564,4 +565,57 @@ fn an_id_that_equals_the_next_free_one_is_reported() {
         .set("Plan/Databases", json!({"_system": {"id": "1", "name": "_system"}}))
         .set("Sync/LatestID", json!(1));
     assert!(!is_reported(&new_agency));
+}
+
+/// Returns old, running jobs from 1 on. Each is given as its type, its server, and the destinations of its queued moves.
+fn waiting_jobs(jobs: &[(&str, char, &str)]) -> Json {
+    let mut changes = json!({});
+    for (id, (kind, server, destinations)) in (1..).zip(jobs) {
+        let server = format!("PRMR-{server}");
+        let attributes = json!({"jobId": id.to_string(), "server": server, "timeCreated": PAST});
+        changes[format!("Target/Pending/{id}")] = job(kind, attributes);
+        changes[format!("Supervision/DBServers/{server}")] = json!(id.to_string());
+        for (number, destination) in ids(destinations).into_iter().enumerate() {
+            let mut part = move_of_s11();
+            part["jobId"] = json!(format!("{id}-{number}"));
+            part["toServer"] = json!(destination);
+            part["timeCreated"] = json!(PAST);
+            changes[format!("Target/ToDo/{id}-{number}")] = part;
+        }
+    }
+    changes
+}
+
+#[test]
+fn jobs_in_a_deadlock_are_one_finding_with_the_aborts_that_end_it() {
+    const CLEAN: &str = "cleanOutServer";
+    const RESIGN: &str = "resignLeadership";
+    let next_steps = |changes: Json, id: &str| {
+        let findings = diagnose(&healthy().with(changes).snapshot(), &[id]).into_iter();
+        Vec::from_iter(findings.map(|finding| finding.next_step.replace("agencysh ", "")))
+    };
+
+    #[rustfmt::skip]
+    let cases: [(&[_], &[&str]); 7] = [
+        (&[(CLEAN, 'A', "BB"), (CLEAN, 'B', "AA")], &["server clean-out --abort 2"]),
+        (&[(CLEAN, 'A', "B"), (RESIGN, 'B', "A")], &["server clean-out --abort 1"]),
+        (&[(RESIGN, 'A', "BB"), (RESIGN, 'B', "AAA")], &["shard move --abort 1-0; shard move --abort 1-1"]),
+        (&[(CLEAN, 'A', "B"), (CLEAN, 'B', "C"), (CLEAN, 'C', "A")], &["server clean-out --abort 3"]),
+        (&[(CLEAN, 'A', "BC"), (CLEAN, 'B', "AC"), (CLEAN, 'C', "AB")],
+            &["server clean-out --abort 3; server clean-out --abort 2"]),
+        (&[(CLEAN, 'A', "B"), (CLEAN, 'B', "A"), (CLEAN, 'C', "D"), (CLEAN, 'D', "C")],
+            &["server clean-out --abort 2", "server clean-out --abort 4"]),
+        (&[(CLEAN, 'A', "B"), (CLEAN, 'B', "C")], &[]),
+    ];
+    for (jobs, expected) in cases {
+        assert_eq!(next_steps(waiting_jobs(jobs), "job-deadlock"), expected, "{jobs:?}");
+        assert_eq!(
+            next_steps(waiting_jobs(jobs), "job-slow").is_empty(),
+            !expected.is_empty()
+        );
+    }
+
+    let mut aborted = waiting_jobs(cases[0].0);
+    aborted["Target/Pending/2"]["abort"] = json!(true);
+    assert!(next_steps(aborted, "job-deadlock").is_empty());
 }
