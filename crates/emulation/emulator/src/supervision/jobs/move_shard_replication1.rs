@@ -34,21 +34,35 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
         return Err("the collection is distributed like another one".into());
     }
 
+    // These are the ways in which the second of two moves of a shard fails. The first two reasons are ArangoDB's.
+    let has_replica = shard.servers.contains(&to);
     let index = shard.servers.iter().position(|server| *server == from);
-    let index = index.ok_or("the old server has no replica")?;
-    let from_is_leader = index == 0;
-    if from_is_leader != parameters.is_leader {
-        return Err("`isLeader` does not match the Plan".into());
+    if parameters.is_leader && index != Some(0) {
+        return Err("fromServer must be the leader in plan for shard".into());
+    }
+    if !parameters.is_leader && has_replica {
+        return Err("toServer must not be planned for a following shard".into());
+    }
+    if !parameters.is_leader && index.is_none_or(|index| index == 0) {
+        return Err("the old server is not a follower".into());
+    }
+
+    // If the new leader has a replica already, dropping the old one could leave the shard with too few. The two servers
+    // then swap their roles, which does not help a clean-out.
+    let mut added = json!({});
+    let has_surplus = shard.collection.replication_factor() < Some(shard.servers.len() as u64);
+    if has_replica && !parameters.remains_follower && !has_surplus {
+        if job.parent().is_some() {
+            return Err("the new server already has a replica".into());
+        }
+        added["remainsFollower"] = json!(true);
     }
 
     let started = job
-        .start(now, json!({}))
+        .start(now, added)
         .lock_shard(shard.name, &job.id)
         .lock_server_shared(to, &job.id);
-    if shard.servers.contains(&to) {
-        if !parameters.is_leader {
-            return Err("the new server already has a replica".into());
-        }
+    if has_replica {
         return Ok(vec![started]);
     }
 

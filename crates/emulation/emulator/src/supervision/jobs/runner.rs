@@ -117,9 +117,15 @@ fn execute(
     let tree = round.tree()?;
     let ids = select_jobs(&tree, state, matches, round.random);
 
+    let mut shared_tree = None;
     for &id in &ids {
-        // Each job sees the writes of those before it.
-        let tree = round.tree()?;
+        // Each job sees the writes of those before it. But as in ArangoDB, clean-outs and resignations that start in
+        // one round do not see each other, so each may choose the other's server for its shards.
+        let mut tree = round.tree()?;
+        let kind = tree.get(&paths::job(state, id)).and_then(JobKind::of);
+        if state == JobState::ToDo && kind.is_some_and(JobKind::vacates_server) {
+            tree = shared_tree.get_or_insert(tree).clone();
+        }
         tree.reuse_shard_groups(last_tree);
         last_tree.clone_from(&tree);
         let Some(entry) = tree.get(&paths::job(state, id)) else {

@@ -57,10 +57,65 @@ fn plans(cluster: &mut SimulatedCluster, rounds: usize) -> Vec<Json> {
 }
 
 fn move_shard(cluster: &mut SimulatedCluster, from: &str, to: &str, is_leader: bool) {
-    let job = json!({"type": "moveShard", "jobId": "1", "creator": "CRDN-a",
+    queue_move(cluster, "1", from, to, is_leader);
+}
+
+fn queue_move(cluster: &mut SimulatedCluster, id: &str, from: &str, to: &str, is_leader: bool) {
+    let job = json!({"type": "moveShard", "jobId": id, "creator": "CRDN-a",
         "database": "_system", "collection": "5", "shard": "s6", "fromServer": from,
         "toServer": to, "isLeader": is_leader, "remainsFollower": false, "tryUndo": false});
-    cluster.agency.set("/arango/Target/ToDo/1", job);
+    cluster.agency.set(&format!("/arango/Target/ToDo/{id}"), job);
+}
+
+/// Spec: cluster-model.md §7.4
+#[test]
+fn the_second_of_two_moves_loses_no_replica() {
+    let leader = |to| ("PRMR-a", to, true);
+    let follower = |to| ("PRMR-b", to, false);
+    let no_leader = Some("fromServer must be the leader in plan for shard");
+    let planned_already = Some("toServer must not be planned for a following shard");
+    for (first, second, failure) in [
+        (leader("PRMR-c"), leader("PRMR-d"), no_leader),
+        (leader("PRMR-c"), follower("PRMR-c"), planned_already),
+        (follower("PRMR-c"), follower("PRMR-c"), planned_already),
+        (follower("PRMR-c"), leader("PRMR-c"), None),
+        (follower("PRMR-c"), leader("PRMR-d"), None),
+    ] {
+        let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
+        for (id, (from, to, is_leader)) in [("1", first), ("2", second)] {
+            queue_move(&mut cluster, id, from, to, is_leader);
+        }
+        let plans = plans(&mut cluster, 20);
+        assert!(plans.iter().all(|plan| plan[1].is_string()), "{plans:?}");
+
+        let (state, job) = cluster.job("2");
+        let expected = if failure.is_some() { "Failed" } else { "Finished" };
+        assert_eq!((state, job["reason"].as_str()), (expected, failure));
+    }
+}
+
+/// Spec: cluster-model.md §7.4
+#[test]
+fn resignations_that_start_in_one_round_block_each_other_until_a_move_is_aborted() {
+    let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
+    let servers = json!(["PRMR-b", "PRMR-a"]);
+    let other = json!({"id": "9", "replicationFactor": 2, "shards": {"s10": servers}});
+    cluster.agency.set("/arango/Plan/Collections/_system/9", other);
+    cluster
+        .agency
+        .set("/arango/Current/Collections/_system/9/s10/servers", servers);
+    for (id, server) in [("1", "PRMR-a"), ("2", "PRMR-b")] {
+        let job = json!({"type": "resignLeadership", "jobId": id, "creator": "CRDN-a", "server": server});
+        cluster.agency.set(&format!("/arango/Target/ToDo/{id}"), job);
+    }
+
+    assert_eq!(plans(&mut cluster, 20).len(), 1);
+    let states = |cluster: &SimulatedCluster| ["1", "1-0", "2", "2-0"].map(|id| cluster.job(id).0);
+    assert_eq!(states(&cluster), ["Pending", "ToDo", "Pending", "ToDo"]);
+
+    cluster.agency.set("/arango/Target/ToDo/2-0/abort", json!(true));
+    plans(&mut cluster, 20);
+    assert_eq!(states(&cluster), ["Finished", "Finished", "Failed", "Failed"]);
 }
 
 /// Spec: cluster-model.md §7.4
