@@ -34,7 +34,9 @@ const READ_OPTIONS = #{ cluster: "Cluster", timeout: "seconds" };
 /// `jobs::move_shard(shard: Shard, options: map) -> Job`
 ///
 /// The shards that are distributed like it move, too. If `from` is the leader and `to` a follower, they swap roles.
-/// This reads all collections of the shard's database.
+/// This reads the shard's collection and its prototype, their log and locks, the open jobs and the servers. Unlike the
+/// command, it leaves it to the supervision to check the other shards that move, so one of those can delay or fail the
+/// job.
 /// Option `to: Server | string`: required.
 /// Option `from: Server | string`: the leader by default.
 /// Option `timeout: seconds = 120`.
@@ -50,16 +52,22 @@ fn move_shard(shard, options) {
         throw errors::of_kind("argument.invalid", `the option 'to' must say where to move shard ${shard.name}`);
     }
 
-    operation::write_once(`the move of shard ${shard}`, options, || {
-        wait_for_plan(shard, options.timeout);
-        start(shard.cluster, options, #{
-            type: "move_shard",
-            shard: shard.name,
-            database: shard.database,
-            collection_id: shard.collection_id,
-            from: if options.from != () { store::dbserver_id(shard.cluster, options.from) },
-            to: store::dbserver_id(shard.cluster, options.to),
-        })
+    start(`the move of shard ${shard}`, options, || {
+        let cluster = shard.cluster;
+        if !cluster.agency().exists(store::shard_path(shard)) {
+            throw errors::of_kind("cluster.unknown_shard", `shard ${shard} has been dropped`);
+        }
+        #{
+            cluster: cluster,
+            change: #{
+                type: "move_shard",
+                shard: shard.name,
+                database: shard.database,
+                collection_id: shard.collection_id,
+                from: if options.from != () { store::dbserver_id(cluster, options.from) },
+                to: store::dbserver_id(cluster, options.to),
+            },
+        }
     })
 }
 
@@ -141,29 +149,22 @@ fn all(options) {
     })
 }
 
-/// Starts a job, and returns its handle. `model::apply` checks the rules, writes the job and returns its id.
+/// Starts a job, and returns its handle. `describe` returns the `cluster`, and the `change` for `model::apply`, which
+/// checks the rules, waits if they say so, writes the job, and repeats all that after a conflict.
 ///
 /// The id is reserved first. In the job's own transaction, it would conflict with every client that takes one.
-private fn start(cluster, options, change) {
-    let settings = #{ job_id: store::new_id(cluster), label: "the job to be queued", timeout: options.timeout };
-    store::job_handle(cluster, model::apply(cluster.agency(), change, settings))
+private fn start(label, options, describe) {
+    operation::write_prepared(label, options, describe, |request| {
+        let cluster = request.cluster;
+        let settings = #{ job_id: store::new_id(cluster), label: "the job to be queued", timeout: options.timeout };
+        store::job_handle(cluster, model::apply(cluster.agency(), request.change, settings))
+    })
 }
 
 /// Starts a job about one DB-server. A name refers to the current cluster, whereas a `Server` knows its own.
 private fn start_for(server, options, change) {
-    operation::write_once(`the start of ${change.type} for ${server}`, options, || {
+    start(`the start of ${change.type} for ${server}`, options, || {
         let cluster = if type_of(server) == "Server" { server.cluster } else { cluster::current() };
-        start(cluster, options, change + #{ server: store::dbserver_id(cluster, server) })
+        #{ cluster: cluster, change: change + #{ server: store::dbserver_id(cluster, server) } }
     })
-}
-
-/// Waits until the list of a shard's servers has caught up with its log.
-private fn wait_for_plan(shard, timeout) {
-    wait::poll(|| {
-        let planned = store::planned_shard(shard);
-        if planned == () {
-            throw errors::of_kind("cluster.unknown_shard", `shard ${shard} has been dropped`);
-        }
-        !planned.lags_behind_log
-    }, #{ label: `shard ${shard} to follow its log`, timeout: timeout });
 }

@@ -350,10 +350,6 @@ fn jobs() -> Vec<Operation> {
         row("jobs::move_shard", &["shard"])
             .exempt(SameCall, CHECKED_AGAIN)
             .exempt(OtherIds, NEW_ID)
-            .exempt(
-                SameDatabase,
-                "only a search finds the shards that are distributed like it",
-            )
             .option("to", "spare")
             .effect(queued)
             .rival(clean_out_spare)
@@ -362,7 +358,6 @@ fn jobs() -> Vec<Operation> {
             .exempt(SameCall, CHECKED_AGAIN)
             .exempt(OtherIds, NEW_ID)
             .option("to", "sibling_spare")
-            .exempt(Cheap, "it searches its database, which is the one that gets ballast")
             .effect(queued),
         row("jobs::resign_leadership", &["spare"])
             .exempt(OtherJobs, SAME_ROUND)

@@ -5,7 +5,8 @@
 //!
 //! * `read` changes nothing.
 //! * `change` is the usual change: it looks at the model, returns a transaction, and waits for the effect.
-//! * `write_once` is for a change that sends its own request, and `run_steps` for a procedure of several changes.
+//! * `write_once` is for a change that sends its own request, and `write_prepared` for one that also repeats it.
+//! * `run_steps` is for a procedure of several changes.
 //!
 //! If a change fails, `error.context.outcome` tells the caller whether it has been made: it is "unchanged", "changed"
 //! or "unknown". The functions from `commit` on are steps that several operations share.
@@ -48,7 +49,7 @@ fn change(label, options, steps) {
         let transaction = steps.decide.call(model);
         commit(cluster.agency(), transaction, model.preconditions(), global::CONFLICT)
     };
-    run(label, options, write, |index| steps.confirm.call(), "changed")
+    write_once(label, options, write, |index| steps.confirm.call())
 }
 
 /// Makes a single change with `write`, and passes its result to `confirm`, which may wait for the change to take
@@ -56,24 +57,38 @@ fn change(label, options, steps) {
 ///
 /// `write` is retried, so only its last step may change something. An error of `confirm` has the outcome "changed".
 fn write_once(label, options, write) { write_once(label, options, write, |result| result) }
-fn write_once(label, options, write, confirm) { run(label, options, write, confirm, "changed") }
+fn write_once(label, options, write, confirm) {
+    run(label, options, || retry(label, options, write), confirm, "changed")
+}
+
+/// Like `write_once`, for a `write` that has its own loop of retries, and so is called once. It gets the result of
+/// `prepare`, which is retried and must not change anything.
+fn write_prepared(label, options, prepare, write) {
+    run(label, options, || write.call(retry(label, options, prepare)), |result| result, "changed")
+}
 
 /// Runs a procedure of several changes. `prepare` is retried, and must not change anything. Its result is passed to
 /// `steps`, whose result is returned. `steps` may fail between any two changes, so its errors have the outcome
 /// "unknown".
 ///
 /// `options.timeout` limits the whole call, or only `prepare` if there is an `options.total_timeout`.
-fn run_steps(label, options, prepare, steps) { run(label, options, prepare, steps, "unknown") }
+fn run_steps(label, options, prepare, steps) {
+    run(label, options, || retry(label, options, prepare), steps, "unknown")
+}
 
-/// Owns the timeout, the repetition and the outcome of every change.
+/// Repeats `attempt` after conflicts and temporary errors, such as those during an election of the agency.
+private fn retry(label, options, attempt) {
+    wait::retry(attempt, #{ label: label, timeout: options.timeout, kinds: [global::CONFLICT] })
+}
+
+/// Owns the timeout and the outcome of every change.
 ///
-/// `attempt` is repeated after conflicts and temporary errors, such as those during an election of the agency. Then
-/// `finish` is called once with its result. An error of `finish` has `later_outcome`.
-private fn run(label, options, attempt, finish, later_outcome) {
+/// `finish` is called with the result of `begin`. An error of `finish` has `later_outcome`.
+private fn run(label, options, begin, finish, later_outcome) {
     let has_succeeded = false;
     try {
         return with_timeout(label, options.total_timeout ?? options.timeout, || {
-            let result = wait::retry(attempt, #{ label: label, timeout: options.timeout, kinds: [global::CONFLICT] });
+            let result = begin.call();
             has_succeeded = true;
             finish.call(result)
         });

@@ -475,6 +475,20 @@ impl<'a> Shard<'a> {
         }
         ShardGroup { shards }
     }
+
+    /// As [`Self::group`], but without a search if the tree lacks some collections of the database. The result then has
+    /// only this shard and its prototype.
+    pub fn group_as_read(&self) -> ShardGroup<'a> {
+        if self.tree().covers(&paths::plan_collections(self.collection.database)) {
+            return self.group();
+        }
+
+        let mut shards = vec![self.prototype()];
+        if shards[0].name != self.name {
+            shards.push(self.clone());
+        }
+        ShardGroup { shards }
+    }
 }
 
 /// A shard of a prototype, and the corresponding shard of each collection that has `distributeShardsLike` set to that

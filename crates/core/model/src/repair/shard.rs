@@ -35,15 +35,14 @@ pub fn describe(group: &ShardGroup<'_>) -> String {
     }
 }
 
-/// The group of a shard, unless a coordinator or a job is working on it.
-fn idle_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal> {
-    let group = shard.group();
+/// Requires that no coordinator and no job is working on the group of a shard.
+fn require_idle(shard: &Shard<'_>, group: &ShardGroup<'_>) -> Result<(), Refusal> {
     if shard.collection.is_building() || group.prototype().collection.is_building() {
         refuse!("{} is still being created", shard.collection.full_name());
     }
 
     match group.busy_shard() {
-        None => Ok(group),
+        None => Ok(()),
         Some((busy, id)) if Job::find_open(shard.tree(), id).is_some() => Err(job::busy(id, busy.name)),
         Some((busy, _)) => {
             refuse!("{} has a stale lock: agencysh doctor --fix lock-stale", busy.name)
@@ -60,7 +59,8 @@ pub fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal
         );
     }
 
-    let group = idle_group(shard)?;
+    let group = shard.group();
+    require_idle(shard, &group)?;
     if group.is_chained() {
         refuse!(
             "the prototype of {} has a prototype itself: agencysh doc distribute-shards-like-mismatch",
@@ -136,19 +136,23 @@ fn require_fit(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> 
 /// and `to` a follower, they change roles. If this move is under way already, the step only names its job.
 ///
 /// # Errors
-/// A name is unknown, the shard is busy or has no working leader, or `to` cannot take it.
+/// A name is unknown, the shard is busy or has no working leader, or `to` cannot take it. [`Refusal::NotYet`] while the
+/// shard lists other servers than its replicated log has.
 pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> Decision {
     move_replica_of(snapshot, find_shard(snapshot, shard)?, from, to)
 }
 
 /// Like [`move_replica`], for a shard that is known already.
+///
+/// This checks those shards of the group [that the tree has](Shard::group_as_read). The job waits for the others.
 pub fn move_replica_of(snapshot: &Snapshot, shard: Shard<'_>, from: &str, to: &str) -> Decision {
     let from = find_server(snapshot, from, Some(Role::DbServer))?;
     let to = find_server(snapshot, to, Some(Role::DbServer))?;
     let prototype = shard.prototype();
+    let group = shard.group_as_read();
     let step = Step::new(
         "move",
-        format!("{} from {} to {}", describe(&shard.group()), from.name(), to.name()),
+        format!("{} from {} to {}", describe(&group), from.name(), to.name()),
     );
 
     if let Some(open) = Job::all_open(&snapshot.tree).find(|job| job.string("shard") == Some(prototype.name)) {
@@ -159,7 +163,11 @@ pub fn move_replica_of(snapshot: &Snapshot, shard: Shard<'_>, from: &str, to: &s
         return Err(job::busy(&open.id, prototype.name));
     }
 
-    let group = idle_group(&shard)?;
+    require_idle(&shard, &group)?;
+    if prototype.lags_behind_log() {
+        let until = format!("{} lists the servers of its log", prototype.name);
+        return Err(job::postponed(snapshot, step.action(), until));
+    }
     require_working_leader(snapshot, &group)?;
     require_fit(snapshot, &to)?;
     require_valid_move(snapshot, &shard, &group, &from, &to)?;
@@ -202,9 +210,6 @@ fn require_valid_move(
             "the prototype of {} is missing or has a prototype itself; see `agencysh doctor`",
             shard.name
         );
-    }
-    if prototype.lags_behind_log() {
-        refuse!("{} does not list the servers of its log yet; try again", prototype.name);
     }
     if !planned.contains(&from.id) {
         refuse!(

@@ -1,10 +1,12 @@
 //! Effects and refusals of the repairs.
 
+use std::convert::Infallible;
 use std::time::Duration;
 
 use agencysh_model::repair::collection::Settings;
 use agencysh_model::repair::{Decision, collection, job, maintenance, rebalance, server, shard};
-use agencysh_model::{Change, Refusal, Snapshot, Step};
+use agencysh_model::{Change, Refusal, Scope, Snapshot, Step, Tree};
+use agencysh_store::Store;
 use serde_json::{Value as Json, json};
 
 use super::{FUTURE, PAST, TestCluster, ids};
@@ -190,6 +192,29 @@ fn a_move_is_a_job_for_the_prototype_and_is_resumed_rather_than_repeated() {
     );
     repair(&mut cluster, |snapshot| job::abort(snapshot, "10000"));
     assert_eq!(*cluster.get("Target/ToDo/10000/abort"), true);
+}
+
+#[test]
+fn a_move_checks_those_shards_of_its_group_that_were_read() {
+    let mut cluster = group();
+    cluster.report(20, "ABC", "ABCD");
+    let store = Store::from_value(cluster.snapshot().tree.root().clone());
+    let is_allowed = |mut scope: Scope, collection: &'static str, name: &'static str| {
+        let read = |scope: &mut Scope| Ok::<_, Infallible>(Tree::new(store.read(&scope.paths())));
+        let Ok(is_allowed) = scope.evaluate(read, |tree| {
+            let snapshot = Snapshot {
+                tree: tree.clone(),
+                ..cluster.snapshot()
+            };
+            let shard = tree.collection("d", collection).and_then(|found| found.shard(name));
+            shard.is_some_and(|shard| shard::move_replica_of(&snapshot, shard, "PRMR-A", "PRMR-D").is_ok())
+        });
+        is_allowed
+    };
+
+    assert!(is_allowed(Scope::servers(), "10", "s11"));
+    assert!(!is_allowed(Scope::servers(), "20", "s21"));
+    assert!(!is_allowed(Scope::whole(), "10", "s11"));
 }
 
 #[test]
