@@ -13,6 +13,7 @@
 //! assert(log.term() > term);
 //! ```
 
+import "<stdlib>/agency/support/feasibility" as feasibility;
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
 
@@ -69,7 +70,8 @@ fn recover(collection, options) {
         if options.wait && !found.is_empty() {
             let model = model::read(found[0].cluster, status_paths(found));
             for log in found {
-                operation::refuse_if(log, model.election_problem(log.database, log.id));
+                let problem = model.election_problem(log.database, log.id);
+                feasibility::refuse_if(problem, log, log.participants().map(|server| server.id), model, options);
             }
         }
         found

@@ -311,6 +311,26 @@ fn test_an_election_that_cannot_succeed_is_not_started() {
     log.drop();
 }
 
+fn test_a_change_waits_for_a_server_that_is_back_but_still_recorded_as_failed() {
+    for change in [
+        |log, other| log.remove_participant(other),
+        |log, other| log.reconfigure(#{ remove: [other] }).wait_until_finished(),
+        |log, other| log.bump_term(),
+    ] {
+        let log = logs::create(#{ writeConcern: 2 });
+        let followers = log.followers();
+        log.set_flags(followers[1], #{ allowedAsLeader: false });
+        followers[0].suspend();
+        followers[0].wait_until_failed();
+        assert::throws(|| change.call(log, followers[1]), "argument.invalid");
+
+        followers[0].resume();
+        change.call(log, followers[1]);
+        log.drop();
+        cluster::current().wait_until_healthy();
+    }
+}
+
 fn test_a_new_term_without_a_target_has_the_present_reboot_id() {
     let log = logs::create(#{}, #{ plan_only: true });
     let reboot_id = log.leader().bump_reboot_id();

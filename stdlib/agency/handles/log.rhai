@@ -5,7 +5,8 @@
 //!
 //! A server is given as a `Server` or by any of its names. A timeout has the errors of `wait::poll`, and a dropped
 //! log raises `log.not_found`. A change after which the log could not become ready, or only if a FAILED server came
-//! back, raises `argument.invalid` before it is written, unless its option `wait` is false. If conflicts with other
+//! back, raises `argument.invalid` before it is written, unless its option `wait` is false. But it waits for a server
+//! that is still recorded as FAILED if that answers within a second or sends a new heartbeat. If conflicts with other
 //! clients use up its timeout, it raises `agency.conflict`.
 //! Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 //!
@@ -19,6 +20,7 @@
 //! assert::equal(log.entry(index).coins, 3);
 //! ```
 
+import "<stdlib>/agency/support/feasibility" as feasibility;
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/requests" as requests;
 import "<stdlib>/agency/support/specs" as specs;
@@ -269,7 +271,8 @@ fn Log.bump_term(options) {
         decide: |model| {
             let plan = operation::log_part(model, log, "Plan");
             if options.wait {
-                operation::refuse_if(log, model.election_problem(log.database, log.id));
+                let problem = model.election_problem(log.database, log.id);
+                feasibility::refuse_if(problem, log, specs::participants_of(plan).keys(), model, options);
             }
 
             plan.currentTerm.term += 1;
@@ -464,9 +467,15 @@ private fn target_reads(log) {
 /// With `options.wait`, it throws if the log could not become ready with this Target and its queued jobs.
 private fn target_transaction(log, model, target, leader, options) {
     if options.wait {
-        operation::refuse_if(log, model.target_problem(log.database, after_queued_jobs(log, model, target), leader));
+        check_target(log, model, after_queued_jobs(log, model, target), leader, options);
     }
     operation::log_transaction(log, "Target", specs::checked(log, "Target", target))
+}
+
+/// Throws if a log could not become ready with this Target.
+private fn check_target(log, model, target, leader, options) {
+    let problem = model.target_problem(log.database, target, leader);
+    feasibility::refuse_if(problem, log, target.participants.keys(), model, options);
 }
 
 /// Returns a Target as it will be once the supervision has started the jobs that are queued for the log.
@@ -518,7 +527,7 @@ private fn job_steps(log, model, changes) {
         operations.push(#{ operation: "set-leader", participant: leader });
     }
 
-    operation::refuse_if(log, model.target_problem(log.database, target + #{ participants: participants }, leader));
+    check_target(log, model, target + #{ participants: participants }, leader, changes);
     operations
 }
 

@@ -166,13 +166,6 @@ fn existing_part(log, part, value) {
     value
 }
 
-/// Throws if the model has found a `problem` with a change of a log, so that nobody waits for it in vain.
-fn refuse_if(log, problem) {
-    if problem != () {
-        throw errors::of_kind("argument.invalid", `${log} would not become ready: ${problem}`);
-    }
-}
-
 /// Returns the cluster given in the options, or else the current one. Finding that one may take a request.
 fn cluster_in(options) { options.cluster ?? cluster::current() }
 

@@ -1,0 +1,66 @@
+//! Refuses a change after which a replicated log could not become ready, so that nobody waits for it in vain.
+//!
+//! The obstacle is often a participant that is FAILED. But the supervision needs about a second to notice that a server
+//! is back, so a record that says FAILED is not enough to refuse.
+
+import "<stdlib>/agency/support/operation" as operation;
+
+// The time that a server has to answer, and the time in which one that runs sends a new heartbeat.
+const ANSWER_SECONDS = 1;
+const HEARTBEAT_SECONDS = 2;
+
+const HEARTBEAT_PAUSE_SECONDS = 0.25;
+
+/// Throws if the `model` has found a `problem` with a change of a log that has these `participants`, given by their
+/// ids.
+///
+/// If one of them is only still recorded as FAILED, this waits for its new record, and then throws a conflict, so that
+/// the change is decided again. `options` has the `timeout`.
+fn refuse_if(problem, log, participants, model, options) {
+    if problem == () {
+        return;
+    }
+
+    let failed = participants.filter(|id| model.get(`Supervision/Health/${id}/Status`) == "FAILED");
+    for server in log.cluster.servers("dbserver").filter(|server| server.id in failed) {
+        if wait_for_return(server, options) {
+            throw errors::of_kind(operation::CONFLICT, `the state of ${server} has just changed`);
+        }
+    }
+    throw errors::of_kind("argument.invalid", `${log} would not become ready: ${problem}`);
+}
+
+/// Waits as long as a server is FAILED although it is alive. Returns whether it is no longer FAILED.
+private fn wait_for_return(server, options) {
+    let is_settled = || {
+        if server.health() == "FAILED" && is_alive(server) { "it is alive, but still recorded as FAILED" } else { true }
+    };
+    wait::poll(is_settled, #{ label: `${server} to be GOOD again`, timeout: options.timeout });
+    server.health() != "FAILED"
+}
+
+/// Returns whether a server answers, or sends a new heartbeat. Only the agency may be able to reach it.
+private fn is_alive(server) {
+    let end = time::monotonic() + global::HEARTBEAT_SECONDS;
+    let first = last_heartbeat(server);
+    if server.state() in ["stopped", "crashed", "suspended"] {
+        return false;
+    }
+    try {
+        server.request("GET", "/_api/version", #{ timeout: global::ANSWER_SECONDS });
+        return true;
+    } catch {}
+
+    while last_heartbeat(server) == first {
+        if time::monotonic() >= end {
+            return false;
+        }
+        time::sleep(global::HEARTBEAT_PAUSE_SECONDS);
+    }
+    true
+}
+
+private fn last_heartbeat(server) {
+    let read = server.cluster.agency().transient([[`Sync/ServerStates/${server.id}/time`]]);
+    read[0]?.arango?.Sync?.ServerStates?[server.id]?.time
+}
