@@ -13,9 +13,9 @@
 //! assert(log.term() > term);
 //! ```
 
-import "<stdlib>/agency/support/feasibility" as feasibility;
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
+import "<stdlib>/agency/support/terms" as terms;
 
 /// Lists the logs of a collection in the order of its shards.
 ///
@@ -27,20 +27,7 @@ import "<stdlib>/agency/support/store" as store;
 fn logs_of(collection) { logs_of(collection, #{}) }
 fn logs_of(collection, options) {
     let options = errors::check_options(options, #{ database: "string", cluster: "Cluster", timeout: "seconds" });
-    if type_of(collection) == "string" {
-        collection = #{ name: collection, database: options.database ?? arango::database() };
-    }
-
-    operation::read(`the logs of ${collection.name}`, options, || {
-        let cluster = operation::cluster_in(options);
-        let shards = cluster.shards(collection.name, collection.database);
-        if shards.is_empty() {
-            // A smart edge collection has no shards of its own; a hidden collection holds its edges.
-            shards = cluster.shards(`_local_${collection.name}`, collection.database);
-        }
-        // These shards have just been read, so `of_shard` is needed only to say why one has no log.
-        shards.map(|shard| store::log_handle(cluster, shard.database, shard.log_id ?? logs::of_shard(shard).id))
-    })
+    operation::read(`the logs of ${collection}`, options, || shards_of(collection, options).map(|shard| log_of(shard)))
 }
 
 /// Starts an election in each log of a collection, and waits until the winners have recovered their shards.
@@ -48,8 +35,7 @@ fn logs_of(collection, options) {
 /// `recovery::recover(collection: Collection | string, options?: map) -> ()`
 ///
 /// The Target stays as it is, so a leader that it appoints takes over again from the winner.
-/// It checks that its elections can succeed before it starts them, but not in the same transaction. If a server fails
-/// in between, the call can time out.
+/// All elections start in one transaction. As `log.bump_term` does, this first lets the supervision finish its work.
 /// Option `wait: boolean = true`.
 /// Option `timeout: seconds = 120`.
 /// Options of `logs_of` except `timeout`.
@@ -65,38 +51,32 @@ fn recover(collection, options) {
         cluster: "Cluster",
     });
 
-    let find_logs = || {
-        let found = logs_of(collection, #{ cluster: options.cluster, database: options.database });
-        if options.wait && !found.is_empty() {
-            let model = model::read(found[0].cluster, status_paths(found));
-            for log in found {
-                let problem = model.election_problem(log.database, log.id);
-                feasibility::refuse_if(problem, log, log.participants().map(|server| server.id), model, options);
-            }
-        }
-        found
-    };
-
-    operation::run_steps(`the recovery of ${collection}`, options, find_logs, |logs| {
-        for log in logs {
-            log.bump_term(#{ wait: false, timeout: options.timeout });
-        }
-        if options.wait && !logs.is_empty() {
-            wait_until_ready(logs, #{ label: `the logs of ${collection} to be ready`, timeout: options.timeout });
+    terms::start(`the logs of ${collection}`, options, || {
+        let shards = shards_of(collection, options);
+        #{
+            logs: shards.map(|shard| log_of(shard)),
+            related: [`Plan/Collections/${shards[0].database}/${shards[0].collection_id}`],
         }
     })
 }
 
-private fn status_paths(logs) { logs.map(|log| store::status_paths(log)).flat() }
+/// Lists the shards of a collection; there is at least one.
+private fn shards_of(collection, options) {
+    if type_of(collection) == "string" {
+        collection = #{ name: collection, database: options.database ?? arango::database() };
+    }
 
-/// Waits once for all logs of a collection, since each wait needs new heartbeats.
-private fn wait_until_ready(logs, options) {
-    model::wait_for(logs[0].cluster, status_paths(logs), |model| {
-        let planned = model.logs();
-        if planned.len() < logs.len() {
-            throw errors::of_kind("log.not_found", "a log has been dropped during its recovery");
-        }
-        let late = planned.find(|status| status.problem != ());
-        if late == () { true } else { `log ${late.database}/${late.id}: ${late.problem}` }
-    }, options);
+    let cluster = operation::cluster_in(options);
+    let shards = cluster.shards(collection.name, collection.database);
+    if shards.is_empty() {
+        // A smart edge collection has no shards of its own; a hidden collection holds its edges.
+        shards = cluster.shards(`_local_${collection.name}`, collection.database);
+    }
+    if shards.is_empty() {
+        throw errors::of_kind("cluster.unknown_shard", `the Plan has no shards of ${collection.name}`);
+    }
+    shards
 }
+
+/// The shard has just been read, so `of_shard` is needed only to say why it has no log.
+private fn log_of(shard) { store::log_handle(shard.cluster, shard.database, shard.log_id ?? logs::of_shard(shard).id) }

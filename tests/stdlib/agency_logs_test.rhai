@@ -228,8 +228,11 @@ fn test_all_logs_of_a_collection_get_a_new_term() {
     let terms = logs.map(|log| log.term());
     let targets = logs.map(|log| log.read().target);
 
+    let start = next_index();
     recovery::recover(orders);
 
+    let elections = writes(start, `Plan/ReplicatedLogs/shop/${logs[0].id}`)[0];
+    assert(logs.all(|log| `/arango/Plan/ReplicatedLogs/shop/${log.id}` in elections));
     for (log, index) in logs {
         assert::equal(log.read().target, targets[index]);
         assert(log.read().current.leader.term > terms[index]);
@@ -329,6 +332,28 @@ fn test_a_change_waits_for_a_server_that_is_back_but_still_recorded_as_failed() 
         log.drop();
         cluster::current().wait_until_healthy();
     }
+}
+
+fn test_a_new_term_waits_for_the_election_of_the_last_one() {
+    let log = logs::create();
+    let term = log.term();
+    log.bump_term(#{ wait: false });
+    log.bump_term();
+    assert(log.term() >= term + 4);
+    log.drop();
+}
+
+fn test_a_log_that_stays_unready_gets_its_term_anyway_and_the_error_advises_another() {
+    let log = logs::create();
+    servers::set_maintenance(true);
+    log.bump_term(#{ wait: false });
+    let term = log.term();
+
+    let error = assert::throws(|| log.bump_term(#{ timeout: 9 }), "wait.timeout");
+    assert::equal([log.term(), error.context.outcome], [term + 1, "changed"]);
+    assert::contains(error.message, "call bump_term");
+    servers::set_maintenance(false);
+    log.drop();
 }
 
 fn test_a_new_term_without_a_target_has_the_present_reboot_id() {

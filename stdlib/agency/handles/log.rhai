@@ -25,6 +25,7 @@ import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/requests" as requests;
 import "<stdlib>/agency/support/specs" as specs;
 import "<stdlib>/agency/support/store" as store;
+import "<stdlib>/agency/support/terms" as terms;
 
 const READ_OPTIONS = #{ timeout: "seconds" };
 const OPERATION_OPTIONS = #{ timeout: #{ type: "seconds", "default": 120 } };
@@ -63,7 +64,7 @@ fn Log.leader(options) {
     find_leader(this, run_read(this, options, |log| {
         let parts = store::read_parts(log);
         if parts.target == () && parts.plan == () {
-            throw_dropped(log);
+            store::throw_dropped(log);
         }
         parts.plan?.currentTerm?.leader?.serverId
     }))
@@ -256,8 +257,11 @@ fn Log.set_leader(server, options) {
 ///
 /// The term rises by two, because the election has one of its own. A log without a Target keeps its leader, as the
 /// supervision would not elect another.
+/// ArangoDB's supervision can overwrite a new term while it is working on the log. So if the log is not ready and its
+/// leader is not down, this first waits for up to five seconds, or a third of the timeout. If the log is stuck all the
+/// same, another call repairs it.
 /// Option `wait: boolean = true`: returns when the change has taken effect and the log is ready again. Without it,
-///   even a change is written after which the log cannot become ready.
+///   the change is written at once, even if the log cannot become ready after it.
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
 fn Log.bump_term() { this.bump_term(#{}) }
@@ -265,30 +269,7 @@ fn Log.bump_term(options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
     let log = this;
-    operation::change(`the change of ${log}`, options + #{ cluster: log.cluster }, #{
-        reads: operation::log_paths(log),
-        // All that this asks the model is a precondition of the write. After a conflict, it runs again.
-        decide: |model| {
-            let plan = operation::log_part(model, log, "Plan");
-            if options.wait {
-                let problem = model.election_problem(log.database, log.id);
-                feasibility::refuse_if(problem, log, specs::participants_of(plan).keys(), model, options);
-            }
-
-            plan.currentTerm.term += 1;
-            let leader = plan.currentTerm?.leader?.serverId;
-            if model.get(operation::log_path(log, "Target")) != () {
-                // The supervision holds an election in a term that has no leader.
-                plan.currentTerm.remove("leader");
-            } else if leader != () {
-                // A term is valid for one start of its leader, which may have restarted.
-                plan.currentTerm.leader.rebootId = model.get(`Current/ServersKnown/${leader}/rebootId`)
-                    ?? throw_removed(leader);
-            }
-            operation::log_transaction(log, "Plan", plan)
-        },
-        confirm: || if options.wait { log.wait_until_ready(#{ timeout: options.timeout }) },
-    })
+    terms::start(log, options, || #{ logs: [log], related: [] })
 }
 
 /// Starts one job of the supervision to `add` and `remove` participants and to set the `leader`, and returns it.
@@ -426,7 +407,7 @@ fn Log.wait_until(check, options) {
     let log = this;
     wait::poll(|| {
         let state = store::read_parts(log);
-        if state.target == () && state.plan == () { throw_dropped(log) } else { check.call(state) }
+        if state.target == () && state.plan == () { store::throw_dropped(log) } else { check.call(state) }
     }, options + #{ label: `a state of ${log}`, agency: log.cluster.agency(), watch: operation::log_paths(log) })
 }
 
@@ -439,7 +420,7 @@ private fn run_read(log, options, action) { operation::read(log, options, || act
 /// concern of the Target are committed, and a quorum is alive; see `crates/core/model/src/readiness.rs`.
 private fn wait_for(log, goal, options, check) {
     model::wait_for(log.cluster, store::status_paths(log), |seen| {
-        let status = store::status_in(seen, log) ?? throw_dropped(log);
+        let status = store::status_in(seen, log) ?? store::throw_dropped(log);
         check.call(status, seen.get(operation::log_path(log, "Target")))
     }, #{ label: goal, timeout: options.timeout })
 }
@@ -531,15 +512,7 @@ private fn job_steps(log, model, changes) {
     operations
 }
 
-private fn status_of(log) { store::status_of(log) ?? throw_dropped(log) }
-
-private fn throw_dropped(log) {
-    throw errors::of_kind("log.not_found", `${log} has been dropped`, #{ database: log.database, log_id: log.id });
-}
-
-private fn throw_removed(id) {
-    throw errors::of_kind("cluster.unknown_server", `${id} cannot lead: the agency has no reboot id for it`);
-}
+private fn status_of(log) { store::status_of(log) ?? store::throw_dropped(log) }
 
 private fn planned_flags(log) { specs::participants_of(store::read_part(log, "Plan")) }
 

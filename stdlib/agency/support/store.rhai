@@ -49,6 +49,11 @@ fn status_in(model, log) {
     }
 }
 
+/// Throws the error for a log that no longer exists.
+fn throw_dropped(log) {
+    throw errors::of_kind("log.not_found", `${log} has been dropped`, #{ database: log.database, log_id: log.id });
+}
+
 /// Returns the precondition that a key has this value, or with `()` that it is missing.
 ///
 /// Agents take a missing key for an empty map, so a value also requires that the key exists.

@@ -95,7 +95,7 @@ impl<'a> Log<'a> {
     ///
     /// This is stricter than [`Self::outage`], which needs evidence of harm. Here only healthy servers count.
     pub fn problem(&self) -> Option<String> {
-        let problem = self
+        let mut problem = self
             .outage_if(&mut |id| !self.is_healthy(id))
             .map(|outage| self.describe(outage))
             .or_else(|| self.unplanned_request())
@@ -106,10 +106,30 @@ impl<'a> Log<'a> {
 
         let reports = self.current.at("supervision/StatusReport").elements();
         let reasons: Vec<&str> = reports.iter().filter_map(|report| child_str(report, "type")).collect();
-        if reasons.is_empty() {
-            return Some(problem);
+        if !reasons.is_empty() {
+            problem += &format!(" (the supervision reports {})", reasons.join(", "));
         }
-        Some(format!("{problem} (the supervision reports {})", reasons.join(", ")))
+        if self.is_term_incomplete() {
+            problem += "; all participants are GOOD, so if this lasts outside of maintenance, call bump_term";
+        }
+        Some(problem)
+    }
+
+    /// Returns whether the planned term has not taken effect everywhere, although no participant is down.
+    ///
+    /// That is normal for a moment. But ArangoDB's supervision can overwrite a term that a client has just written, and
+    /// the participants then stay as they are until the next one.
+    pub fn is_term_incomplete(&self) -> bool {
+        let unverified = &self.tree().liveness().unverified;
+        let is_up = |id: &&str| self.is_healthy(id) && !unverified.contains(*id);
+        let gets_leader = if self.target.exists() {
+            self.can_elect()
+        } else {
+            self.leader().is_some()
+        };
+        self.participants().iter().all(is_up)
+            && gets_leader
+            && (!self.is_established() || self.late_participant().is_some())
     }
 
     /// Returns why a new term would leave the log without a working leader, as a clause for a message.
@@ -411,6 +431,20 @@ mod tests {
         ] {
             let problem = problem_with(pointer, value).unwrap_or_default();
             assert!(problem.contains(expected), "{pointer}: {problem}");
+        }
+    }
+
+    #[test]
+    fn a_new_term_is_advised_only_if_the_planned_one_is_stuck_on_healthy_servers() {
+        for (pointer, value, is_advised) in [
+            ("/Current/LOG/leader/term", json!(2), true),
+            ("/Current/LOG/localStatus/B/term", json!(4), true),
+            ("/Plan/LOG/currentTerm/leader", Value::Null, true),
+            ("/Supervision/Health/A/Status", json!("BAD"), false),
+            ("/Target/LOG/leader", json!("B"), false),
+        ] {
+            let problem = problem_with(pointer, value).unwrap();
+            assert_eq!(problem.contains("bump_term"), is_advised, "{pointer}: {problem}");
         }
     }
 }

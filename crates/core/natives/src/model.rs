@@ -400,6 +400,7 @@ pub mod natives {
     /// The model is that of `model::read(cluster, paths)`, but without the time. A log in it has a `problem` until its
     /// leader and a quorum have sent a heartbeat during the wait. The waits of a log are built on this function.
     /// Option `timeout: seconds = 120`.
+    /// Option `heartbeats: boolean = true`: without them, a log is judged by its records alone.
     /// Option `label: string = "the cluster"`: completes "waiting for …" in errors.
     /// Errors: as for `wait::poll`.
     ///
@@ -420,9 +421,19 @@ pub mod natives {
             .ok_or_else(|| NativeError::wrong_type("expected a Cluster"))?;
         let wanted = with_servers(&strings(&paths, "a path")?);
 
-        let wait = heartbeat_wait(run, &options.string("label")?.unwrap_or_default(), &options)?;
+        let label = options.string("label")?.unwrap_or_default();
+        let needs_heartbeats = options.is_set("heartbeats")?;
+        let wait = if needs_heartbeats {
+            heartbeat_wait(run, &label, &options)?
+        } else {
+            Wait::new(run, &label, &options)?
+        };
         observe_until(run, &cluster, wait, wanted.clone(), |seen| {
-            let tree = seen.tree_with_liveness();
+            let tree = if needs_heartbeats {
+                seen.tree_with_liveness()
+            } else {
+                seen.tree_with_states()
+            };
             // After a miss, this result is dropped, and the script must not see the tree.
             if tree.known(|| rows::look_at_subjects(&tree, &wanted)).is_none() {
                 return Ok(WaitAttempt::NotYet(Dynamic::UNIT));

@@ -101,6 +101,11 @@ impl Observation<'_> {
         })
     }
 
+    /// The tree, in which only the servers that are known to be down are marked.
+    pub(crate) fn tree_with_states(&self) -> Tree {
+        self.tree.with_liveness(liveness_of(self.servers))
+    }
+
     /// The name that scripts use for a server, plus its short name if the two have different numbers.
     pub(super) fn name(&self, id: &str) -> String {
         let known = self.tree.server(id);

@@ -4,7 +4,7 @@
 //! and the participants report their state in Current. The first five checks share the kinds of `Outage` between them.
 //! A mere difference between the sections is a notice, as the supervision may still be working on it.
 
-use agencysh_model::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state};
+use agencysh_model::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state, word};
 use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, Step, child_str};
 
 use super::groups::counterpart;
@@ -41,13 +41,30 @@ fn has_database(log: &Log<'_>) -> bool {
 fn unavailable(snapshot: &Snapshot, log: &Log<'_>, node: &Node<'_>, consequence: &str, cause: String) -> Problem {
     let down = log.down_participants();
     if down.is_empty() {
-        let problem = Unavailable.at(node, consequence, cause);
+        let problem = advise_new_term(Unavailable.at(node, consequence, cause), snapshot, log);
         return problem.in_progress_if(log.is_in_transition(snapshot));
     }
 
     let cause = format!("{cause}, without {}", servers_with_state(snapshot, &down));
     let problem = Unavailable.at(node, consequence, cause);
     problem.next(bring_back(snapshot, &down)).servers(down)
+}
+
+/// Adds the cure for a term that the supervision has overwritten, if the log may have one.
+fn advise_new_term(problem: Problem, snapshot: &Snapshot, log: &Log<'_>) -> Problem {
+    if !log.is_term_incomplete() {
+        return problem;
+    }
+    let code = format!(
+        "logs::get({:?}, #{{ database: {:?} }}).bump_term()",
+        log.id, log.database
+    );
+    let advice = format!("if this persists, start a new term: agencysh eval {}", word(&code));
+    // During maintenance, no election is held.
+    if snapshot.tree.maintenance(snapshot.now).is_active() {
+        return problem.next(format!("agencysh maintenance off; {advice}"));
+    }
+    problem.next(advice)
 }
 
 /// The reasons that the supervision gives for not acting.
@@ -371,7 +388,11 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     let cause = format!("the participant {} {reason}, and cannot take over", server.name());
     // A participant that a move adds may take a long time to get its snapshot.
     let is_joining = log.has_pending_request() && server.is_good();
-    let problem = Degraded.at(&status, REDUCED_REDUNDANCY, cause);
+    let mut problem = Degraded.at(&status, REDUCED_REDUNDANCY, cause);
+    // A new term would not help a participant that is fetching its snapshot.
+    if status.at("snapshotAvailable").boolean() != Some(false) {
+        problem = advise_new_term(problem, snapshot, log);
+    }
     Some(problem.in_progress_if(is_joining || log.is_in_transition(snapshot)))
 }
 

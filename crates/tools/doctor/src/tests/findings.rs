@@ -567,7 +567,8 @@ fn an_id_that_equals_the_next_free_one_is_reported() {
     assert!(!is_reported(&new_agency));
 }
 
-/// Returns old, running jobs from 1 on. Each is given as its type, its server, and the destinations of its queued moves.
+/// Returns old, running jobs from 1 on. Each is given as its type, its server, and the destinations of its queued
+/// moves.
 fn waiting_jobs(jobs: &[(&str, char, &str)]) -> Json {
     let mut changes = json!({});
     for (id, (kind, server, destinations)) in (1..).zip(jobs) {
@@ -618,4 +619,21 @@ fn jobs_in_a_deadlock_are_one_finding_with_the_aborts_that_end_it() {
     let mut aborted = waiting_jobs(cases[0].0);
     aborted["Target/Pending/2"]["abort"] = json!(true);
     assert!(next_steps(aborted, "job-deadlock").is_empty());
+}
+
+#[test]
+fn a_term_that_is_stuck_on_healthy_servers_needs_another_one() {
+    let next_step = |cluster: &mut TestCluster| {
+        let planned = cluster.get("Plan/ReplicatedLogs/r").as_object().unwrap();
+        let id = planned.keys().next().unwrap().clone();
+        cluster.set(&format!("Plan/ReplicatedLogs/r/{id}/currentTerm/term"), json!(9));
+        cluster.set(
+            &format!("Current/ReplicatedLogs/r/{id}/supervision/lastTimeModified"),
+            json!(PAST),
+        );
+        let findings = diagnose(&cluster.snapshot(), &["log-term-not-established"]);
+        findings[0].next_step.clone()
+    };
+    assert!(next_step(&mut healthy()).ends_with(r#"#{ database: "r" }).bump_term()'"#));
+    assert!(!next_step(healthy().health("C", "FAILED")).contains("bump_term"));
 }

@@ -1,0 +1,113 @@
+//! Starts new terms of replicated logs, for `log.bump_term` and `recovery::recover`.
+//!
+//! ArangoDB's supervision writes the Plan of a log without a precondition. If it acts on a snapshot from before our
+//! write, it overwrites the new term, and the participants stay as they are for good. So a supervision that is still
+//! working on a log gets some time to finish. That makes the fault rarer, but cannot exclude it.
+
+import "<stdlib>/agency/support/feasibility" as feasibility;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/specs" as specs;
+import "<stdlib>/agency/support/store" as store;
+
+// The longest wait for the supervision. The term is then written anyway, since that is also the cure for a stuck log.
+const MAX_SETTLE_SECONDS = 5.0;
+
+/// Starts a new term of several logs of one cluster, in one transaction. `options` has `wait` and `timeout`.
+///
+/// `find` returns the `logs`, and `related` paths on which their state is known to depend. The model would find those
+/// by itself, but it would have to read the logs once more for that. `name` stands for the logs in errors.
+fn start(name, options, find) {
+    let may_settle = options.wait;
+    let write = || {
+        let found = find.call();
+        let logs = found.logs;
+        let paths = logs.map(|log| store::status_paths(log)).flat() + found.related;
+        let subject = #{ logs: logs, cluster: logs[0].cluster, paths: paths };
+
+        let decision = decide(subject, options);
+        if may_settle && busy_log(decision.model) != () {
+            may_settle = false;
+            let_supervision_finish(subject, options);
+            decision = decide(subject, options);
+        }
+        operation::commit(subject.cluster.agency(), decision.transaction, decision.preconditions, operation::CONFLICT);
+        subject
+    };
+
+    operation::write_once(`the new term of ${name}`, options, write, |subject| if options.wait {
+        wait_until_ready(subject, #{ label: `${name} to be ready`, timeout: options.timeout });
+    })
+}
+
+/// Reads all logs at once, and returns that `model`, the `transaction` and its `preconditions`.
+///
+/// The preconditions are taken before `busy_log` asks the model, so a log that keeps changing its state still gets its
+/// term.
+private fn decide(subject, options) {
+    let model = model::read(subject.cluster, subject.paths);
+    let transaction = #{};
+    for log in subject.logs {
+        transaction += operation::log_transaction(log, "Plan", next_plan(log, model, options));
+    }
+    #{ model: model, transaction: transaction, preconditions: model.preconditions() }
+}
+
+/// Returns the Plan of a log with its next term. With `options.wait`, it throws if that term would get no leader.
+private fn next_plan(log, model, options) {
+    let plan = operation::log_part(model, log, "Plan");
+    if options.wait {
+        let problem = model.election_problem(log.database, log.id);
+        feasibility::refuse_if(problem, log, specs::participants_of(plan).keys(), model, options);
+    }
+
+    plan.currentTerm.term += 1;
+    let leader = specs::leader_of(plan);
+    if model.get(operation::log_path(log, "Target")) != () {
+        // The supervision holds an election in a term that has no leader.
+        plan.currentTerm.remove("leader");
+    } else if leader != () {
+        // A term is valid for one start of its leader, which may have restarted.
+        let reboot_id = model.get(`Current/ServersKnown/${leader}/rebootId`);
+        if reboot_id == () {
+            throw errors::of_kind("cluster.unknown_server", `${leader} cannot lead: it has no reboot id in the agency`);
+        }
+        plan.currentTerm.leader.rebootId = reboot_id;
+    }
+    plan
+}
+
+/// Returns a log of the model on which the supervision may be working, or `()`. One whose leader is down does not
+/// count, since its failover may take much longer than the wait.
+private fn busy_log(model) {
+    let down = model.servers().filter(|server| server.status != "GOOD").map(|server| server.id);
+    model.logs().find(|status| status.problem != () && status.leader !in down)
+}
+
+private fn let_supervision_finish(subject, options) {
+    let timeout = min(global::MAX_SETTLE_SECONDS, options.timeout / 3.0);
+    let limit = #{ label: "the supervision to finish", timeout: timeout, heartbeats: false };
+    try {
+        model::wait_for(subject.cluster, subject.paths, |model| busy_log(model) == (), limit);
+    } catch (error) {
+        let has_timed_out = error.context.elapsed != () && error.kind != "deadline.script";
+        if !has_timed_out {
+            throw;
+        }
+    }
+}
+
+/// Waits once for all logs, since each wait needs new heartbeats.
+private fn wait_until_ready(subject, options) {
+    model::wait_for(subject.cluster, subject.paths, |model| {
+        for log in subject.logs {
+            if store::planned_database(model, log.database) == () || model.get(operation::log_path(log, "Plan")) == () {
+                store::throw_dropped(log);
+            }
+        }
+        let late = model.logs().find(|status| status.problem != ());
+        if late == () {
+            return true;
+        }
+        if subject.logs.len() == 1 { late.problem } else { `log ${late.database}/${late.id}: ${late.problem}` }
+    }, options);
+}
