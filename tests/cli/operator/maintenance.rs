@@ -261,8 +261,8 @@ fn servers_are_emptied_and_filled_again() {
     cluster.done("shard rebalance --parallel 3 --yes");
     let mut totals: Vec<u64> = cluster.replicas().iter().map(|(_, all)| *all).collect();
     totals.sort_unstable();
-    // The twelve system collections move as one.
-    assert_eq!(totals, [12, 18, 18]);
+    // Each server has 8 replicas of the collection. The twelve system collections move as one.
+    assert_eq!(totals, [8, 20, 20]);
     // Only now can the new replicas take over leaderships.
     cluster.done("shard rebalance --parallel 8 --yes");
     assert!(cluster.replicas().iter().all(|(led, _)| *led > 0));

@@ -46,7 +46,9 @@ pub(crate) enum ShardCommand {
         #[command(flatten)]
         change: ChangeOptions,
     },
-    /// Move replicas and leaderships until all DB-servers have about the same number
+    /// Move replicas and leaderships until all DB-servers have about the same number of each collection
+    ///
+    /// The totals are evened out next, but only by moves that make no collection less even.
     ///
     /// Skips servers in maintenance, and shards that are being created or changed, are not in sync, or have replicated
     /// logs. After Ctrl-C, moves that have started still finish; run the same command to resume.

@@ -3,10 +3,14 @@
 //! Shards that are distributed alike can only move together, so each such group is represented by its prototype, with
 //! the number of its shards as its *weight*. The *load* of a server is the sum of the weights on it.
 //!
-//! The plan is greedy: it keeps moving a group from the fullest server to the emptiest one that can take it. A first
-//! pass does this for replicas, and a second one for leaderships, which only go to existing followers.
+//! The agency does not know how large a shard is, but the shards of one collection are similar. So the plan first evens
+//! out each collection. Then it evens out the total loads, with only those moves that leave their collection as even as
+//! it is. Both steps are greedy: they keep moving a group from the fullest server to the emptiest one that can take it.
+//! That is done for replicas, and then for leaderships, which only go to existing followers.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::ops::Range;
 
 use agencysh_store::Value;
 use serde::Serialize;
@@ -14,7 +18,7 @@ use serde::Serialize;
 use super::job::CREATOR;
 use super::server::Replicas;
 use super::shard::describe;
-use crate::{Job, JobKind, Role, Shard, Snapshot};
+use crate::{Collection, Job, JobKind, Role, Shard, Snapshot};
 
 /// A move of a replica or its leadership, together with the shards that are distributed like it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -40,11 +44,199 @@ pub struct Rebalancing {
     pub moves: Vec<Move>,
 }
 
-/// A shard that belongs to a prototype collection and can be moved now.
-struct Movable<'a> {
-    shard: Shard<'a>,
-    /// The number of shards that move together.
+/// A number for each DB-server that takes part, by id.
+type PerServer<'a> = BTreeMap<&'a str, usize>;
+
+/// The replicas and the leaderships of one collection, or of all.
+#[derive(Clone)]
+struct Loads<'a> {
+    replicas: PerServer<'a>,
+    leaders: PerServer<'a>,
+}
+
+impl<'a> Loads<'a> {
+    fn of(&self, which: Replicas) -> &PerServer<'a> {
+        match which {
+            Replicas::All => &self.replicas,
+            Replicas::Leaders => &self.leaders,
+        }
+    }
+
+    /// Counts a shard as it will be after its open job, so that a second run does not repeat the work of the first.
+    fn add(&mut self, shard: &Shard<'a>, job: Option<&'a Job>, weight: usize) {
+        for id in servers_after(shard, job) {
+            self.replicas.entry(id).and_modify(|load| *load += weight);
+        }
+        if let Some(id) = leader_after(shard, job) {
+            self.leaders.entry(id).and_modify(|load| *load += weight);
+        }
+    }
+
+    /// Counts a move as done. A moved leader remains the leader.
+    fn shift(&mut self, shard: &Shard<'_>, Route { from, to, which }: Route<'a>, weight: usize) {
+        let shift = |loads: &mut PerServer<'a>| {
+            loads.entry(from).and_modify(|load| *load -= weight);
+            loads.entry(to).and_modify(|load| *load += weight);
+        };
+        if which == Replicas::All {
+            shift(&mut self.replicas);
+        }
+        if shard.leader() == Some(from) {
+            shift(&mut self.leaders);
+        }
+    }
+}
+
+/// A move of a replica or of a leadership, for which a shard is yet to be chosen.
+#[derive(Clone, Copy)]
+struct Route<'a> {
+    from: &'a str,
+    to: &'a str,
+    which: Replicas,
+}
+
+impl Route<'_> {
+    /// How much more the source has than the destination.
+    fn surplus(self, loads: &PerServer<'_>) -> usize {
+        loads[self.from].saturating_sub(loads[self.to])
+    }
+
+    fn is_possible_for(self, shard: &Shard<'_>) -> bool {
+        let servers = &shard.servers;
+        match self.which {
+            Replicas::All => servers.contains(&self.from) && !servers.contains(&self.to),
+            Replicas::Leaders => servers.first() == Some(&self.from) && servers.contains(&self.to),
+        }
+    }
+}
+
+/// A prototype collection.
+struct Layout<'a> {
+    /// Each shard counts as 1 here.
+    loads: Loads<'a>,
+    /// The number of shards that move with each of its own, including that one.
     weight: usize,
+    /// The shards that can be moved now. Each moves at most once.
+    movable: Vec<Shard<'a>>,
+}
+
+impl Layout<'_> {
+    /// The difference between the loads of the fullest and the emptiest server.
+    fn imbalance(&self, which: Replicas) -> usize {
+        let loads = self.loads.of(which).values();
+        let difference = loads.clone().max().unwrap_or(&0) - loads.min().unwrap_or(&0);
+        difference * self.weight
+    }
+
+    /// Returns whether its replicas and its leaderships are at least as even after a move as before.
+    fn stays_even(&self, shard: &Shard<'_>, route: Route<'_>) -> bool {
+        let moves_leader = shard.leader() == Some(route.from);
+        route.surplus(self.loads.of(route.which)) > 0 && (!moves_leader || route.surplus(&self.loads.leaders) > 0)
+    }
+}
+
+/// A movable shard, as the index of its collection and its position in [`Layout::movable`].
+type ShardIndex = (usize, usize);
+
+/// The loads as they will be after the moves that have been planned so far.
+struct Planner<'a> {
+    totals: Loads<'a>,
+    collections: Vec<Layout<'a>>,
+    moves: Vec<Move>,
+    limit: usize,
+}
+
+impl<'a> Planner<'a> {
+    /// Evens out each collection, beginning with the most uneven one.
+    fn even_out_collections(&mut self, which: Replicas) {
+        let mut order = Vec::from_iter(0..self.collections.len());
+        order.retain(|&index| self.collections[index].imbalance(which) > self.collections[index].weight);
+        order.sort_by_cached_key(|&index| Reverse(self.collections[index].imbalance(which)));
+
+        for index in order {
+            while self.moves.len() < self.limit
+                && let Some((shard, route)) = self.next_for_collection(index, which)
+            {
+                self.take(shard, route);
+            }
+        }
+    }
+
+    fn next_for_collection(&self, index: usize, which: Replicas) -> Option<(ShardIndex, Route<'a>)> {
+        let own = self.collections[index].loads.of(which);
+        // Of two servers with equal parts of the collection, the total load decides.
+        let routes = self.routes(which, |id| (own[id], self.totals.of(which)[id]));
+        let mut useful = routes.into_iter().filter(|route| route.surplus(own) > 1);
+        useful.find_map(|route| Some((self.choose(index..index + 1, route, |_, _| true)?, route)))
+    }
+
+    fn even_out_totals(&mut self, which: Replicas) {
+        while self.moves.len() < self.limit
+            && let Some((shard, route)) = self.next_for_totals(which)
+        {
+            self.take(shard, route);
+        }
+    }
+
+    fn next_for_totals(&self, which: Replicas) -> Option<(ShardIndex, Route<'a>)> {
+        let totals = self.totals.of(which);
+        let routes = self.routes(which, |id| totals[id]);
+        let mut useful = routes.into_iter().filter(|route| route.surplus(totals) > 1);
+        useful.find_map(|route| {
+            // A move narrows the difference by twice its weight, and must not overshoot.
+            let surplus = route.surplus(totals);
+            let helps = |layout: &Layout<'_>, shard: &Shard<'_>| {
+                2 * layout.weight <= surplus && layout.stays_even(shard, route)
+            };
+            Some((self.choose(0..self.collections.len(), route, helps)?, route))
+        })
+    }
+
+    /// All pairs of servers, beginning with that of the fullest and the emptiest one. The emptiest server may already
+    /// have every shard of the fullest, so the other pairs are needed as well.
+    fn routes<K: Ord>(&self, which: Replicas, load: impl Fn(&str) -> K) -> Vec<Route<'a>> {
+        let mut servers = Vec::from_iter(self.totals.replicas.keys().copied());
+        servers.sort_by_key(|id| load(id));
+
+        let mut routes = Vec::new();
+        for &from in servers.iter().rev() {
+            routes.extend(servers.iter().map(|&to| Route { from, to, which }));
+        }
+        routes
+    }
+
+    /// Chooses a shard of the collections with these indexes. A follower is preferred: it moves without an
+    /// interruption.
+    fn choose(
+        &self,
+        collections: Range<usize>,
+        route: Route<'_>,
+        helps: impl Fn(&Layout<'_>, &Shard<'_>) -> bool,
+    ) -> Option<ShardIndex> {
+        let mut first_leader = None;
+        for index in collections {
+            let layout = &self.collections[index];
+            for (position, shard) in layout.movable.iter().enumerate() {
+                if !route.is_possible_for(shard) || !helps(layout, shard) {
+                    continue;
+                }
+                if shard.leader() != Some(route.from) {
+                    return Some((index, position));
+                }
+                first_leader = first_leader.or(Some((index, position)));
+            }
+        }
+        first_leader
+    }
+
+    /// Adds a move to the plan.
+    fn take(&mut self, (index, position): ShardIndex, route: Route<'a>) {
+        let layout = &mut self.collections[index];
+        let shard = layout.movable.remove(position);
+        layout.loads.shift(&shard, route, 1);
+        self.totals.shift(&shard, route, layout.weight);
+        self.moves.push(new_move(&shard, route));
+    }
 }
 
 /// Plans at most `limit` moves. It leaves out servers that cannot take shards or are in maintenance; satellite
@@ -54,7 +246,11 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
     let tree = &snapshot.tree;
     let servers = tree.planned_servers(Role::DbServer);
     let servers = servers.filter(|server| server.accepts_shards() && !server.has_maintenance(snapshot.now));
-    let mut loads: BTreeMap<&str, usize> = servers.map(|server| (server.id, 0)).collect();
+    let zeros = PerServer::from_iter(servers.map(|server| (server.id, 0)));
+    let empty = Loads {
+        replicas: zeros.clone(),
+        leaders: zeros,
+    };
 
     let jobs: Vec<Job> = Job::all_open(tree).collect();
     let job_of: HashMap<&str, &Job> = jobs
@@ -62,90 +258,62 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         .filter_map(|job| Some((job.string("shard")?, job)))
         .collect();
 
-    // Count the loads as they will be after the open jobs, so that a second run does not repeat their work.
-    let mut leaders = HashMap::new();
-    let mut movable = Vec::new();
-    for shard in tree.shards().filter(takes_part) {
-        let group = shard.group();
-        let job = job_of.get(shard.name).copied();
-        let weight = group.shards().len();
-        for id in servers_after(&shard, job) {
-            loads.entry(id).and_modify(|load| *load += weight);
-        }
-        if let Some(leader) = leader_after(&shard, job) {
-            leaders.insert(shard.name, (leader, weight));
-        }
+    let mut planner = Planner {
+        totals: empty.clone(),
+        collections: Vec::new(),
+        moves: Vec::new(),
+        limit,
+    };
+    for collection in tree.collections().filter(takes_part) {
+        let first = collection.shards().next();
+        let mut layout = Layout {
+            loads: empty.clone(),
+            weight: first.map_or(1, |shard| shard.group().shards().len()),
+            movable: Vec::new(),
+        };
+        for shard in collection.shards() {
+            let job = job_of.get(shard.name).copied();
+            layout.loads.add(&shard, job, 1);
+            planner.totals.add(&shard, job, layout.weight);
 
-        let is_settled = group.shards().iter().all(is_ready) && group.complete_copies() == shard.planned();
-        let has_leader = shard.leader().is_some_and(|leader| loads.contains_key(leader));
-        if job.is_none() && is_settled && has_leader && group.busy_shard().is_none() {
-            movable.push(Movable { shard, weight });
+            let has_leader = shard.leader().is_some_and(|id| empty.leaders.contains_key(id));
+            if job.is_none() && has_leader && is_settled(&shard) {
+                layout.movable.push(shard);
+            }
         }
+        planner.collections.push(layout);
     }
 
-    let replicas = loads.iter().map(|(id, load)| ((*id).to_owned(), *load)).collect();
+    let replicas = planner.totals.replicas.iter();
+    let replicas = replicas.map(|(id, load)| ((*id).to_owned(), *load)).collect();
     let own_moves = jobs
         .iter()
         .filter(|job| job.kind() == Some(JobKind::MoveShard) && job.string("creator") == Some(CREATOR));
     let running = own_moves.map(|job| job.id.clone()).collect();
-    let mut moves = even_out(&mut loads, &mut movable, Replicas::All, limit);
 
-    // A moved leader remains the leader. Any remaining imbalance is evened out with the other shards.
-    let mut leaderships = leaderships_after(&moves, loads.keys().copied(), leaders);
-    let remaining = limit - moves.len();
-    moves.extend(even_out(&mut leaderships, &mut movable, Replicas::Leaders, remaining));
-
+    for which in [Replicas::All, Replicas::Leaders] {
+        planner.even_out_collections(which);
+        planner.even_out_totals(which);
+    }
     Rebalancing {
         replicas,
         running,
-        moves,
+        moves: planner.moves,
     }
 }
 
-/// Counts the shards that each of `servers` leads after `moves`. `leaders` has each shard's leader and weight.
-fn leaderships_after<'a>(
-    moves: &[Move],
-    servers: impl Iterator<Item = &'a str>,
-    leaders: HashMap<&str, (&str, usize)>,
-) -> BTreeMap<&'a str, usize> {
-    let move_of: HashMap<&str, &Move> = moves.iter().map(|planned| (&*planned.shard, planned)).collect();
-
-    let mut leaderships: BTreeMap<&str, usize> = servers.map(|id| (id, 0)).collect();
-    for (shard, (leader, weight)) in leaders {
-        let new_leader: &str = match move_of.get(shard) {
-            Some(planned) if planned.from == leader => planned.to.as_str(),
-            _ => leader,
-        };
-        if let Some(load) = leaderships.get_mut(new_leader) {
-            *load += weight;
-        }
-    }
-    leaderships
-}
-
-/// Plans up to `limit` moves, for as long as they help. Updates `loads`, and removes the moved shards from `movable`.
-fn even_out(
-    loads: &mut BTreeMap<&str, usize>,
-    movable: &mut Vec<Movable<'_>>,
-    which: Replicas,
-    limit: usize,
-) -> Vec<Move> {
-    let mut moves = Vec::new();
-    while moves.len() < limit
-        && let Some(planned) = take_next_move(loads, movable, which)
-    {
-        moves.push(planned);
-    }
-    moves
-}
-
-/// Returns whether a shard counts towards the loads. One that follows a prototype counts in the weight of that.
-fn takes_part(shard: &Shard<'_>) -> bool {
-    let collection = &shard.collection;
+/// Returns whether a collection counts towards the loads. One that follows a prototype counts in the weight of that.
+fn takes_part(collection: &Collection<'_>) -> bool {
     collection.distribute_shards_like().is_none()
         && !collection.is_building()
         && !collection.has_logs()
         && !collection.is_satellite()
+}
+
+/// Returns whether all shards that move with this one are in sync, and no job has locked them.
+fn is_settled(shard: &Shard<'_>) -> bool {
+    let group = shard.group();
+    group.shards().iter().all(is_ready) && group.complete_copies() == shard.planned() && group.busy_shard().is_none()
 }
 
 /// Returns whether Current reports a shard as it is planned.
@@ -173,49 +341,7 @@ fn leader_after<'a>(shard: &Shard<'a>, job: Option<&'a Job>) -> Option<&'a str> 
     handover.and_then(|job| job.string("toServer")).or(shard.leader())
 }
 
-/// The position of a shard to move between two servers whose loads differ by `difference`.
-fn best_candidate(movable: &[Movable<'_>], from: &str, to: &str, difference: usize, which: Replicas) -> Option<usize> {
-    // A move narrows the difference by twice its weight, and must not overshoot.
-    let fits = |candidate: &Movable<'_>| {
-        let servers = &candidate.shard.servers;
-        let is_possible = match which {
-            Replicas::All => servers.contains(&from) && !servers.contains(&to),
-            Replicas::Leaders => servers.first() == Some(&from) && servers.contains(&to),
-        };
-        is_possible && 2 * candidate.weight <= difference
-    };
-
-    // A follower moves without an interruption.
-    let follower = movable
-        .iter()
-        .position(|candidate| fits(candidate) && candidate.shard.leader() != Some(from));
-    follower.or_else(|| movable.iter().position(fits))
-}
-
-/// Finds a move from a full server to an empty one, and counts it as done. Each shard moves at most once.
-fn take_next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>, which: Replicas) -> Option<Move> {
-    let mut by_load: Vec<(&str, usize)> = loads.iter().map(|(id, load)| (*id, *load)).collect();
-    by_load.sort_by_key(|(_, load)| *load);
-
-    // The emptiest server may already have every shard of the fullest one, so other pairs are tried as well.
-    for &(from, from_load) in by_load.iter().rev() {
-        for &(to, to_load) in &by_load {
-            let difference = from_load.saturating_sub(to_load);
-            if difference > 1
-                && let Some(position) = best_candidate(movable, from, to, difference, which)
-            {
-                let Movable { shard, weight } = movable.remove(position);
-                loads.entry(from).and_modify(|load| *load -= weight);
-                loads.entry(to).and_modify(|load| *load += weight);
-
-                return Some(new_move(&shard, from, to, which));
-            }
-        }
-    }
-    None
-}
-
-fn new_move(shard: &Shard<'_>, from: &str, to: &str, which: Replicas) -> Move {
+fn new_move(shard: &Shard<'_>, Route { from, to, which }: Route<'_>) -> Move {
     let from_name = shard.tree().server(from).name();
     let to_name = shard.tree().server(to).name();
     let part = if which == Replicas::Leaders {

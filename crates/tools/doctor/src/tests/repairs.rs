@@ -525,3 +525,43 @@ fn a_rebalancing_evens_out_the_leaders() {
     }
     assert_eq!(rebalance::plan(&cluster.snapshot(), 100).moves, []);
 }
+
+#[test]
+fn a_rebalancing_evens_out_each_collection_before_the_totals() {
+    // The servers of the shards of collection 100, and of collections with one shard; then where the moves go.
+    for (wide, singles, expected) in [
+        ("AABB", "CCDD", "ABCD"),
+        ("AAAABBBB", "", "CCDD"),
+        ("ABCD", "AAAA", "BCD"),
+        ("AABCD", "AB", "C"),
+    ] {
+        let mut cluster = TestCluster::new();
+        cluster.collection(100, "A");
+        for (number, id) in (101..).zip(ids(wide)) {
+            cluster.set(&format!("Plan/Collections/d/100/shards/s{number}"), json!([id]));
+            cluster.set(
+                &format!("Current/Collections/d/100/s{number}"),
+                json!({"servers": [id]}),
+            );
+        }
+        for (id, server) in (200..).step_by(2).zip(singles.chars()) {
+            cluster.collection(id, &server.to_string());
+        }
+
+        let moves = rebalance::plan(&cluster.snapshot(), 100).moves;
+        let mut destinations = Vec::from_iter(moves.iter().map(|planned| planned.to.clone()));
+        destinations.sort();
+        assert_eq!(destinations, ids(expected), "{wide} {singles}");
+
+        let mut places = ids(wide);
+        for planned in moves.iter().filter(|planned| planned.shard.starts_with("s1")) {
+            places[planned.shard[1..].parse::<usize>().unwrap() - 101].clone_from(&planned.to);
+        }
+        let parts = ids("ABCD").into_iter();
+        let parts = Vec::from_iter(parts.map(|id| places.iter().filter(|place| **place == id).count()));
+        assert!(
+            parts.iter().max().unwrap() - parts.iter().min().unwrap() <= 1,
+            "{parts:?}"
+        );
+    }
+}
