@@ -11,6 +11,7 @@
 //! assert(log in logs::all());
 //! ```
 
+import "<stdlib>/agency/support/feasibility" as feasibility;
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/specs" as specs;
 import "<stdlib>/agency/support/store" as store;
@@ -30,7 +31,8 @@ const CREATE_OPTIONS = READ_OPTIONS + #{
 /// `logs::create(config?: map, options?: map) -> Log`
 ///
 /// `config` may have `replicationFactor` (3), `writeConcern` (2, or 1 with only one participant), `softWriteConcern`
-/// and `waitForSync` (false).
+/// and `waitForSync` (false). If too few servers are eligible, it waits for one that is back but still recorded as
+/// FAILED.
 /// Option `servers: array = []`: the participants.
 /// Option `leader: Server | string`: one of them.
 /// Option `state_type: string = "black-hole"`.
@@ -57,7 +59,7 @@ fn create(config, options) {
             let cluster = operation::cluster_in(options);
             check_database(database, store::planned_database(model, database));
             let leader = if options.leader != () { store::dbserver_id(cluster, options.leader) };
-            let servers = choose_servers(cluster, model, config.replicationFactor, options.servers, leader);
+            let servers = choose_servers(cluster, model, config.replicationFactor, leader, options);
             for id in servers {
                 store::check_planned(model, id);
                 store::check_not_cleaned(model, id, id);
@@ -205,10 +207,15 @@ private fn complete_config(given, options) {
 }
 
 /// Returns the ids of `count` participants, with the leader among them: the given servers, or else random ones.
-private fn choose_servers(cluster, model, count, given, leader) {
+private fn choose_servers(cluster, model, count, leader, options) {
+    let given = options.servers;
     if given.is_empty() {
         // The list of servers comes from a model of its own, so that the write depends only on those that are chosen.
-        let ids = store::random_servers(store::eligible_servers(cluster), count);
+        let eligible = store::eligible_servers(cluster);
+        if eligible.len() < count {
+            feasibility::retry_if_back(cluster, cluster.servers("dbserver").map(|server| server.id), model, options);
+        }
+        let ids = store::random_servers(eligible, count);
         for id in ids {
             store::require_eligible(model, id);
         }

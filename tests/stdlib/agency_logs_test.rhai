@@ -334,6 +334,17 @@ fn test_a_change_waits_for_a_server_that_is_back_but_still_recorded_as_failed() 
     }
 }
 
+fn test_a_creation_waits_for_a_server_that_is_back_but_still_recorded_as_failed() {
+    let servers = cluster::current().servers("dbserver");
+    let create = || logs::create(#{ replicationFactor: servers.len() });
+    servers[0].suspend();
+    servers[0].wait_until_failed();
+    assert::throws(create, "cluster.not_enough_servers");
+
+    servers[0].resume();
+    create.call().drop();
+}
+
 fn test_a_new_term_waits_for_the_election_of_the_last_one() {
     let log = logs::create();
     let term = log.term();

@@ -12,22 +12,23 @@ const HEARTBEAT_SECONDS = 2;
 const HEARTBEAT_PAUSE_SECONDS = 0.25;
 
 /// Throws if the `model` has found a `problem` with a change of a log that has these `participants`, given by their
-/// ids.
-///
-/// If one of them is only still recorded as FAILED, this waits for its new record, and then throws a conflict, so that
-/// the change is decided again. `options` has the `timeout`.
+/// ids. `options` has the `timeout`.
 fn refuse_if(problem, log, participants, model, options) {
-    if problem == () {
-        return;
+    if problem != () {
+        retry_if_back(log.cluster, participants, model, options);
+        throw errors::of_kind("argument.invalid", `${log} would not become ready: ${problem}`);
     }
+}
 
-    let failed = participants.filter(|id| model.get(`Supervision/Health/${id}/Status`) == "FAILED");
-    for server in log.cluster.servers("dbserver").filter(|server| server.id in failed) {
+/// If one of the DB-servers with these `ids` is only still recorded as FAILED in the `model`, this waits for its new
+/// record, and then throws a conflict, so that the change is decided again.
+fn retry_if_back(cluster, ids, model, options) {
+    let failed = ids.filter(|id| model.get(`Supervision/Health/${id}/Status`) == "FAILED");
+    for server in cluster.servers("dbserver").filter(|server| server.id in failed) {
         if wait_for_return(server, options) {
             throw errors::of_kind(operation::CONFLICT, `the state of ${server} has just changed`);
         }
     }
-    throw errors::of_kind("argument.invalid", `${log} would not become ready: ${problem}`);
 }
 
 /// Waits as long as a server is FAILED although it is alive. Returns whether it is no longer FAILED.
