@@ -334,6 +334,19 @@ fn test_a_change_waits_for_a_server_that_is_back_but_still_recorded_as_failed() 
     }
 }
 
+fn test_a_failed_server_is_not_appointed_as_the_leader() {
+    let log = logs::create();
+    let follower = log.followers()[0];
+    follower.suspend();
+    follower.wait_until_failed();
+    assert::throws(|| log.set_leader(follower), "argument.invalid");
+    assert::throws(|| log.reconfigure(#{ leader: follower }), "argument.invalid");
+
+    follower.resume();
+    log.set_leader(follower);
+    log.drop();
+}
+
 fn test_a_creation_waits_for_a_server_that_is_back_but_still_recorded_as_failed() {
     let servers = cluster::current().servers("dbserver");
     let create = || logs::create(#{ replicationFactor: servers.len() });

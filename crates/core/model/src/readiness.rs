@@ -56,6 +56,9 @@ impl Tree {
                     "{name} is not allowedAsLeader; change that with set_flags first"
                 ));
             }
+            if failed.contains(&id) {
+                return Some(format!("{name} cannot lead; choose another leader{advice}"));
+            }
         }
 
         // The present leader stays in office even if it may not be elected again (cluster-model.md, S20).
