@@ -92,6 +92,31 @@ impl AgencyClient {
         Some(SilenceCheck { interval, ask })
     }
 
+    /// Returns whether an agent whose `config` says that it leads has a successor, which then becomes the current
+    /// endpoint.
+    ///
+    /// A leader that is cut off steps down only after a while, and writes may have followed its successor by then. No
+    /// election starts before `min ping` has passed, so the others need not be asked while a majority keeps answering.
+    pub(super) fn is_replaced_leader(&self, config: &Value, endpoint: &Endpoint, timeout: Duration) -> bool {
+        let (Some(claim), Some(acknowledged), Some(min_ping)) = (
+            Leadership::claimed_in(config, endpoint),
+            config["lastAcked"].as_object(),
+            config["configuration"]["min ping"].as_f64(),
+        ) else {
+            return false;
+        };
+
+        let ages = acknowledged
+            .values()
+            .filter_map(|agent| agent["lastAckedTime"].as_f64());
+        let recent = ages.filter(|seconds| *seconds < min_ping / 2.0).count();
+        if recent * 2 > acknowledged.len() {
+            return false;
+        }
+        let verdict = self.ask_who_leads(endpoint, Some(claim.term), timeout.min(INTERVAL), Duration::ZERO);
+        matches!(verdict, SilenceVerdict::GiveUp)
+    }
+
     /// Asks the other agents who leads. If one of them does, it becomes the current endpoint.
     fn ask_who_leads(
         &self,

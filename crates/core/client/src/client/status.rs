@@ -116,13 +116,18 @@ impl AgencyClient {
         let budget = self.budget();
         loop {
             let leader = match finish(self.request(&ApiCall::get(CONFIG_PATH), &budget)) {
-                Ok(response) => self.leader_named_by(
-                    &Contact {
+                Ok(response) => {
+                    let contact = Contact {
                         config: response.json()?,
                         endpoint: response.endpoint,
-                    },
-                    budget.remaining(),
-                )?,
+                    };
+                    let is_replaced = self.is_replaced_leader(&contact.config, &contact.endpoint, budget.remaining());
+                    // Its successor is now the current endpoint.
+                    if is_replaced && finish(budget.backoff())? {
+                        continue;
+                    }
+                    self.leader_named_by(&contact, budget.remaining())?
+                }
                 Err(error) => self
                     .states_at_coordinator(error)?
                     .iter()

@@ -13,10 +13,13 @@ use crate::wait::wait_until;
 
 const CONFIG: &str = "/_api/agency/config";
 
-fn config(id: &str, leader: &str, term: u64) -> MockResponse {
+fn config_body(id: &str, leader: &str, term: u64) -> serde_json::Value {
     let pool = value!({ "A": "tcp://a.invalid:1", "B": "tcp://b.invalid:1" });
-    let body = value!({ "term": term, "leaderId": leader, "configuration": { "id": id, "pool": pool } });
-    json(200, &body.to_string())
+    value!({ "term": term, "leaderId": leader, "configuration": { "id": id, "pool": pool } })
+}
+
+fn config(id: &str, leader: &str, term: u64) -> MockResponse {
+    json(200, &config_body(id, leader, term).to_string())
 }
 
 /// Makes a call while A, the leader of term 5, is silent until B has twice named `leader` in `term`. Returns how many
@@ -78,5 +81,20 @@ fn a_write_stays_open_unless_a_term_after_its_fence_has_a_leader() {
     for (leader, term) in [("A", 5), ("B", 5), ("", 9)] {
         let requests = requests_during(leader, term, |client| assert!(client.set("x", value!(1)).is_ok()));
         assert_eq!(requests, [1, 0], "{leader} in term {term}");
+    }
+}
+
+#[test]
+fn a_leader_that_has_lost_its_majority_is_named_only_until_it_has_a_successor() {
+    for (silent_seconds, term_of_other, expected) in [(0.1, 6, "A"), (0.9, 5, "A"), (0.9, 6, "B")] {
+        let former = MockServer::start(move |_| {
+            let mut body = config_body("A", "A", 5);
+            body["configuration"]["min ping"] = value!(1);
+            body["lastAcked"] = value!({ "A": { "lastAckedTime": 0 }, "B": { "lastAckedTime": silent_seconds } });
+            json(200, &body.to_string())
+        });
+        let other = MockServer::start(move |_| config("B", "B", term_of_other));
+        let client = client_with(&[&former.url, &other.url], |_| ());
+        assert_eq!(client.leader().unwrap().id, expected);
     }
 }
