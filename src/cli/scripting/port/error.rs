@@ -3,6 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
+use agencysh_natives::js::loader::stub::STUB_ADVICE;
 use agencysh_natives::with_causes;
 use agencysh_port::TranslateError;
 
@@ -22,11 +23,10 @@ pub(super) enum PortError {
     #[error("'{}' exists, and was not ported from this file; --force overwrites it", .0.display())]
     Exists(PathBuf),
     #[error(
-        "it uses '{}', which its translation would overwrite; rename one of them, or put them side by side and \
-         reduce this file to module.exports = require(\"./NAME.rhai\");",
+        "it uses '{}' or other Rhai code, and its translation would overwrite that script; {STUB_ADVICE}",
         .0.display()
     )]
-    UsesOwnScript(PathBuf),
+    Stub(PathBuf),
     #[error(
         "it has changed, and '{}' has been edited; make the same change there and write `source {source_hash}` \
          into the comment at its top, or discard the edits with --force",

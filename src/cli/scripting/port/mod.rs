@@ -17,11 +17,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::js::loader::lookup::{CheckedFiles, script_path};
+use agencysh_natives::js::loader::lookup::CheckedFiles;
+use agencysh_natives::js::loader::stub::is_stub;
 use agencysh_natives::js::loader::{PortHeader, forwarded_port};
 use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
-use agencysh_runtime::script::paths::{Search, absolute_file, is_file_path, shortest_path};
+use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
@@ -190,6 +191,8 @@ struct SourceFile {
     /// It is taken before the translator reads the file, so that a change in between makes the script outdated.
     hash: String,
     script: PathBuf,
+    /// Whether its translation must not replace an existing script, which may be the only copy of the code.
+    is_stub: bool,
 }
 
 impl SourceFile {
@@ -205,24 +208,30 @@ impl SourceFile {
         if forwarded_port(path, &text).is_some() {
             return Ok(None);
         }
-        let script = layout.script_path(path, module_path)?;
-        if script.exists() && uses_script(path, &text, &script) {
-            return Err(PortError::UsesOwnScript(shortest_path(&script)));
-        }
 
-        Ok(Some(Self {
+        let script = layout.script_path(path, module_path)?;
+        let source = Self {
             path: path.to_owned(),
             hash: PortHeader::hash(&contents),
+            is_stub: script.exists() && is_stub(path, &text, &script),
             script,
-        }))
+        };
+        // A wrapper that has been ported as it is now can be ported again.
+        if source.is_stub && source.header().is_none_or(|header| header.source_hash != source.hash) {
+            return Err(PortError::Stub(shortest_path(&source.script)));
+        }
+        Ok(Some(source))
+    }
+
+    /// The header of the existing script. One that cannot be read is reported when it is to be written.
+    fn header(&self) -> Option<PortHeader> {
+        PortHeader::read(&self.script, &self.existing_script().ok()??)
     }
 
     fn to_port(&self) -> FileToPort {
-        // A script that cannot be read is reported when it is to be written.
-        let existing = self.existing_script().ok().flatten().unwrap_or_default();
         FileToPort {
             source: self.path.clone(),
-            is_loaded: PortHeader::read(&self.script, &existing).is_some_and(|header| header.is_loaded),
+            is_loaded: self.header().is_some_and(|header| header.is_loaded),
             script_directory: PortHeader::script_directory(&self.script),
         }
     }
@@ -292,6 +301,13 @@ impl SourceFile {
         if existing.lines().eq(new.lines()) {
             return Ok(ScriptStatus::Unchanged);
         }
+        // The hash in the header may have been updated by hand.
+        if self.is_stub && is_forced {
+            return Err(PortError::Stub(shortest_path(&self.script)));
+        }
+        if self.is_stub {
+            return Ok(ScriptStatus::Kept);
+        }
 
         // The hash still identifies a source that has been renamed.
         let header = PortHeader::read(&self.script, existing);
@@ -331,22 +347,6 @@ impl SourceFile {
             advice: "complete it, or translate the file again with --force".to_owned(),
         }]
     }
-}
-
-/// Returns whether the `text` of a source names a script, as in a call of `runRhai`, or requires it.
-fn uses_script(source: &Path, text: &str, script: &Path) -> bool {
-    let name = script.file_name().unwrap_or_default();
-    let leads_to_script = |module: &str| {
-        let file = script_path(&atomic_file::parent_folder(source).join(module));
-        is_file_path(module) && file.canonicalize().ok() == script.canonicalize().ok()
-    };
-
-    let tokens = agencysh_port::tokens(text);
-    let words = Vec::from_iter(tokens.iter().map(|token| token.trim_matches(['"', '\'', '`'])));
-    words.iter().any(|word| Path::new(word).ends_with(name))
-        || words
-            .windows(3)
-            .any(|call| matches!(call, ["require", "(", module] if leads_to_script(module)))
 }
 
 /// The result of porting one file.

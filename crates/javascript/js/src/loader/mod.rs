@@ -10,6 +10,7 @@
 //! * [`translation`]: a translated script, with its mapping back to the JavaScript
 //! * `port_header`: whether a ported file or its source has changed
 //! * `forwarding`: a file that only leads to its port
+//! * [`stub`]: a file whose translation must not overwrite its port; [`tokens`]: how that is read
 //! * [`specs`]: the files that have the globals of mocha
 //! * `replacements`: members of modules that a script has replaced
 
@@ -24,6 +25,8 @@ mod port_header;
 pub(crate) mod replacements;
 mod require;
 pub mod specs;
+pub mod stub;
+pub mod tokens;
 pub mod translation;
 
 use std::path::Path;

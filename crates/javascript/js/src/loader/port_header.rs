@@ -16,6 +16,7 @@ use agencysh_runtime::with_causes;
 use sha2::{Digest, Sha256};
 
 use super::forwarded_port;
+use super::stub::{STUB_ADVICE, is_stub};
 
 const SOURCE_LINE: &str = "// Ported from ";
 const LOADED_MARK: &str = ", for internal.load";
@@ -112,23 +113,29 @@ impl PortHeader {
             return None;
         }
 
-        let forwards_to_script = |contents: &[u8]| {
-            let port = forwarded_port(&self.source, &String::from_utf8_lossy(contents));
-            port.is_some_and(|port| port.canonicalize().ok() == script.canonicalize().ok())
-        };
         let source = shortest_path(&self.source);
         let source = source.display();
+        let mut hint = format!("run `agencysh port` for '{source}' again, or remove that file if it is no longer used");
         #[expect(
             clippy::disallowed_methods,
             reason = "the contents are only compared, and no script gets them"
         )]
         let problem = match read_script_bytes(&self.source) {
             Ok(contents) if Self::hash(&contents) == self.source_hash => return None,
-            Ok(contents) if forwards_to_script(&contents) => return None,
-            Ok(_) => format!("'{source}' has changed since it was ported to '{}'", script.display()),
+            Ok(contents) => {
+                let text = String::from_utf8_lossy(&contents);
+                if let Some(port) = forwarded_port(&self.source, &text)
+                    && port.canonicalize().ok() == script.canonicalize().ok()
+                {
+                    return None;
+                }
+                if is_stub(&self.source, &text, script) {
+                    hint = format!("'{source}' only seems to lead to Rhai code; {STUB_ADVICE}");
+                }
+                format!("'{source}' has changed since it was ported to '{}'", script.display())
+            }
             Err(error) => format!("'{}' may be outdated: {}", script.display(), with_causes(&error)),
         };
-        let hint = format!("run `agencysh port` for '{source}' again, or remove that file if it is no longer used");
         Some(ScriptError::new("test.outdated_translation", problem).with_hint(hint))
     }
 }
