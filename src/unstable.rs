@@ -30,6 +30,7 @@ pub use crate::host::{
 #[doc(no_inline)]
 pub use {
     crate::host::testing::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests},
+    agencysh_natives::file_kind::classify_file,
     agencysh_testing::{
         FileResult, FileTags, FoundFiles, Glob, Observer, Selection, TestEvent, TestRun, TestSettings, TestShard,
         check_found_file, validate_isolation_check,

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
 use agencysh_natives::explain::{Explainer, stop_error};
-use agencysh_natives::js::{is_javascript, translate_entry, translate_script};
+use agencysh_natives::js::{translate_entry, translate_script};
 use agencysh_natives::test::TestRegistry;
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
@@ -136,9 +136,9 @@ impl Host {
     /// # Errors
     /// The file cannot be read or translated, or the script fails. It also fails if it calls `exit` with a code other
     /// than 0 (`script.exit`), or if it ends without `exit` after a jsunity suite has failed (`test.suite_failed`).
-    pub fn run(&self, script: Script) -> Result<ScriptOutcome, HostError> {
+    pub fn run(&self, mut script: Script) -> Result<ScriptOutcome, HostError> {
         if script.kind == ScriptKind::File {
-            self.refuse_test_file(&script.name)?;
+            script = self.script_to_run(script)?;
         }
         self.run_pausing(script, || ())
     }
@@ -173,15 +173,11 @@ impl Host {
         permitted.map_err(ScriptError::from)?;
 
         // A missing file has the same error in both languages.
-        if self.reads_as_javascript(path) && path.exists() {
+        if self.builder.reads_as_javascript(path) && path.exists() {
             let translated = translate_script(&self.interpreter.resolver, path);
             return Ok(translated.map_err(ScriptError::from)?);
         }
         Ok(read_script(path)?)
-    }
-
-    pub(super) fn reads_as_javascript(&self, path: &Path) -> bool {
-        is_javascript(path) || self.builder.javascript_files.iter().any(|file| file == path)
     }
 
     /// Runs code without any check or warning. Errors call it `<eval>`.

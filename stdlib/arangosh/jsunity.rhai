@@ -128,15 +128,15 @@ fn setTestFilter(filter) { js::set_member(results::current(), "filters", results
 fn runTest(path) { runTest(path, false, ()) }
 fn runTest(path, details) { runTest(path, details, ()) }
 fn runTest(path, details, filter) {
-    if js::has_spec_name(path) {
+    if is_spec_in_javascript(path) {
         return js::invoke(js::require("arangosh/mocha_runner"), path, details, filter);
     }
 
     let result = results::of_file(path, filter, || {
-        let script = results::rhai_file(path);
+        let file = test::classify(path).file;
         // A test module is required, which follows the forwarding by itself.
-        let is_rhai = script == path || (script != () && !is_test_module(path));
-        if is_rhai { run_rhai_file(script) } else { run_javascript_file(path) }
+        let is_rhai = file.ends_with(".rhai") && (file == path || !is_test_module(path));
+        if is_rhai { run_rhai_file(file) } else { run_javascript_file(path) }
     });
     if details == true { result } else { js::get(result, "status", false) }
 }
@@ -166,6 +166,15 @@ fn runRhai(path) {
     result
 }
 
+/// An error is left to the run of the file, where it becomes the result.
+private fn is_spec_in_javascript(path) {
+    try {
+        let classified = test::classify(path);
+        return classified.runs_as_spec && !classified.file.ends_with(".rhai");
+    } catch {}
+    false
+}
+
 private fn is_test_module(path) { "test-module-" in path.split("/")[-1] }
 
 /// Runs a test file as the body of a function, since it ends with `return jsunity.done()`, and returns its value.
@@ -184,11 +193,12 @@ private fn run_javascript_file(path) {
 
 /// Runs a Rhai test file with the current filters, records its results as those of a suite, and returns `done()`.
 private fn run_rhai_file(path) {
-    if !test::is_suite(fs::read(path)) {
+    let classified = test::classify(path);
+    if !classified.runs_itself {
         return run_isolated(path);
     }
 
-    if js::has_spec_name(path) {
+    if classified.runs_as_spec {
         js::require("arangosh/mocha").reset();
     }
     // A ported suite needs the globals and modules of the harness, as its source did.

@@ -25,10 +25,9 @@ fn mocha_runner(files, details, filter) {
     let paths = js::concat([], files);
 
     let result = results::of_file(js::join(paths, ", "), filter, || {
-        let scripts = js::map(paths, |path| results::rhai_file(path));
-        let sources = js::filter(paths, |path, index| scripts[index] == ());
-        let values = run_javascript(sources);
-        for script in js::compact(scripts) {
+        let targets = paths.map(|path| test::classify(path).file);
+        let values = run_javascript(targets.filter(|file| !file.ends_with(".rhai")));
+        for script in targets.filter(|file| file.ends_with(".rhai")) {
             values.push(jsunity::runRhai(fs::absolute(script)));
         }
 

@@ -140,6 +140,12 @@ pub(crate) fn refusal_of_found_file(path: PathBuf) -> Option<String> {
     Some(refusal.report())
 }
 
+/// Returns whether a file forwards to a port that does not exist.
+#[pyfunction]
+pub(crate) fn lacks_port(path: PathBuf) -> bool {
+    agencysh::unstable::classify_file(&path).is_err_and(|error| error.kind() == "script.missing_port")
+}
+
 /// Returns a seed for a run that has none.
 #[pyfunction]
 pub(crate) fn random_seed() -> u64 {

@@ -13,8 +13,11 @@ use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::file_kind::follow_forwarder;
+use agencysh_natives::js::loader::lookup::script_path;
 use agencysh_natives::{open_source, source_error};
-use agencysh_testing::{ClusterRequirements, is_ported_suite};
+use agencysh_runtime::script::paths::{absolute_file, shortest_path};
+use agencysh_testing::ClusterRequirements;
 
 use super::watch::FileWatch;
 use crate::cli::args::argv::ScriptAction;
@@ -89,7 +92,8 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     let project = ProjectSettings::of(file, &builder)?;
     let builder = project.modules.apply(builder);
 
-    let is_suite = is_ported_suite(file);
+    // A missing port is reported by the run.
+    let is_suite = follow_forwarder(file).is_ok_and(|(_, classification)| classification.uses_framework);
     let is_for_arangosh = is_suite || options.is_javascript(file);
     let choice = options.connection.choose(RunKind::Script, &[])?;
     if choice.setting.is_some() || !matches!(choice.servers, Servers::Started(_)) {
@@ -171,6 +175,10 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
     let mut cluster: Option<Cluster> = None;
     loop {
         watch.add_project_files(file);
+        // A forwarder depends on its port, also while that is missing.
+        if !follow_forwarder(file).is_ok_and(|(script, _)| script == file) {
+            watch.add_import(file, &shortest_path(&absolute_file(&script_path(file))));
+        }
         let imports = watch.clone();
         let mut builder =
             file_builder(options, file)?.on_import(move |importer, file| imports.add_import(importer, file));

@@ -43,15 +43,6 @@ fn begin_suite() {
 /// `results::filters(filter: any) -> List`
 fn filters(filter) { js::without(js::compact(js::concat([], filter)), "undefined") }
 
-/// Returns the Rhai file that a harness means by a path: the file itself, or the port to which it forwards; else `()`.
-///
-/// `results::rhai_file(path: string) -> string | ()`
-///
-/// Errors: those of `fs::read`.
-fn rhai_file(path) {
-    if path.ends_with(".rhai") { path } else { js::forwarded_port(path, fs::read(path, #{ lossy: true })) }
-}
-
 /// Calls a function that runs a test file, and returns its value. After a failure, returns the recorded results.
 ///
 /// `results::of_file(path: string, filter: any, action: function) -> any`

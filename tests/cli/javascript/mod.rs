@@ -1,5 +1,6 @@
 //! JavaScript files: running, testing and porting them.
 
+mod file_kinds;
 mod files;
 mod half_ported;
 mod limits;

@@ -151,7 +151,10 @@ fn a_spec_and_its_modules_have_the_names_of_mocha_under_each_runner() {
     folder.file("b-spec.js", "require('./shared').add();");
     let specs = ["a.spec.js", "b-spec.js"];
     let check = || {
-        assert_contains(&agencysh_in(&folder, &["test", "."]).stdout, "2 tests: 2 passed");
+        // Only its module declares a test, so the second file has to be named.
+        assert_contains(&agencysh_in(&folder, &["test", "."]).stdout, "test.uncertain_file");
+        let named = agencysh_in(&folder, &["test", ".", specs[1]]);
+        assert_contains(&named.stdout, "2 tests: 2 passed");
         assert_contains(&agencysh_in(&folder, &["run", specs[0]]).stdout, "1 passed, 0 failed");
 
         let output = framework(&folder, "a shared", &specs);

@@ -56,6 +56,20 @@ impl<'a> Watch<'a> {
 }
 
 #[test]
+fn a_forwarder_runs_again_when_its_port_appears_or_changes() {
+    let folder = Folder::new();
+    folder.file("a.js", "module.exports = require('./a.rhai');");
+    let watch = Watch::start(&folder, &["--endpoint=none", "run", "--watch", "a.js"]);
+    assert!(watch.wait_for_run(1).contains("forwards to its port"));
+
+    for number in [2, 3] {
+        watch.save("a.rhai", format!("print({number});"));
+        watch.wait_for_run(number);
+    }
+    assert_eq!(folder.read("stdout"), "2\n3\n");
+}
+
+#[test]
 fn a_script_runs_again_after_a_change_of_its_module() {
     let folder = Folder::new();
     folder.file("inner.rhai", "fn text() { \"one\" }");

@@ -55,13 +55,15 @@ _ARCHIVES = pytest.StashKey["list[Path]"]()
 
 def is_test_file(path: Path, parent: pytest.Collector) -> bool:
     """Returns whether to collect a script. A harness has other JavaScript, so that has to be named or configured."""
-    from agencysh._agencysh import find_tests
+    from agencysh._agencysh import find_tests, lacks_port
 
     session = parent.session
     if session.isinitpath(path):
         return True
     if path.suffix == ".js" and not any(_matches(path, pattern) for pattern in parent.config.getini(options.JS_FILES)):
-        return False
+        # A missing port is a Rhai file that would have been collected.
+        if not lacks_port(path):
+            return False
 
     # Unlike pytest, the runner does not follow links to directories. pytest also asks about the siblings of the files
     # that are named, which are in no tested directory.

@@ -330,6 +330,12 @@ def test_jsunity_files_are_collected_if_they_are_named_or_configured(suite):
     suite.passes("-m", "jsunity", "-k", "Ready", passed=1)
 
 
+def test_a_forwarding_file_without_its_port_fails_although_javascript_is_not_configured(suite):
+    suite.script("module.exports = require('./shop.rhai');", "js/shop.js")
+    result = suite.passes(passed=0, failed=1)
+    result.stdout.fnmatch_lines(["*shop.js' forwards to its port*shop.rhai*"])
+
+
 def test_names_and_verdicts_are_those_of_the_other_runners(suite):
     path = next(path for folder in Path(__file__).parents for path in folder.glob("tests/embedding/three_runners.json"))
     table = json.loads(path.read_text())

@@ -5,6 +5,7 @@ use std::path::Path;
 use agencysh_runtime::script::paths::has_extension;
 use agencysh_runtime::script::resolver::Resolver;
 use agencysh_runtime::{NativeError, NativeResult};
+use agencysh_syntax::file_kind::{FileKind, Origin};
 use rhai::{Dynamic, Engine, Map};
 
 /// Returns whether a file is JavaScript by its name, so that it is refused instead of being read as Rhai.
@@ -47,9 +48,15 @@ pub(crate) fn type_error_message(_: &str) -> Option<String> {
     None
 }
 
+/// Takes all JavaScript for scripts, which are refused when they are to run.
+#[expect(clippy::unnecessary_wraps, reason = "it can fail with the feature")]
+pub(crate) fn kind_of(_: &Path, _: &str) -> NativeResult<FileKind> {
+    Ok(FileKind::Script)
+}
+
 /// Finds none, since a ported file could not run.
-pub(crate) fn has_port_header(_: &str) -> bool {
-    false
+pub(crate) fn origin_of(_: &Path, _: &str, _: impl Fn(&Path) -> Option<String>) -> Origin {
+    Origin::default()
 }
 
 /// Gives no hint, since the hints are about translated scripts.

@@ -25,6 +25,7 @@ mod error_conversion;
 mod errors;
 mod example;
 pub mod explain;
+pub mod file_kind;
 pub mod fs;
 pub mod handle;
 mod http;

@@ -297,6 +297,12 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
     },
     FunctionGroup {
         namespace: "test",
+        functions: &["classify"],
+        always: &[Files],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "test",
         functions: &["run_file"],
         always: &[Files, Processes],
         sometimes: &[],

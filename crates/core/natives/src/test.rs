@@ -16,8 +16,6 @@ use agencysh_runtime::link::{loading_functions, pointer_to, script_functions};
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::{CallState, ScriptError, abort};
-use agencysh_syntax::index::ScriptIndex;
-use agencysh_syntax::test_file::runs_suite;
 use rhai::{EvalAltResult, FnAccess};
 use script_suite::ScriptSuite;
 use serde_json::Value;
@@ -27,6 +25,7 @@ use super::errors::natives::normalize;
 use super::http::DEFAULT_TIMEOUT;
 use crate::cluster::ServerHandle;
 use crate::cluster_error;
+use crate::file_kind::{FileKind, follow_forwarder};
 
 /// Error kind that marks a test as skipped.
 pub const SKIPPED_KIND: &str = "test.skipped";
@@ -582,19 +581,40 @@ pub(super) mod natives {
         Ok(from_json(results))
     }
 
-    /// Returns whether a Rhai script runs all its tests itself, with jsunity or mocha, as a ported suite does.
+    /// Returns what kind of file a path leads to, as `agencysh test` decides it, without running the file.
     ///
-    /// `test::is_suite(text: string) -> boolean`
+    /// `test::classify(path: string) -> map`
+    ///
+    /// `file` is the path itself, or the port to which it forwards, and the other keys describe that file. `kind` is
+    /// "script", "module", "test", "suite", "spec" or "uncertain". `runs_as_spec` says whether it gets the functions of
+    /// mocha, and `runs_itself` whether running it as a script runs all its tests. A file that cannot be read counts as
+    /// empty.
+    /// Errors: `script.missing_port` if it forwards to a port that does not exist.
     ///
     /// ```rhai
-    /// assert(test::is_suite(`import "arangosh/jsunity" as jsunity; fn test_sum() {} jsunity::run_tests();`));
-    /// assert(!test::is_suite("fn test_sum() {}"));
+    /// let file = fs::temp_file();
+    /// fs::write(file, `import "arangosh/jsunity" as jsunity; fn test_sum() {} jsunity::run_tests();`);
+    /// assert::equal(test::classify(file), #{ file: file, kind: "suite", runs_as_spec: false, runs_itself: true });
+    /// fs::remove_file(file);
     /// ```
-    fn is_suite(text: &str) -> bool {
-        let index = ScriptIndex::new(text.to_owned());
-        // A ported file may leave the call of jsunity to a helper.
-        let runs_tests = runs_suite(&index) || crate::js::has_port_header(text);
-        runs_tests && (index.runs_own_tests() || !index.has_test_functions())
+    fn classify(run: &Run, path: &str) -> Result<Dynamic> {
+        run.permitted_path(path.as_ref(), FinalSymlink::Follow)?;
+        let (file, classification) = follow_forwarder(path.as_ref())?;
+        let kind = match classification.kind {
+            // A port is in Rhai, and so does not forward again.
+            FileKind::Script | FileKind::Forwarder(_) => "script",
+            FileKind::Module => "module",
+            FileKind::Test => "test",
+            FileKind::Suite => "suite",
+            FileKind::Spec => "spec",
+            FileKind::Uncertain(_) => "uncertain",
+        };
+        Ok(from_json(serde_json::json!({
+            "file": file.to_string_lossy(),
+            "kind": kind,
+            "runs_as_spec": classification.kind.runs_as_spec(),
+            "runs_itself": classification.runs_itself,
+        })))
     }
 
     /// Returns the tests and hooks of the running script, which `agencysh test` calls, in the order of the file.

@@ -4,11 +4,13 @@
 //! |---|---|
 //! | [`tokens`] | a lossless tokenizer |
 //! | [`index`] | declarations, scopes, names, lines and statements of a script |
-//! | [`test_file`] | whether a script has tests |
+//! | [`test_file`] | the signs that a script has tests |
+//! | [`file_kind`] | the kinds of files, such as a test or a suite |
 //! | [`cursor`] | the syntactic context at the end of a line, for completion |
 //! | [`format()`] | the formatter |
 
 pub mod cursor;
+pub mod file_kind;
 mod format;
 pub mod index;
 pub mod test_file;

@@ -1,5 +1,6 @@
-//! Says whether a Rhai script is a test file. The test runner, the linter and `agencysh run` all ask here.
+//! The signs that a Rhai script has tests. What they mean for its kind is decided in [`crate::file_kind`].
 
+use std::collections::HashSet;
 use std::path::Path;
 
 use crate::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
@@ -7,8 +8,11 @@ use crate::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
 /// Prefix of the names of test functions.
 pub const TEST_PREFIX: &str = "test_";
 
+pub(crate) const JSUNITY: &str = "arangosh/jsunity";
+pub(crate) const MOCHA: &str = "arangosh/mocha";
+
 /// The modules for ported suites and specs.
-pub const FRAMEWORK_MODULES: [&str; 2] = ["arangosh/jsunity", "arangosh/mocha"];
+pub const FRAMEWORK_MODULES: [&str; 2] = [JSUNITY, MOCHA];
 
 /// The functions of the namespace `test` that create tests.
 const ADDING_FUNCTIONS: [&str; 2] = ["add_suite", "await_suite"];
@@ -19,19 +23,18 @@ pub fn has_test_name(path: &Path) -> bool {
     name.ends_with("_test.rhai") || (name.starts_with(TEST_PREFIX) && name.ends_with(".rhai"))
 }
 
-/// Returns false if a text certainly defines no tests. This is much faster than indexing it.
-pub fn may_define_tests(text: &str) -> bool {
-    text.contains(TEST_PREFIX) || ADDING_FUNCTIONS.iter().any(|function| text.contains(function))
+/// Returns false if a text certainly has no tests. This is much faster than indexing it.
+pub(crate) fn may_have_tests(text: &str) -> bool {
+    let mut words = [TEST_PREFIX]
+        .into_iter()
+        .chain(ADDING_FUNCTIONS)
+        .chain(FRAMEWORK_MODULES);
+    words.any(|word| text.contains(word))
 }
 
-/// Returns whether a script makes jsunity or mocha run tests while it is loaded.
-pub fn runs_suite(index: &ScriptIndex) -> bool {
-    framework_calls(index, &["run", "run_tests", "done"]).any(|offset| runs_at_load(index, offset))
-}
-
-/// The offsets of the calls of these functions of jsunity or mocha.
-pub fn framework_calls(index: &ScriptIndex, functions: &[&str]) -> impl Iterator<Item = usize> {
-    let is_module = |path: &str| FRAMEWORK_MODULES.contains(&path);
+/// The offsets of the calls of these functions of one of the `modules`.
+pub fn framework_calls(index: &ScriptIndex, modules: &[&str], functions: &[&str]) -> impl Iterator<Item = usize> {
+    let is_module = |path: &str| modules.contains(&path);
     let is_required_as = move |variable: &str| {
         let mut requires = index.requires().filter(|(path, _)| is_module(path));
         requires.any(|(path, _)| index.has_tokens(&[variable, "=", "js", "::", "require", "(", &format!("{path:?}")]))
@@ -48,28 +51,38 @@ pub fn framework_calls(index: &ScriptIndex, functions: &[&str]) -> impl Iterator
         .map(|at| index.token_range(at).start)
 }
 
-/// Returns whether code is outside of all functions, or in one that such code calls, as with `main();`. A function of
-/// a helper module may run suites too, but only for others.
-fn runs_at_load(index: &ScriptIndex, offset: usize) -> bool {
-    let function_at = |offset| index.functions().find(|function| function.full_range.contains(&offset));
-    let Some(function) = function_at(offset) else {
-        return true;
-    };
-    (0..index.code.len()).any(|at| {
-        index.token(at) == function.name
-            && index.token(at + 1) == "("
-            && function_at(index.token_range(at).start).is_none()
-    })
-}
-
 impl ScriptIndex {
+    /// Returns whether code at one of the `offsets` is outside of all functions, or in one that such code calls through
+    /// at most `max_depth` calls, as with `main();`. A function of a helper module may run suites too, but only for
+    /// others.
+    pub(crate) fn runs_at_load(&self, offsets: impl Iterator<Item = usize>, max_depth: usize) -> bool {
+        let function_at = |offset: usize| {
+            let function = self.functions().find(|function| function.full_range.contains(&offset));
+            function.map(|function| function.name.as_str())
+        };
+
+        // `None` stands for the top level. Each round adds the callers of the functions that are known so far.
+        let mut callers: HashSet<Option<&str>> = offsets.map(function_at).collect();
+        let mut latest = callers.clone();
+        for _ in 0..max_depth {
+            if latest.is_empty() || callers.contains(&None) {
+                break;
+            }
+            let is_call = |at: &usize| self.token(at + 1) == "(" && latest.contains(&Some(self.token(*at)));
+            let calls = (0..self.code.len()).filter(is_call);
+            let found = calls.map(|at| function_at(self.token_range(at).start));
+            latest = found.filter(|caller| callers.insert(*caller)).collect();
+        }
+        callers.contains(&None)
+    }
+
     /// Returns whether the script has a test function, or may add a suite when it is loaded.
-    pub fn defines_tests(&self) -> bool {
+    pub(crate) fn defines_tests(&self) -> bool {
         self.has_test_functions() || (self.mentions_adding_suites() && self.has_top_level_call())
     }
 
     /// Returns whether the script has a function `test_…()` that only a test runner would call.
-    pub fn has_test_functions(&self) -> bool {
+    pub(crate) fn has_test_functions(&self) -> bool {
         self.functions().any(|function| self.is_test_function(function))
     }
 
@@ -86,7 +99,7 @@ impl ScriptIndex {
     }
 
     /// Returns whether the script seems to call something when it runs. Any `(` outside of functions counts as a call.
-    pub fn has_top_level_call(&self) -> bool {
+    pub(crate) fn has_top_level_call(&self) -> bool {
         (0..self.code.len()).any(|at| {
             let offset = self.token_range(at).start;
             self.token(at) == "(" && !self.functions().any(|function| function.full_range.contains(&offset))

@@ -49,7 +49,7 @@ pub use functions::function_object::is_constructor_name;
 use functions::native::Native;
 pub use functions::native::bind;
 pub use language::is_javascript;
-pub use loader::has_port_header;
+pub use loader::kind::{kind_of, origin_of};
 pub use loader::modules::member_name;
 pub use loader::{read_required, translate_entry, translate_script};
 use objects::object::JsObject;

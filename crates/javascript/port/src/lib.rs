@@ -51,8 +51,7 @@ use agencysh_js::loader::lookup::{Lookup, SourceFiles};
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use agencysh_runtime::script::paths::Search;
 pub use entry::{global_entry, is_valid, join_entries, split_entries};
-pub use parser::{has_open_end, tokens};
-pub use specs::is_spec;
+pub use parser::has_open_end;
 
 /// A line of a file, counted from 1.
 pub type Line = usize;

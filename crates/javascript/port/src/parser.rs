@@ -88,29 +88,6 @@ fn run_tree_sitter(source: &str, edited: Option<&Tree>) -> Tree {
     tree.unwrap_or_else(|| cancel::unwind())
 }
 
-/// Splits source code into its tokens, even if it has syntax errors. Comments are left out, and a string, a template
-/// or a regular expression is one token.
-pub fn tokens(source: &str) -> Vec<&str> {
-    let tree = run_tree_sitter(source, None);
-    let mut cursor = tree.walk();
-    let mut tokens = Vec::new();
-    loop {
-        let node = cursor.node();
-        if !matches!(node.kind(), "string" | "template_string" | "regex") && cursor.goto_first_child() {
-            continue;
-        }
-        if node.kind() != "comment" && !node.is_missing() {
-            tokens.extend(source.get(node.byte_range()));
-        }
-
-        while !cursor.goto_next_sibling() {
-            if !cursor.goto_parent() {
-                return tokens;
-            }
-        }
-    }
-}
-
 /// Returns whether source code ends inside brackets or a template, so that it continues on the next line.
 pub fn has_open_end(source: &str) -> bool {
     // Without this line, the words of an unfinished comment would count as tokens.

@@ -2,31 +2,9 @@
 //!
 //! That call makes the translation import `arangosh/mocha` before its first line, which defines the global functions.
 
-use std::path::Path;
-
-use agencysh_js::loader::specs::{GLOBALS, has_spec_name};
-
+use crate::TranslateError;
 use crate::source::JsSource;
 use crate::syntax::{Span, has_return};
-use crate::{TranslateError, tokens};
-
-/// Returns whether a file is a spec. Despite its name, it may be a module with data, or a suite of jsunity.
-///
-/// This looks at the tokens only, so that a spec with a syntax error is found and fails.
-pub fn is_spec(file: &Path, source: &str) -> bool {
-    if !has_spec_name(file) {
-        return false;
-    }
-
-    let tokens = tokens(source);
-    let calls_mocha = tokens
-        .windows(2)
-        .any(|pair| GLOBALS.contains(&pair[0]) && matches!(pair[1], "(" | "."));
-    let runs_jsunity = tokens
-        .windows(3)
-        .any(|part| matches!(part, ["jsunity", ".", "run" | "done"]));
-    calls_mocha || !(runs_jsunity || tokens.contains(&"exports"))
-}
 
 /// Adds the call that runs the tests of a spec.
 pub(crate) fn complete(source: JsSource) -> Result<JsSource, TranslateError> {

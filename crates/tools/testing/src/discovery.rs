@@ -2,26 +2,23 @@
 //!
 //! This is the only search for tests: the command line, pytest and `cargo test` all use it. It only reads files.
 //!
-//! A file is certainly a test if it has the name of one, or is a *ported suite*: one of ArangoDB's jsunity and mocha
-//! tests, in JavaScript or translated to Rhai. Another Rhai file that seems to define tests may be a maintenance
-//! script, which must not be executed, or a test, which must not be overlooked. So it is found, and then fails in
+//! The [kind of a file](FileKind) decides whether it is a test. A file of uncertain kind must neither be executed nor
+//! overlooked, and nor must a forwarder whose port is missing. So these are found, and then fail in
 //! [`check_found_file`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::js::loader::{PortHeader, forwarded_port};
-#[cfg(feature = "javascript")]
-use agencysh_port::{is_spec, tokens as javascript_tokens};
+use agencysh_natives::file_kind::{Doubt, FileKind, classify_file, follow_forwarder, text_of};
+use agencysh_natives::js::loader::PortHeader;
+use agencysh_natives::js::loader::tokens::{required_name, tokens};
+use agencysh_runtime::script::paths::has_extension;
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_syntax::index::ScriptIndex;
-use agencysh_syntax::test_file::{FRAMEWORK_MODULES, TEST_PREFIX, has_test_name, may_define_tests, runs_suite};
+use agencysh_syntax::test_file::has_test_name;
 
 use crate::Glob;
-use crate::protocols::TEST_MODULE_PREFIX;
-
-const QUOTES: [char; 3] = ['"', '\'', '`'];
 
 /// Directories of built and installed files.
 const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
@@ -94,7 +91,7 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
                 files.extend(below.into_iter().filter(|file| !modules.contains_key(file)));
                 left_out.extend(modules);
             }
-            Ok(_) => files.push(port_in_place_of(path).unwrap_or_else(|| path.clone())),
+            Ok(_) => files.push(file_to_run(path)),
             Err(source) => {
                 return Err(DiscoveryError {
                     path: path.clone(),
@@ -124,27 +121,33 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
 /// Checks that a file which a search has found may be executed.
 ///
 /// # Errors
-/// `test.uncertain_file`, unless it is certainly a test.
+/// `test.uncertain_file` if it may be a maintenance script; `script.missing_port` if it forwards to a missing port.
 pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
-    if has_test_name(path) || has_suite_as_source(path) || framework_user(path).is_some_and(|index| runs_suite(&index))
-    {
+    let FileKind::Uncertain(doubt) = classify_file(path).map_err(ScriptError::from)?.kind else {
         return Ok(());
-    }
+    };
 
-    let message = format!(
-        "'{}' seems to define tests, but does not have the name of a test file, so it was not executed",
-        path.display()
-    );
-    let hint = format!(
-        "rename it to {}_test.rhai if it is a test, or else add it to `exclude` in agencysh.toml",
-        path.file_stem().unwrap_or_default().display()
-    );
+    let (problem, remedy) = match doubt {
+        Doubt::NoTestName => (
+            "seems to define tests, but does not have the name of a test file",
+            format!(
+                "rename it to {}_test.rhai",
+                path.file_stem().unwrap_or_default().display()
+            ),
+        ),
+        Doubt::NoDeclaration => (
+            "seems to be a spec for mocha, but declares no test",
+            "name it on the command line".to_owned(),
+        ),
+    };
+    let message = format!("'{}' {problem}, so it was not executed", path.display());
+    let hint = format!("{remedy} if it is a test, or else add it to `exclude` in agencysh.toml");
     Err(ScriptError::new("test.uncertain_file", message).with_hint(hint).into())
 }
 
-/// Returns the port to which a JavaScript file forwards.
-fn port_in_place_of(file: &Path) -> Option<PathBuf> {
-    forwarded_port(file, &text_of(file)?)
+/// Returns the port to which a file forwards, or else that file. If the port is missing, reading the file fails.
+pub(crate) fn file_to_run(path: &Path) -> PathBuf {
+    follow_forwarder(path).map_or_else(|_| path.to_owned(), |(file, _)| file)
 }
 
 pub(crate) fn canonical(path: &Path) -> PathBuf {
@@ -193,7 +196,7 @@ fn imported_files(script: &Path, settings_of: SettingsOf<'_>) -> Vec<PathBuf> {
 
     let text = text_of(script).unwrap_or_default();
     let names: Vec<String> = if has_extension(script, "js") {
-        javascript_tokens(&text)
+        tokens(&text)
             .windows(4)
             .filter_map(required_name)
             .map(str::to_owned)
@@ -246,7 +249,7 @@ fn collect(folder: &Path, settings_of: SettingsOf<'_>, files: &mut Vec<PathBuf>)
             if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
                 collect(&path, settings_of, files)?;
             }
-        } else if path.is_file() && (has_test_name(&path) || is_suite_to_run(&path) || defines_tests(&path)) {
+        } else if path.is_file() && is_to_be_found(&path) {
             files.push(path);
         }
     }
@@ -254,26 +257,22 @@ fn collect(folder: &Path, settings_of: SettingsOf<'_>, files: &mut Vec<PathBuf>)
     Ok(())
 }
 
-fn defines_tests(path: &Path) -> bool {
-    if !has_extension(path, "rhai") || is_loaded_part(path) {
+/// Returns whether a search takes a file, in order to run it or to report why it does not.
+fn is_to_be_found(path: &Path) -> bool {
+    // Not every host has the translator.
+    let is_javascript = cfg!(feature = "javascript") && has_extension(path, "js");
+    if !is_javascript && !has_extension(path, "rhai") {
         return false;
     }
-    text_of(path).is_some_and(|text| may_define_tests(&text) && ScriptIndex::new(text).defines_tests())
-}
 
-/// The translation of an include file (`NAME.inc`) may have tests too, but runs them only when a suite loads it.
-fn is_loaded_part(script: &Path) -> bool {
-    has_extension(&script.with_extension(""), "inc")
-}
-
-/// Returns whether a file is a ported suite that is not replaced by its translation.
-fn is_suite_to_run(path: &Path) -> bool {
-    if !has_extension(path, "js") {
-        return is_ported_suite(path);
+    match classify_file(path).map(|file| file.kind) {
+        // The port of a forwarder is found by itself.
+        Ok(FileKind::Script | FileKind::Module | FileKind::Forwarder(_)) => false,
+        Ok(FileKind::Test | FileKind::Suite | FileKind::Spec | FileKind::Uncertain(_)) => {
+            !(is_javascript && has_current_translation(path))
+        }
+        Err(_) => true,
     }
-
-    // Not every host has the translator.
-    cfg!(feature = "javascript") && !has_current_translation(path) && is_ported_suite(path)
 }
 
 /// Returns whether the script beside a JavaScript file says that it was ported from the present contents of that file.
@@ -284,130 +283,6 @@ fn has_current_translation(source: &Path) -> bool {
     };
     #[expect(clippy::disallowed_methods, reason = "the user names the tests")]
     read_script_bytes(source).is_ok_and(|contents| PortHeader::hash(&contents) == header.source_hash)
-}
-
-/// Returns whether a file is a jsunity or mocha suite, or a translation of one. The file name does not show that.
-pub fn is_ported_suite(path: &Path) -> bool {
-    // A translation is judged by the JavaScript beside it first, and by its own text otherwise.
-    if has_suite_as_source(path) {
-        return true;
-    }
-    let Some(index) = framework_user(path) else {
-        return false;
-    };
-    let imports_framework = index.imports().any(|(path, _)| FRAMEWORK_MODULES.contains(&path));
-    let has_tests = index.functions().any(|function| function.name.starts_with(TEST_PREFIX));
-    runs_suite(&index) || (imports_framework && has_tests)
-}
-
-/// Returns whether a file is a suite in JavaScript, or a Rhai script beside one.
-fn has_suite_as_source(path: &Path) -> bool {
-    if !has_extension(path, "rhai") && !has_extension(path, "js") {
-        return false;
-    }
-    let Some(source) = text_of(&path.with_extension("js")) else {
-        return false;
-    };
-
-    // A test module is included so that it is visibly refused instead of being overlooked.
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with(TEST_MODULE_PREFIX) || is_javascript_suite(&source) || is_spec(path, &source)
-}
-
-fn has_extension(path: &Path, extension: &str) -> bool {
-    path.extension().is_some_and(|actual| actual == extension)
-}
-
-/// Reads a file only if it is a regular one, because a device or a pipe may never end.
-fn text_of(path: &Path) -> Option<String> {
-    if !path.is_file() {
-        return None;
-    }
-    #[expect(clippy::disallowed_methods, reason = "the user names the tests")]
-    let bytes = read_script_bytes(path).ok()?;
-    Some(String::from_utf8_lossy(&bytes).into_owned())
-}
-
-/// A build without the translator runs no JavaScript, and so need not understand it.
-#[cfg(not(feature = "javascript"))]
-fn javascript_tokens(_source: &str) -> Vec<&str> {
-    Vec::new()
-}
-
-#[cfg(not(feature = "javascript"))]
-fn is_spec(_file: &Path, _source: &str) -> bool {
-    false
-}
-
-/// Returns the module that the tokens `require ( "NAME" )` name.
-fn required_name<'a>(tokens: &[&'a str]) -> Option<&'a str> {
-    match tokens {
-        ["require", "(", name, ")", ..] => name.strip_prefix(QUOTES)?.strip_suffix(QUOTES),
-        _ => None,
-    }
-}
-
-/// Returns whether JavaScript code calls jsunity's `run` or `done`. The functions of a module that has exports may do
-/// so for others, and do not count.
-///
-/// This looks at the tokens only, so that a suite with a syntax error is found and fails.
-fn is_javascript_suite(source: &str) -> bool {
-    // Most files need not be parsed.
-    if !source.contains("jsunity") {
-        return false;
-    }
-
-    let tokens = javascript_tokens(source);
-    let names = names_from_jsunity(&tokens);
-    let has_exports = source
-        .lines()
-        .map(str::trim_start)
-        .any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
-
-    let mut depth = 0;
-    for at in 0..tokens.len() {
-        let previous = tokens[..at].last().copied();
-        let is_ours = names.contains(tokens[at]) && previous != Some(".");
-        let is_call = match tokens[at..] {
-            [_, ".", "run" | "done", "(", ..] | ["run" | "done", "(", ..] => is_ours,
-            [_, _, _, _, ".", "run" | "done", "(", ..] => required_name(&tokens[at..]) == Some("jsunity"),
-            _ => false,
-        };
-        let is_at_top_level = depth == 0 && previous != Some("=>");
-        if is_call && (is_at_top_level || !has_exports) {
-            return true;
-        }
-
-        match tokens[at] {
-            "{" => depth += 1,
-            "}" => depth -= 1,
-            _ => {}
-        }
-    }
-    false
-}
-
-/// Returns the variables that get jsunity or its members: `unit = require("jsunity")` or `{ run } = …`.
-fn names_from_jsunity<'a>(tokens: &[&'a str]) -> BTreeSet<&'a str> {
-    let mut names = BTreeSet::new();
-    for at in (0..tokens.len()).filter(|at| required_name(&tokens[*at..]) == Some("jsunity")) {
-        match &tokens[..at] {
-            [members @ .., "}", "="] => names.extend(members.iter().rev().take_while(|token| **token != "{")),
-            [.., variable, "="] => names.extend([variable]),
-            _ => {}
-        }
-    }
-    names
-}
-
-/// Indexes a Rhai script if it names the module of jsunity or mocha.
-fn framework_user(path: &Path) -> Option<ScriptIndex> {
-    if !has_extension(path, "rhai") || is_loaded_part(path) {
-        return None;
-    }
-    // Most files need not be parsed.
-    let text = text_of(path).filter(|text| FRAMEWORK_MODULES.iter().any(|module| text.contains(module)))?;
-    Some(ScriptIndex::new(text))
 }
 
 #[cfg(test)]
@@ -476,27 +351,6 @@ mod tests {
         );
     }
 
-    #[cfg(feature = "javascript")]
-    #[test]
-    fn javascript_is_a_suite_only_if_it_calls_jsunity_itself() {
-        for (code, is_suite) in [
-            ("unit.run(suite);", true),
-            ("get('http://a'); /* b */ return unit.done();", true),
-            ("require('jsunity').run(suite", true),
-            ("unit\n  .run (suite); exports.x = 1;", true),
-            ("const { run } =\n require('jsunity'); run(suite);", true),
-            ("help = `\nunit.run(suite)`; /* formerly\n unit.run(suite) */", false),
-            ("task.run(); subunit.run();", false),
-            ("repair(); // unit.run(suite);", false),
-            ("/*\nunit.run(suite);\n*/", false),
-            ("print('call unit.run(suite)');", false),
-            ("exports.all = () => unit.run(suite);", false),
-        ] {
-            let source = format!("const unit = require(\"jsunity\");\n{code}");
-            assert_eq!(is_javascript_suite(&source), is_suite, "{code}");
-        }
-    }
-
     #[test]
     fn a_script_that_only_seems_to_have_tests_is_found_and_refused() {
         let folder = tempfile::tempdir().unwrap();
@@ -524,13 +378,13 @@ mod tests {
             ("data-spec.js", "exports.sizes = [1];", false),
             (
                 "logs-spec.rhai",
-                "import \"arangosh/mocha\" as mocha;\nmocha::run();",
+                "import \"arangosh/mocha\" as mocha;\nmocha::it(`a`); mocha::run();",
                 true,
             ),
         ] {
             let file = folder.path().join(name);
             std::fs::write(&file, text).unwrap();
-            assert_eq!(is_ported_suite(&file), is_suite, "{name}");
+            assert_eq!(classify_file(&file).unwrap().kind == FileKind::Spec, is_suite, "{name}");
         }
     }
 }

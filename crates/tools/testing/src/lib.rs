@@ -46,9 +46,7 @@ mod test_markers;
 mod timeline;
 
 pub use agencysh_syntax::test_file::TEST_PREFIX;
-pub use discovery::{
-    DiscoveryError, Exclusion, FoundFiles, SearchSettings, check_found_file, find_files, is_ported_suite,
-};
+pub use discovery::{DiscoveryError, Exclusion, FoundFiles, SearchSettings, check_found_file, find_files};
 pub use file_tags::FileTags;
 pub use host::{Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode};
 pub use isolation::{CheckNameError, ISOLATION_CHECKS, validate_isolation_check};

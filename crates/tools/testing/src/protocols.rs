@@ -7,6 +7,7 @@
 use std::path::Path;
 
 use agencysh_cluster::{Action, Cluster, ClusterError, Role};
+use agencysh_natives::js::loader::kind::is_test_module;
 use agencysh_natives::test::LoadPhase;
 use agencysh_natives::{to_json, with_causes};
 use agencysh_runtime::script::ScriptError;
@@ -18,9 +19,6 @@ use crate::host::{HostResult, TestCode};
 use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TestSettings, cluster_checks, healing};
-
-/// The file name prefix of a module that exports its suite, which ArangoDB's runner calls for each configuration.
-pub(crate) const TEST_MODULE_PREFIX: &str = "test-module-";
 
 const SERVER_SCRIPT: &str = "arangod itself calls main(argv), before and after a restart";
 
@@ -88,8 +86,7 @@ const DEFAULT_SECRET: &str = "agencysh-test";
 
 /// Fails if the path of a suite shows that it needs a protocol that we do not have.
 pub(crate) fn check_path(path: &Path) -> HostResult<()> {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    if name.starts_with(TEST_MODULE_PREFIX) {
+    if is_test_module(path) {
         let steps = "the runner calls its exports getConfigs and run";
         return Err(refusal("test-module", steps));
     }

@@ -5,6 +5,7 @@
 
 use std::path::Path;
 
+use agencysh_natives::file_kind::classify_file;
 use agencysh_natives::js::is_javascript;
 use agencysh_natives::test::{LoadPhase, TEST_HOOKS};
 use agencysh_runtime::random::seed_generator;
@@ -13,12 +14,12 @@ use agencysh_runtime::script::{Location, ScriptError};
 use agencysh_runtime::source::Sources;
 use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::ScriptIndex;
-use agencysh_syntax::test_file::framework_calls;
+use agencysh_syntax::test_file::{FRAMEWORK_MODULES, framework_calls};
 use rhai::AST;
 
 use crate::host::{HostFactory, HostResult, ScriptHost, TestCode};
 use crate::test_host::TestHost;
-use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, is_ported_suite, isolation, protocols};
+use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, isolation, protocols};
 
 /// Returns the options of the required cluster.
 const CLUSTER_FUNCTION: &str = "cluster";
@@ -96,7 +97,8 @@ impl TestScript {
     /// # Errors
     /// The file cannot be read or compiled, a test has parameters, or these functions fail.
     pub(crate) fn read(path: &Path, hosts: &dyn HostFactory, settings: &TestSettings, seed: u64) -> HostResult<Self> {
-        let is_ported = is_javascript(path) || is_ported_suite(path);
+        let classification = classify_file(path).map_err(ScriptError::from)?;
+        let is_ported = is_javascript(path) || classification.uses_framework;
         if is_ported {
             protocols::check_path(path)?;
         }
@@ -135,7 +137,7 @@ impl TestScript {
         let index = ScriptIndex::new(text.clone());
         let adds_suites = tests.is_empty()
             || index.mentions_adding_suites()
-            || framework_calls(&index, &["run"]).next().is_some()
+            || framework_calls(&index, &FRAMEWORK_MODULES, &["run"]).next().is_some()
             || imports_own_module(&index);
         let runs_own_tests = is_ported && index.runs_own_tests();
         let phases = requested_phases(&index);

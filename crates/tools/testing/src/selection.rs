@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::TEST_PREFIX;
-use super::discovery::canonical;
+use super::discovery::{canonical, file_to_run};
 use super::file_tags::FileTags;
 
 /// A pattern for complete names: `*` matches any string, `?` one character.
@@ -201,13 +201,18 @@ impl Selection {
         self.file_tags.skip_reason(file, self.is_named(file))
     }
 
-    /// Returns whether a file was named explicitly. A search may also have found it, under another path.
+    /// Returns whether a file or its forwarder was named. A search may also have found it, under another path.
     pub(crate) fn is_named(&self, file: &Path) -> bool {
         if self.named.contains(file) {
             return true;
         }
         let file = canonical(file);
-        self.named.iter().any(|named| canonical(named) == file)
+        // Only the file beside a port can forward to it, so the others need not be read.
+        let is_beside = |named: &Path| canonical(&named.with_extension("rhai")) == file;
+        let leads_to_file = |named: &Path| is_beside(named) && canonical(&file_to_run(named)) == file;
+        self.named
+            .iter()
+            .any(|named| canonical(named) == file || leads_to_file(named))
     }
 
     /// Returns whether a file may contain selected tests; others are not even read.

@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use agencysh_natives::js::loader::stub::STUB_ADVICE;
-use agencysh_natives::with_causes;
+use agencysh_natives::{NativeError, with_causes};
 use agencysh_port::TranslateError;
 
 use crate::host::{HostError, ScriptFileError};
@@ -22,6 +22,8 @@ pub(super) enum PortError {
     PathTaken { path: PathBuf, other: PathBuf },
     #[error("'{}' exists, and was not ported from this file; --force overwrites it", .0.display())]
     Exists(PathBuf),
+    #[error("{}", .0.message())]
+    Kind(NativeError),
     #[error(
         "it uses '{}' or other Rhai code, and its translation would overwrite that script; {STUB_ADVICE}",
         .0.display()

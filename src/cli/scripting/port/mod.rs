@@ -17,9 +17,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use agencysh_natives::file_kind::{FileKind, classify};
+use agencysh_natives::js::loader::PortHeader;
 use agencysh_natives::js::loader::lookup::CheckedFiles;
 use agencysh_natives::js::loader::stub::is_stub;
-use agencysh_natives::js::loader::{PortHeader, forwarded_port};
 use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
 use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
@@ -205,7 +206,7 @@ impl SourceFile {
 
         let contents = read_script_bytes(path).map_err(PortError::Read)?;
         let text = String::from_utf8_lossy(&contents);
-        if forwarded_port(path, &text).is_some() {
+        if let FileKind::Forwarder(_) = classify(path, &text).map_err(PortError::Kind)?.kind {
             return Ok(None);
         }
 

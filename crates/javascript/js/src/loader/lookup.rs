@@ -18,9 +18,10 @@ use agencysh_runtime::script::paths::{Search, has_extension, is_file_path, norma
 use agencysh_runtime::script::{ScriptFileError, read_script_bytes, strip_bom_and_shebang};
 use agencysh_runtime::source::stdlib;
 use agencysh_runtime::{NativeError, lock, with_causes};
+use agencysh_syntax::file_kind::FileKind;
 
 use super::cache::{FoundModules, RequireKey};
-use super::forwarded_port;
+use super::kind::kind_of;
 
 /// Path prefixes of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
 const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
@@ -385,10 +386,13 @@ impl Lookup<'_> {
 
     /// Returns the port to which a file forwards. Most files have none beside them, and need not be read.
     fn port_in_place_of(&self, file: &Path) -> Option<PathBuf> {
-        if !self.files.is_file(&script_path(file)) {
+        if has_extension(file, "rhai") || !self.files.is_file(&script_path(file)) {
             return None;
         }
-        forwarded_port(file, &self.files.read(file).ok()?)
+        match kind_of(file, &self.files.read(file).ok()?) {
+            Ok(FileKind::Forwarder(port)) => Some(port),
+            _ => None,
+        }
     }
 
     /// Returns the entry point of a directory: the `main` of its `package.json`, or else its `index`.

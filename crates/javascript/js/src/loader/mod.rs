@@ -9,16 +9,16 @@
 //! * `cache`: the modules that a run has found
 //! * [`translation`]: a translated script, with its mapping back to the JavaScript
 //! * `port_header`: whether a ported file or its source has changed
-//! * `forwarding`: a file that only leads to its port
-//! * [`stub`]: a file whose translation must not overwrite its port; [`tokens`]: how that is read
-//! * [`specs`]: the files that have the globals of mocha
+//! * [`kind`]: whether a file is a suite, a spec, a module or a forwarder; [`tokens`]: how that is read
+//! * [`stub`]: a file whose translation must not overwrite its port
+//! * [`specs`]: the globals of mocha
 //! * `replacements`: members of modules that a script has replaced
 
 pub(crate) mod arangosh_module;
 mod cache;
 mod counterparts;
-mod forwarding;
 pub mod globals;
+pub mod kind;
 pub mod lookup;
 pub mod modules;
 mod port_header;
@@ -43,8 +43,7 @@ use lookup::{CheckedFiles, Importer, Inclusion, Lookup, ResolvedModule, SourceFi
 use translation::{Form, TranslatedScript};
 
 pub use cache::FoundModules;
-pub use forwarding::forwarded_port;
-pub use port_header::{PortHeader, has_port_header};
+pub use port_header::PortHeader;
 pub use require::read_required;
 pub(crate) use require::{INSTALLED_PREFIX, RequiredModule, is_installed, require};
 
@@ -193,7 +192,10 @@ pub fn translate_entry(resolver: &Resolver, name: &str, text: &str) -> Result<St
 }
 
 pub(crate) fn translate_file(resolver: &Resolver, file: &Path, form: &Form) -> Result<String> {
-    translate(resolver, &file.to_string_lossy(), &read_permitted(file)?, form)
+    let text = read_permitted(file)?;
+    // A forwarder only gets here if its port is missing, or if it is checked or included.
+    kind::kind_of(file, &text)?;
+    translate(resolver, &file.to_string_lossy(), &text, form)
 }
 
 /// Translates the text that errors call `name`. An unchanged module or loaded file is translated only once.

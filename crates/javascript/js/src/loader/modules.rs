@@ -253,32 +253,6 @@ pub mod natives {
         super::require(ctx, &to_string(ctx, &path)?)
     }
 
-    /// Returns the path of the port to which a JavaScript file with this text forwards, or `()`.
-    ///
-    /// `js::forwarded_port(path: string, text: string) -> string | ()`
-    ///
-    /// The only statement of such a file `NAME.js` is `module.exports = require("./NAME.rhai")`.
-    ///
-    /// ```rhai
-    /// assert::equal(js::forwarded_port("lib/a.js", "module.exports = require('./a.rhai');"), "lib/a.rhai");
-    /// ```
-    fn forwarded_port(ctx: &Call, path: Dynamic, text: Dynamic) -> Result {
-        let port = loader::forwarded_port(Path::new(to_string(ctx, &path)?.as_str()), &to_string(ctx, &text)?);
-        Ok(port.map_or(Dynamic::UNIT, |port| port.display().to_string().into()))
-    }
-
-    /// Returns whether a file has the name of a spec for mocha: `spec` or `specs` follows a hyphen or a dot.
-    ///
-    /// `js::has_spec_name(path: string) -> boolean`
-    ///
-    /// ```rhai
-    /// assert(js::has_spec_name("shards-spec-cluster.js") && js::has_spec_name("shards.spec.js"));
-    /// assert(!js::has_spec_name("shards-special.js"));
-    /// ```
-    fn has_spec_name(ctx: &Call, path: Dynamic) -> Result<bool> {
-        Ok(loader::specs::has_spec_name(Path::new(to_string(ctx, &path)?.as_str())))
-    }
-
     /// Returns whether a script has replaced a member of one of arangosh's modules, and has not restored it.
     ///
     /// `js::is_replaced(path: string, name: string) -> boolean`

@@ -13,9 +13,10 @@ use agencysh_os::atomic_file::parent_folder;
 use agencysh_runtime::script::paths::{absolute_file, normalized, relative_path, shortest_path};
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_runtime::with_causes;
+use agencysh_syntax::file_kind::FileKind;
 use sha2::{Digest, Sha256};
 
-use super::forwarded_port;
+use super::kind::kind_of;
 use super::stub::{STUB_ADVICE, is_stub};
 
 const SOURCE_LINE: &str = "// Ported from ";
@@ -27,7 +28,7 @@ const BETWEEN_HASHES: &str = ", translation ";
 const HASH_BYTES: usize = 8;
 
 /// Returns whether `port` has written a script.
-pub fn has_port_header(text: &str) -> bool {
+pub(super) fn has_port_header(text: &str) -> bool {
     text.lines().any(|line| line.starts_with(HASHES_LINE))
 }
 
@@ -124,7 +125,7 @@ impl PortHeader {
             Ok(contents) if Self::hash(&contents) == self.source_hash => return None,
             Ok(contents) => {
                 let text = String::from_utf8_lossy(&contents);
-                if let Some(port) = forwarded_port(&self.source, &text)
+                if let Ok(FileKind::Forwarder(port)) = kind_of(&self.source, &text)
                     && port.canonicalize().ok() == script.canonicalize().ok()
                 {
                     return None;

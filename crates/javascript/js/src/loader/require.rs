@@ -9,6 +9,7 @@ use agencysh_runtime::script::paths::{has_extension, is_file_path};
 use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 use agencysh_runtime::source::stdlib;
 
+use super::kind::{MISSING_PORT_KIND, kind_of};
 use super::lookup::{Inclusion, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice};
 use super::{FoundModules, caller_of, find, read_permitted, with_lookup, without_eval_suffix};
 
@@ -54,6 +55,13 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
             "port.unsupported",
             &format!("the module {path} has no translation; {advice}"),
         ));
+    }
+
+    // Nor must it hide that the code of a module has been lost.
+    if let Err(error) = &location
+        && error.kind() == MISSING_PORT_KIND
+    {
+        return Err(abort(call, error.kind(), error.message()));
     }
 
     let importer = without_eval_suffix(caller.name());
@@ -126,7 +134,14 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
         ResolvedModule::File(file) if has_extension(&file, "json") => {
             resolver.permitted_source(&file).map(ModuleLocation::Json)
         }
-        ResolvedModule::File(file) => resolver.permitted_source(&file).map(ModuleLocation::Source),
+        ResolvedModule::File(file) => {
+            let source = resolver.permitted_source(&file)?;
+            // The lookup has replaced a forwarder by its port, unless that is missing.
+            if !has_extension(&file, "rhai") && !resolver.is_loaded(&source) {
+                kind_of(&source.path, &read_permitted(&source.path).unwrap_or_default())?;
+            }
+            Ok(ModuleLocation::Source(source))
+        }
     }
 }
 

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use agencysh_natives::file_kind::{Doubt, FileKind, classify};
 use agencysh_syntax::index::NameTarget;
-use agencysh_syntax::test_file::has_test_name;
 
 use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
 use crate::hints::javascript::snake_case;
@@ -17,8 +17,11 @@ const HOOKS: &[(&[&str], &str)] = &[
 ];
 
 pub(super) fn check(source: &IndexedSource) -> Vec<Diagnostic> {
-    let runs_jsunity = ["run", "run_tests"].map(|function| source.index.has_tokens(&["jsunity", "::", function]));
-    if !has_test_name(Path::new(&source.name)) && !source.index.defines_tests() && !runs_jsunity.contains(&true) {
+    let kind = classify(Path::new(&source.name), &source.index.text).map(|file| file.kind);
+    if !matches!(
+        kind,
+        Ok(FileKind::Test | FileKind::Suite | FileKind::Uncertain(Doubt::NoTestName))
+    ) {
         return Vec::new();
     }
 

@@ -1,0 +1,156 @@
+//! The kinds of files, and the part of their rule that concerns Rhai.
+//!
+//! Commands do not call this module. They ask `agencysh_natives::file_kind::classify`, which also knows JavaScript.
+
+use std::path::{Path, PathBuf};
+
+use crate::index::ScriptIndex;
+use crate::test_file::{
+    FRAMEWORK_MODULES, JSUNITY, MOCHA, TEST_PREFIX, framework_calls, has_test_name, may_have_tests,
+};
+
+/// The functions of `arangosh/mocha` that declare tests.
+const DECLARING_FUNCTIONS: [&str; 4] = ["describe", "it", "xdescribe", "xit"];
+
+/// The functions of jsunity and mocha that run tests or report them.
+const RUNNING_FUNCTIONS: [&str; 3] = ["done", "run", "run_tests"];
+
+/// What a file is, judging by its name and its text.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum FileKind {
+    /// A file without tests. In Rhai, any such file can also be imported.
+    Script,
+    /// A file that only runs as a part of others: JavaScript with exports, or an include file (`NAME.inc`) and its
+    /// translation.
+    Module,
+    /// A Rhai file whose tests the test runner calls.
+    Test,
+    /// A suite for jsunity, or its translation.
+    Suite,
+    /// A spec for mocha, or its translation.
+    Spec,
+    /// JavaScript that only stands for its port, which is the Rhai file at this path.
+    Forwarder(PathBuf),
+    /// It may be a test, which must not be overlooked, or a maintenance script, which a search must not execute.
+    Uncertain(Doubt),
+}
+
+/// Why the kind of a file is uncertain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Doubt {
+    /// It seems to define tests, but does not have the name of a test file.
+    NoTestName,
+    /// It has the name of a spec or runs mocha, but declares no test.
+    NoDeclaration,
+}
+
+impl FileKind {
+    /// Returns whether the file gets mocha's functions when it is executed.
+    pub fn runs_as_spec(&self) -> bool {
+        matches!(self, Self::Spec | Self::Uncertain(Doubt::NoDeclaration))
+    }
+
+    fn uses_framework(&self) -> bool {
+        *self == Self::Suite || self.runs_as_spec()
+    }
+}
+
+/// The kind of a file, and how its tests have to be started.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Classification {
+    /// What the file is.
+    pub kind: FileKind,
+    /// Whether it was written for jsunity or mocha, and so expects the servers that ArangoDB's runner starts.
+    pub uses_framework: bool,
+    /// Whether it has tests that running it as a script would leave out.
+    pub needs_runner: bool,
+    /// Whether running it as a script runs all the tests that it has, as is usual in arangosh.
+    pub runs_itself: bool,
+}
+
+impl Classification {
+    /// The classification of a file in JavaScript, which follows from its kind.
+    pub fn of_javascript(kind: FileKind) -> Self {
+        Self {
+            uses_framework: kind.uses_framework(),
+            needs_runner: false,
+            runs_itself: true,
+            kind,
+        }
+    }
+}
+
+/// How a Rhai file is related to JavaScript.
+#[derive(Debug, Default)]
+pub struct Origin {
+    /// Whether `port` has written it.
+    pub is_translation: bool,
+    /// The kind of the JavaScript file of the same name beside it, if there is one.
+    pub source: Option<FileKind>,
+}
+
+/// Classifies a Rhai file.
+pub fn classify_rhai(path: &Path, text: &str, origin: Origin) -> Classification {
+    // Most files need not be indexed, which takes long for a large one.
+    let index = ScriptIndex::new(if may_have_tests(text) { text } else { "" }.to_owned());
+    let has_test_name = has_test_name(path);
+    let is_included = path.with_extension("").extension().is_some_and(|inner| inner == "inc");
+
+    // The translation of a suite or a spec has the kind of its source. A hand-written file beside one is its port, too.
+    let source = origin.source.filter(FileKind::uses_framework);
+    let is_beside_suite = matches!(source, Some(FileKind::Suite | FileKind::Spec));
+    let by_calls = kind_by_calls(&index, origin.is_translation);
+    let calls_framework = by_calls.is_some();
+    let framework_kind = source.filter(|_| origin.is_translation).or(by_calls);
+    let uses_framework = framework_kind.is_some() || is_beside_suite || has_tests_for_framework(&index);
+
+    // `jsunity::run` and `mocha::run` leave out a function `test_…` that has been added to a ported file.
+    let omits_tests = index.has_test_functions() && !index.runs_own_tests();
+    let needs_runner = if uses_framework {
+        omits_tests
+    } else {
+        // A file with another name is an ordinary script for `run`, unless it would do nothing.
+        index.defines_tests() && (has_test_name || !index.has_top_level_call())
+    };
+
+    let kind = match framework_kind {
+        _ if is_included && !has_test_name => FileKind::Module,
+        Some(FileKind::Uncertain(_)) if has_test_name && !origin.is_translation => FileKind::Test,
+        Some(FileKind::Suite | FileKind::Spec) if omits_tests => FileKind::Test,
+        Some(kind) => kind,
+        None if has_test_name || is_beside_suite => FileKind::Test,
+        None if uses_framework || index.defines_tests() => FileKind::Uncertain(Doubt::NoTestName),
+        None => FileKind::Script,
+    };
+    Classification {
+        kind,
+        uses_framework,
+        needs_runner,
+        // A translation may leave the call of jsunity to a helper.
+        runs_itself: (calls_framework || origin.is_translation) && !omits_tests,
+    }
+}
+
+/// The kind of a script that makes jsunity or mocha run tests while it is loaded.
+fn kind_by_calls(index: &ScriptIndex, is_translation: bool) -> Option<FileKind> {
+    // JavaScript without exports is a suite wherever it calls jsunity, and its port has to be found in its place.
+    let has_exports = index.has_tokens(&["export"]) || index.has_tokens(&["js", "::", "current_module"]);
+    let max_depth = if is_translation && !has_exports { usize::MAX } else { 1 };
+    let runs = |module| index.runs_at_load(framework_calls(index, &[module], &RUNNING_FUNCTIONS), max_depth);
+    let declares_test = || framework_calls(index, &[MOCHA], &DECLARING_FUNCTIONS).next().is_some();
+    if runs(MOCHA) && declares_test() {
+        Some(FileKind::Spec)
+    } else if runs(JSUNITY) {
+        Some(FileKind::Suite)
+    } else if runs(MOCHA) {
+        Some(FileKind::Uncertain(Doubt::NoDeclaration))
+    } else {
+        None
+    }
+}
+
+/// Returns whether a script imports jsunity or mocha, and has a function with the name of a test.
+fn has_tests_for_framework(index: &ScriptIndex) -> bool {
+    index.imports().any(|(path, _)| FRAMEWORK_MODULES.contains(&path))
+        && index.functions().any(|function| function.name.starts_with(TEST_PREFIX))
+}

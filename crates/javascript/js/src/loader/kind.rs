@@ -1,0 +1,322 @@
+//! The part of the rule for the kinds of files that concerns JavaScript.
+//!
+//! It looks at tokens only, so that a test with a syntax error is still found, and fails.
+//!
+//! A *forwarder* is a file `NAME.js` with nothing but this statement:
+//!
+//! ```text
+//! module.exports = require("./NAME.rhai");
+//! ```
+//!
+//! A team leaves one for tools that search for `*.js`. Everything takes the port in its place. If it ran as a module
+//! of its own, a cycle of `require` calls would get its exports while they are still empty.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use agencysh_runtime::NativeError;
+use agencysh_runtime::script::paths::{has_extension, shortest_path};
+use agencysh_syntax::file_kind::{Doubt, FileKind, Origin};
+
+use super::lookup::script_path;
+use super::port_header::has_port_header;
+use super::tokens::{after_closing_bracket, required_name, string_value, tokens};
+
+/// The kind of the error for a forwarder whose port does not exist.
+pub const MISSING_PORT_KIND: &str = "script.missing_port";
+
+/// The file name prefix of a module that exports its suite, which ArangoDB's runner calls for each configuration.
+const TEST_MODULE_PREFIX: &str = "test-module-";
+
+/// The functions of mocha that declare tests. `suite` belongs to its other style, which fails here with an error.
+const DECLARING_FUNCTIONS: [&str; 5] = ["describe", "it", "suite", "xdescribe", "xit"];
+
+/// Returns the kind of a file in JavaScript.
+///
+/// # Errors
+/// [`MISSING_PORT_KIND`]
+pub fn kind_of(file: &Path, text: &str) -> Result<FileKind, NativeError> {
+    let tokens = tokens(text);
+    if let Some(port) = forwarded_port(file, &tokens) {
+        if !port.is_file() {
+            return Err(missing_port(file, &port));
+        }
+        return Ok(FileKind::Forwarder(port));
+    }
+
+    let kind = if has_extension(file, "inc") {
+        FileKind::Module
+    } else if has_spec_name(file) && declares_test(&tokens) {
+        FileKind::Spec
+    } else if is_test_module(file) || runs_jsunity(text, &tokens) {
+        FileKind::Suite
+    } else if has_exports(&tokens) {
+        FileKind::Module
+    } else if has_spec_name(file) {
+        FileKind::Uncertain(Doubt::NoDeclaration)
+    } else {
+        FileKind::Script
+    };
+    Ok(kind)
+}
+
+/// Returns how a Rhai file is related to JavaScript. `read` returns the text of another file, if it exists.
+pub fn origin_of(script: &Path, text: &str, read: impl Fn(&Path) -> Option<String>) -> Origin {
+    let is_translation = has_port_header(text);
+    let source = script.with_extension("js");
+    let source = if is_test_module(script) && (is_translation || source.is_file()) {
+        Some(FileKind::Suite)
+    } else if has_extension(script, "rhai") {
+        read(&source).and_then(|text| kind_of(&source, &text).ok())
+    } else {
+        None
+    };
+    Origin { is_translation, source }
+}
+
+/// Returns whether a file has the name of a module that exports its suite. It counts as a suite, so that the runner
+/// visibly refuses it instead of overlooking it.
+pub fn is_test_module(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with(TEST_MODULE_PREFIX)
+}
+
+/// Returns whether a file has the name of a spec, such as `shards-spec.js`, `shards-spec-cluster.js` or `a.spec.js`.
+fn has_spec_name(file: &Path) -> bool {
+    let stem = file.file_stem().unwrap_or_default().to_string_lossy();
+    let mut words = stem.split(['-', '.']).skip(1);
+    words.any(|word| {
+        matches!(
+            word.split(|letter: char| !letter.is_alphabetic()).next(),
+            Some("spec" | "specs")
+        )
+    })
+}
+
+/// Returns the port of a file whose tokens do nothing but forward to it.
+fn forwarded_port(file: &Path, tokens: &[&str]) -> Option<PathBuf> {
+    let mut words = tokens.iter().copied().filter(|token| *token != ";").peekable();
+    words.next_if(|first| string_value(first) == Some("use strict"));
+    let ["module", ".", "exports", "=", "require", "(", name, ")"] = words.collect::<Vec<_>>()[..] else {
+        return None;
+    };
+
+    let port = script_path(file);
+    if string_value(name)?.strip_prefix("./") != port.file_name()?.to_str() {
+        return None;
+    }
+    Some(port)
+}
+
+fn missing_port(file: &Path, port: &Path) -> NativeError {
+    let message = format!(
+        "'{}' forwards to its port '{}', which does not exist; add that file, or restore the JavaScript",
+        shortest_path(file).display(),
+        shortest_path(port).display()
+    );
+    NativeError::plain(MISSING_PORT_KIND, message)
+}
+
+/// The positions at which a name is used, other than for a member of an object.
+fn uses_of<'t>(tokens: &'t [&str], name: &'t str) -> impl Iterator<Item = usize> + 't {
+    (0..tokens.len()).filter(move |at| tokens[*at] == name && tokens[..*at].last() != Some(&"."))
+}
+
+/// Returns whether code uses `module.exports`, or an `exports` that is not its own variable or the key of an object.
+fn has_exports(tokens: &[&str]) -> bool {
+    if tokens.windows(3).any(|part| part == ["module", ".", "exports"]) {
+        return true;
+    }
+    let is_used = uses_of(tokens, "exports").any(|at| tokens.get(at + 1) != Some(&":"));
+    is_used && !is_declared("exports", tokens)
+}
+
+/// Returns whether code calls a function of mocha that declares a test, and does not declare that name itself.
+fn declares_test(tokens: &[&str]) -> bool {
+    let from_mocha = names_from("mocha", tokens);
+    DECLARING_FUNCTIONS.into_iter().any(|name| {
+        let is_called = uses_of(tokens, name).any(|at| is_call(&tokens[at + 1..]));
+        is_called && (from_mocha.contains(name) || !is_declared(name, tokens))
+    })
+}
+
+/// Returns whether the tokens after a name call it, or a variant such as `it.skip`.
+fn is_call(after: &[&str]) -> bool {
+    match after {
+        [".", "only" | "skip", "(", ..] => true,
+        ["(", title, ..] if string_value(title).is_some() => true,
+        // A body after the brackets makes this the definition of a method.
+        ["(", arguments @ ..] => !matches!(after_closing_bracket(arguments), Some((_, ["{", ..]))),
+        _ => false,
+    }
+}
+
+/// Returns whether code declares or assigns a name, in whatever scope.
+fn is_declared(name: &str, tokens: &[&str]) -> bool {
+    let is_set_globally = tokens
+        .windows(4)
+        .any(|part| matches!(part, ["global" | "globalThis", ".", member, "="] if *member == name));
+    is_set_globally || uses_of(tokens, name).any(|at| is_declaration(tokens, at))
+}
+
+fn is_declaration(tokens: &[&str], at: usize) -> bool {
+    let mut after = &tokens[at + 1..];
+    let follows_keyword = matches!(
+        tokens[..at],
+        [.., "class" | "const" | "function" | "let" | "var"] | [.., "function", "*"]
+    );
+    if follows_keyword || matches!(after, ["=" | "=>", ..]) {
+        return true;
+    }
+
+    // An element of a list is declared if the list, or one around it, has parameters or is a pattern.
+    while matches!(after, ["," | ")" | "]" | "}", ..]) {
+        match after_closing_bracket(after) {
+            Some((_, ["=" | "=>" | "from" | "in" | "of", ..]) | (")", ["{", ..])) => return true,
+            Some(("]" | "}", rest)) => after = rest,
+            _ => break,
+        }
+    }
+    false
+}
+
+/// Returns whether code calls jsunity's `run` or `done`. The functions of a helper may do so for others, and do not
+/// count.
+fn runs_jsunity(text: &str, tokens: &[&str]) -> bool {
+    let names = names_from("jsunity", tokens);
+    let has_global = !is_declared("jsunity", tokens);
+    // A suite may also export something in passing, as in `if (isShared) module.exports = suite`. If it were taken for
+    // a helper, it would vanish from the run. So here, only an export at the beginning of a line counts.
+    let mut lines = text.lines().map(str::trim_start);
+    let is_helper = lines.any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
+
+    let mut depth = 0;
+    for at in 0..tokens.len() {
+        let previous = tokens[..at].last().copied();
+        let is_at_top_level = depth == 0 && previous != Some("=>");
+        // The shell has jsunity as a global variable, which any maintenance script may use in some function.
+        let is_global = tokens[at] == "jsunity" && has_global && is_at_top_level;
+        let is_ours = (names.contains(tokens[at]) || is_global) && previous != Some(".");
+        let is_call = match tokens[at..] {
+            [_, ".", "run" | "done", "(", ..] | ["run" | "done", "(", ..] => is_ours,
+            [_, _, _, _, ".", "run" | "done", "(", ..] => required_name(&tokens[at..]) == Some("jsunity"),
+            _ => false,
+        };
+        if is_call && (is_at_top_level || !is_helper) {
+            return true;
+        }
+
+        match tokens[at] {
+            "{" => depth += 1,
+            "}" => depth -= 1,
+            _ => {}
+        }
+    }
+    false
+}
+
+/// Returns the variables that get a module or its members: `unit = require("jsunity")` or `{ run } = …`.
+fn names_from<'a>(module: &str, tokens: &[&'a str]) -> BTreeSet<&'a str> {
+    let mut names = BTreeSet::new();
+    for at in (0..tokens.len()).filter(|at| required_name(&tokens[*at..]) == Some(module)) {
+        match &tokens[..at] {
+            [members @ .., "}", "="] => names.extend(members.iter().rev().take_while(|token| **token != "{")),
+            [.., variable, "="] => names.extend([variable]),
+            _ => {}
+        }
+    }
+    names
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn kind(name: &str, text: &str) -> FileKind {
+        kind_of(Path::new(name), text).unwrap()
+    }
+
+    #[test]
+    fn a_file_forwards_only_with_that_one_statement() {
+        for (text, forwards) in [
+            ("module.exports = require(\"./a.rhai\");\n", true),
+            (
+                "/* Licence */\r\n'use strict';\nmodule.exports=require( './a.rhai' ) // ported",
+                true,
+            ),
+            ("module.exports = require('./a.rhai').a;", false),
+            ("module.exports = require('./a.rhai'); exports.b = 1;", false),
+            ("module.exports = require('./b.rhai');", false),
+            ("// module.exports = require('./a.rhai');", false),
+        ] {
+            let port = forwarded_port(Path::new("lib/a.js"), &tokens(text));
+            assert_eq!(port.is_some(), forwards, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_file_is_a_suite_only_if_it_calls_jsunity_itself() {
+        for (code, is_suite) in [
+            ("unit.run(suite);", true),
+            ("get('http://a'); /* b */ return unit.done();", true),
+            ("require('jsunity').run(suite", true),
+            ("unit\n  .run (suite); exports.x = 1;", true),
+            ("const { run } =\n require('jsunity'); run(suite);", true),
+            ("help = `\nunit.run(suite)`; /* formerly\n unit.run(suite) */", false),
+            ("jsunity.run(suite);", true),
+            ("function selfTest() { jsunity.run(suite); }", false),
+            ("if (a) module.exports = suite; if (b) { unit.run(suite); }", true),
+            ("const jsunity = require('./tasks'); jsunity.run();", false),
+            ("task.run(); subunit.run();", false),
+            ("repair(); // unit.run(suite);", false),
+            ("/*\nunit.run(suite);\n*/", false),
+            ("print('call unit.run(suite)');", false),
+            ("exports.all = () => unit.run(suite);", false),
+        ] {
+            let source = format!("const unit = require(\"jsunity\");\n{code}");
+            assert_eq!(kind("a.js", &source) == FileKind::Suite, is_suite, "{code}");
+        }
+    }
+
+    #[test]
+    fn a_spec_has_the_name_of_one_and_declares_a_test() {
+        for text in [
+            "describe('a', () => {});",
+            "it.skip('a');",
+            "xdescribe(title, body)",
+            "describe.only(`a ${b}`, body)",
+            "suite('a', body)",
+            "describe('a', () => { list.forEach((it) => it()); });",
+            "share(describe, [it]); it('a', body);",
+            "const { describe } = require('mocha'); describe('a', body);",
+            "let = ; describe('a', function () { it('b",
+        ] {
+            assert_eq!(kind("a-spec.js", text), FileKind::Spec, "{text}");
+            assert_eq!(kind("a-special.js", text), FileKind::Script, "{text}");
+        }
+    }
+
+    #[test]
+    fn another_file_with_the_name_of_a_spec_is_uncertain_unless_it_is_a_module() {
+        for text in [
+            "",
+            "require('./shared').add();",
+            "const before = count(); before.x = 1; after(() => {});",
+            "table.describe('a'); // it('b')\n print('describe(), exports');",
+            "function describe(x) {} describe('a');",
+            "describe('a'); const b = 1, describe = print;",
+            "const { tools: [describe] } = require('./tools'); describe('a');",
+            "steps.forEach(it => it('a')); steps.forEach(function (suite, n) { suite() });",
+            "for (const [name, it] of steps) it('a');",
+            "global.describe = print; describe('a'); this.#it('b');",
+            "class Job { describe(what) {} }",
+            "const exports = list(); exports.pop(); manifest.exports = { exports: 1 };",
+        ] {
+            let uncertain = FileKind::Uncertain(Doubt::NoDeclaration);
+            assert_eq!(kind("update-specs.js", text), uncertain, "{text}");
+        }
+        for text in ["exports.a = 1;", "const a = 1; module.exports = { a };"] {
+            assert_eq!(kind("data.spec.js", text), FileKind::Module, "{text}");
+        }
+    }
+}
