@@ -20,6 +20,7 @@ use agencysh_runtime::link::{Imports, VisibleNames};
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
+use agencysh_runtime::script::resolver::ModuleSource;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
@@ -281,7 +282,9 @@ impl ReplSession {
             let source = resolver
                 .locate(&module.importer, &module.path)
                 .and_then(|source| resolver.instance_of(source));
-            let is_dropped = source.is_ok_and(|source| dropped.iter().any(|other| other.id == source.id));
+            // The alias may now lead to the other version of its module, such as a new port.
+            let stem = |source: &ModuleSource| Path::new(&source.id).with_extension("");
+            let is_dropped = source.is_ok_and(|source| dropped.iter().any(|other| stem(other) == stem(&source)));
             if is_dropped && let Err(error) = self.load_module(module.clone()) {
                 result.error.get_or_insert(error);
             }

@@ -210,6 +210,32 @@ fn a_changed_module_file_is_reloaded() {
 }
 
 #[test]
+fn a_module_that_is_replaced_by_its_port_leaves_nothing_behind() {
+    for ask in ["import \"m\" as m; m::n()", "js::require(\"m\").n()"] {
+        let folder = tempfile::tempdir().unwrap();
+        let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
+        let host = Host::builder().module_folder(folder.path()).build().unwrap();
+        let value = || host.eval_as::<i64>(ask).unwrap();
+        write("m.js", "exports.n = function () { return 1; };");
+        assert_eq!(value(), 1);
+
+        write("m.rhai", "fn n() { 2 }");
+        write("m.js", "module.exports = require('./m.rhai');");
+        assert_eq!(value(), 2);
+
+        let remove_port = || std::fs::remove_file(folder.path().join("m.rhai")).unwrap();
+        remove_port();
+        assert_eq!(host.eval(ask).unwrap_err().kind(), "script.missing_port");
+        write("m.rhai", "fn n() { 2 }");
+        assert_eq!(value(), 2);
+
+        remove_port();
+        write("m.js", "exports.n = function () { return 3; };");
+        assert_eq!(value(), 3);
+    }
+}
+
+#[test]
 fn the_importers_of_a_changed_module_are_reloaded_and_others_keep_their_state() {
     let folder = tempfile::tempdir().unwrap();
     let write = |name: &str, first_line: &str| {

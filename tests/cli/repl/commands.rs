@@ -545,6 +545,25 @@ fn an_entry_that_is_valid_in_both_languages_has_that_of_the_session() {
 }
 
 #[test]
+fn an_alias_follows_its_module_to_the_port() {
+    let folder = Folder::new();
+    folder.file("helper.js", "exports.answer = function () { return 4001; };");
+    let mut repl = Repl::at_home(Folder::new(), |command| {
+        command.current_dir(folder.path());
+    });
+    assert_contains(&repl.run(r#"import "./helper" as helper; helper::answer()"#), "4001");
+
+    folder.file("helper.rhai", "fn answer() { 4002 }");
+    folder.file("helper.js", "module.exports = require('./helper.rhai');");
+    assert_contains(&repl.run("helper::answer()"), "4002");
+
+    std::fs::remove_file(folder.path_of("helper.rhai")).unwrap();
+    assert_contains(&repl.run("helper::answer()"), "forwards to its port");
+    folder.file("helper.rhai", "fn answer() { 4003 }");
+    assert_contains(&repl.run("helper::answer()"), "4003");
+}
+
+#[test]
 fn aliases_follow_an_edited_module_also_after_an_error_in_it() {
     let folder = Folder::new();
     let settings = |mode: &str| folder.file("settings.rhai", format!("export const MODE = cell::create({mode});"));

@@ -1,12 +1,15 @@
 //! Keeps a run from loading a module both as JavaScript and as its ported version, each with a state of its own.
 //!
 //! Each language prefers its own files. So the version that is asked for first is the one that everybody gets.
+//!
+//! Whether a version is in use is not recorded here, but taken from the modules that are loaded. So one that has been
+//! dropped, has failed to load, or has only been looked up, never stands in the way of the other.
 
 use std::collections::HashMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::{ModuleSource, Resolver};
-use crate::language::Original;
+use crate::language::{Language, Original};
 use crate::script::paths::has_extension;
 use crate::{NativeError, lock};
 
@@ -15,8 +18,8 @@ use crate::{NativeError, lock};
 pub(super) struct Instances {
     /// The file that is used for each, by [`ModuleSource::id`].
     chosen: HashMap<String, ModuleSource>,
-    /// The ported modules that are used, with their originals.
-    ported: Vec<(ModuleSource, Original)>,
+    /// The ported modules, by the paths of their originals.
+    ported: HashMap<PathBuf, ModuleSource>,
 }
 
 impl Instances {
@@ -45,22 +48,25 @@ impl Resolver {
         };
 
         let instances = &mut *lock(&self.instances);
-        if let Some(chosen) = instances.chosen.get(&wanted.id) {
+        let is_in_use = |module: &&ModuleSource| self.is_loaded(module) || self.check_not_loading(module).is_err();
+        if let Some(chosen) = instances.chosen.get(&wanted.id).filter(is_in_use) {
             return Ok(chosen.clone());
         }
 
         let mut other = None;
         if !has_extension(&wanted.path, "rhai") {
-            let mut ported = instances.ported.iter();
-            other = ported
-                .find(|(_, original)| original.path == Path::new(&wanted.id))
-                .cloned();
-        } else if let Ok(text) = self.read(&wanted)
-            && let Some(original) = language.original_of(&wanted.path, &text)
-        {
-            match instances.chosen.get(&*original.path.to_string_lossy()) {
+            if let Some(port) = instances.ported.get(Path::new(&wanted.id)).filter(is_in_use) {
+                // The original may have been edited since the port was loaded.
+                let original = self.original_of(language, port);
+                other = original.map(|original| (port.clone(), original));
+            }
+        } else if let Some(original) = self.original_of(language, &wanted) {
+            let used = instances.chosen.get(&*original.path.to_string_lossy());
+            match used.filter(is_in_use) {
                 Some(used) => other = Some((used.clone(), original)),
-                None => instances.ported.push((wanted.clone(), original)),
+                None => {
+                    instances.ported.insert(original.path, wanted.clone());
+                }
             }
         }
 
@@ -71,6 +77,10 @@ impl Resolver {
         };
         instances.chosen.insert(wanted.id, chosen.clone());
         Ok(chosen)
+    }
+
+    fn original_of(&self, language: &dyn Language, port: &ModuleSource) -> Option<Original> {
+        language.original_of(&port.path, &self.read(port).ok()?)
     }
 }
 
