@@ -39,6 +39,7 @@ impl Host {
             return Ok(Vec::new());
         }
 
+        self.follow_link(path);
         let mut findings = self.check_script(path, &text)?;
         for (name, text) in self.linter().imported_files(&path.to_string_lossy(), &text) {
             if !checked.insert(canonical(Path::new(&name))) {

@@ -71,8 +71,34 @@ impl ProjectSettings {
     /// # Errors
     /// A file is invalid, or leads to a directory that the scripts of `builder` may not read.
     pub(crate) fn of(script: &Path, builder: &HostBuilder) -> ProjectResult<Self> {
+        Self::read(&Self::possible_files(script), builder)
+    }
+
+    /// As [`Self::of`], for a script that is run. If it is a link outside of any project, it is in that of its target.
+    ///
+    /// # Errors
+    /// As for [`Self::of`].
+    pub(crate) fn of_script(script: &Path, builder: &HostBuilder) -> ProjectResult<Self> {
+        Self::read(&Self::possible_files_of_script(script, builder), builder)
+    }
+
+    /// The paths at which [`Self::of_script`] looks for project files, nearest first.
+    pub(crate) fn possible_files_of_script(script: &Path, builder: &HostBuilder) -> Vec<PathBuf> {
+        let mut files = Self::possible_files(script);
+        if let Some(target) = builder.link_target(script)
+            && !files.iter().any(|file| check_trusted(file).is_ok())
+        {
+            // A project file grants access to the code below it, so it must itself be within reach.
+            let restrictions = builder.restrictions();
+            let of_target = Self::possible_files(&target).into_iter();
+            files.extend(of_target.filter(|file| restrictions.permitted_path(file, FinalSymlink::Follow).is_ok()));
+        }
+        files
+    }
+
+    /// Applies those of the `files` that exist, the last one first.
+    fn read(files: &[PathBuf], builder: &HostBuilder) -> ProjectResult<Self> {
         let mut project = Self::default();
-        let files = Self::possible_files(script);
         for path in files.iter().rev() {
             match check_trusted(path) {
                 Ok(()) => ProjectFile::read(path, &builder.restrictions())?.apply(&mut project)?,

@@ -415,8 +415,9 @@ impl Host {
             script: file.map(Path::to_owned),
             arguments: script.arguments.unwrap_or_else(|| self.builder.arguments.clone()),
         });
-        if file.is_some() {
+        if let Some(file) = file {
             self.interpreter.resolver.forget_instances();
+            self.follow_link(file);
         }
         self.start_run(file, script.timeout.or(self.timeout));
         self.interpreter.resolver.drop_changed_modules();

@@ -1,8 +1,9 @@
 //! What the kind of a file means for running it as a script.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use agencysh_natives::file_kind::follow_forwarder;
+use agencysh_natives::FinalSymlink;
+use agencysh_natives::file_kind::{Doubt, FileKind, classify_file, follow_forwarder};
 use agencysh_natives::js::is_javascript;
 
 use super::{Host, HostBuilder, HostError, Script, ScriptError};
@@ -42,11 +43,37 @@ impl Host {
             ..script
         })
     }
+
+    /// Lets a script that is about to be run or checked find the modules beside its target, if it is a link.
+    pub(super) fn follow_link(&self, script: &Path) {
+        let target = self.builder.link_target(script);
+        self.interpreter.resolver.set_link_target(script, target.as_deref());
+    }
 }
 
 impl HostBuilder {
     /// Returns whether a script is JavaScript, by its name or because the command line says so.
     pub(crate) fn reads_as_javascript(&self, path: &Path) -> bool {
         is_javascript(path) || self.javascript_files.iter().any(|file| file == path)
+    }
+
+    /// If a Rhai script is a symbolic link, returns its target, beside which its modules and its project may be.
+    ///
+    /// Tests and JavaScript belong to the place of the link alone. So does a script whose target is beyond the reach
+    /// of its file access.
+    pub(crate) fn link_target(&self, script: &Path) -> Option<PathBuf> {
+        if !script.is_symlink() || self.reads_as_javascript(script) {
+            return None;
+        }
+        let target = script.canonicalize().ok()?;
+        self.restrictions().permitted_path(&target, FinalSymlink::Follow).ok()?;
+
+        let file = classify_file(script).ok()?;
+        let is_script = matches!(file.kind, FileKind::Script | FileKind::Uncertain(Doubt::NoTestName));
+        if is_script && !file.needs_runner {
+            Some(target)
+        } else {
+            None
+        }
     }
 }

@@ -35,7 +35,7 @@ impl ProjectHosts {
 
     /// Returns the host for a script. The files of its project are read again, as they may have been edited.
     pub(crate) fn host_for(&self, script: &Path) -> CommandResult<Arc<Host>> {
-        let settings = ProjectSettings::of(script, &self.builder)?.modules;
+        let settings = ProjectSettings::of_script(script, &self.builder)?.modules;
         let mut hosts = lock(&self.hosts);
         if let Some(host) = hosts.get(&settings) {
             return Ok(Arc::clone(host));

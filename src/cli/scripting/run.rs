@@ -89,7 +89,7 @@ fn reject_test_file(options: &GlobalOptions, file: &Path, error: &HostError) -> 
 /// written for arangosh, or if its project has a `[cluster]` table.
 fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
     let builder = options.script_builder()?;
-    let project = ProjectSettings::of(file, &builder)?;
+    let project = ProjectSettings::of_script(file, &builder)?;
     let builder = project.modules.apply(builder);
 
     // A missing port is reported by the run.
@@ -174,7 +174,10 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
 
     let mut cluster: Option<Cluster> = None;
     loop {
-        watch.add_project_files(file);
+        watch.add_project_files(
+            file,
+            ProjectSettings::possible_files_of_script(file, &options.offline_builder()?),
+        );
         // A forwarder depends on its port, also while that is missing.
         if !follow_forwarder(file).is_ok_and(|(script, _)| script == file) {
             watch.add_import(file, &shortest_path(&absolute_file(&script_path(file))));

@@ -12,7 +12,6 @@ use agencysh_os::lock;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 
 use crate::cli::{interrupt, output};
-use crate::host::project::ProjectSettings;
 
 /// Time between two polls. Scripts run again only after a poll that finds no further changes, because editors write
 /// files in several steps.
@@ -60,9 +59,9 @@ impl FileWatch {
         files.imports.insert((importer.to_owned(), file.to_owned()));
     }
 
-    /// Adds the files `agencysh.toml` of a script.
-    pub(crate) fn add_project_files(&self, script: &Path) {
-        for file in ProjectSettings::possible_files(script) {
+    /// Adds the paths at which a script may have a file `agencysh.toml`.
+    pub(crate) fn add_project_files(&self, script: &Path, files: Vec<PathBuf>) {
+        for file in files {
             self.add_import(script, &shortest_path(&file));
         }
     }

@@ -7,6 +7,7 @@ mod endings;
 mod errors;
 mod fmt;
 mod init;
+mod links;
 mod lsp;
 mod mistakes;
 mod processes;

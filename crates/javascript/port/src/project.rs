@@ -89,6 +89,7 @@ impl Finder<'_> {
             files: self.files,
             found: &self.found,
             folder: file.parent().unwrap_or(file),
+            target_folder: None,
             importer: Importer {
                 is_rhai: false,
                 is_in_rhai_run: false,

@@ -378,6 +378,7 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
             files: &Tree(BTreeMap::new()),
             found: &Default::default(),
             folder: &search.working_dir,
+            target_folder: None,
             importer: Default::default(),
         };
         assert_eq!(

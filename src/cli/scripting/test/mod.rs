@@ -25,6 +25,7 @@ use super::watch::FileWatch;
 use crate::cli::args::secrets;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::HostBuilder;
+use crate::host::project::ProjectSettings;
 use crate::host::target_choice::{RunKind, Servers};
 use crate::host::testing::{FileResult, Observer, Selection, StopReason, TestEvent, TestRun, TestRunner, TestTarget};
 use jsonl::JsonLines;
@@ -78,7 +79,7 @@ pub(crate) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
             .builder()?
             .on_import(move |importer, file| imports.add_import(importer, file));
         for file in &files {
-            watch.add_project_files(file);
+            watch.add_project_files(file, ProjectSettings::possible_files(file));
         }
 
         let selection = args.selection(&paths, &files, failed.as_ref(), options);

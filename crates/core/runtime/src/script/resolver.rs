@@ -112,6 +112,8 @@ pub struct Resolver {
     loading: Mutex<Vec<ModuleSource>>,
     run: Mutex<RunCache>,
     instances: Mutex<instances::Instances>,
+    /// The name of the last script, if that is a symbolic link, and the directory of its target.
+    linked_script: Mutex<Option<(String, PathBuf)>>,
 }
 
 impl Resolver {
@@ -133,6 +135,7 @@ impl Resolver {
             loading: Mutex::default(),
             run: Mutex::default(),
             instances: Mutex::default(),
+            linked_script: Mutex::default(),
         }
     }
 
@@ -309,7 +312,8 @@ impl Resolver {
         if let Some(module) = self.embedded_module(importer, path)? {
             return Ok(module);
         }
-        if let Some(file) = self.find_file(importer, path) {
+        let candidates = self.candidates(importer, path);
+        if let Some(file) = self.find_file(importer, &candidates) {
             return self.permitted_source(&file);
         }
 
@@ -319,7 +323,7 @@ impl Resolver {
             return Err(NativeError::plain("import.not_needed", message).with_context("module", path.to_owned()));
         }
 
-        Err(not_found(path, &self.candidates(importer, path)))
+        Err(not_found(path, &candidates))
     }
 
     /// Returns the module path and the working directory as canonical paths.
@@ -346,13 +350,37 @@ impl Resolver {
         absolute.unwrap_or_else(|| folder.to_owned())
     }
 
+    /// Lets a script also find the modules beside `target`, the file that it is a link to, after all others.
+    pub fn set_link_target(&self, script: &Path, target: Option<&Path>) {
+        // The test runner takes each file as it finds it.
+        let target = target.filter(|_| !self.linker.runs_tests());
+        let name = script.to_string_lossy().into_owned();
+        *lock(&self.linked_script) = target.map(|target| (name, parent_folder(target).to_owned()));
+    }
+
+    /// Returns the directory of the [link target](Self::set_link_target) of the source called `name`.
+    pub fn target_directory_of(&self, name: &str) -> Option<PathBuf> {
+        let (script, directory) = lock(&self.linked_script).clone()?;
+        if script == name { Some(directory) } else { None }
+    }
+
     /// Returns the files that an import may mean, the preferred one first.
     fn candidates(&self, importer: &str, path: &str) -> Vec<PathBuf> {
+        let mut bases = self.bases(importer, path);
+        bases.extend(self.target_directory_of(importer));
+        self.candidates_in(&bases, importer, path)
+    }
+
+    /// Returns the directories in which an import is searched, apart from that of a link's target.
+    fn bases(&self, importer: &str, path: &str) -> Vec<PathBuf> {
         let mut bases = vec![self.directory_of(importer)];
         if !is_file_path(path) {
             bases.extend(self.directories().module_path);
         }
+        bases
+    }
 
+    fn candidates_in(&self, bases: &[PathBuf], importer: &str, path: &str) -> Vec<PathBuf> {
         let mut candidates = Vec::new();
         for base in bases {
             let file = normalized(&base.join(path));
@@ -368,10 +396,9 @@ impl Resolver {
     }
 
     /// Returns the first candidate that exists, and reports the search to the import hook.
-    fn find_file(&self, importer: &str, path: &str) -> Option<PathBuf> {
-        let candidates = self.candidates(importer, path);
+    fn find_file(&self, importer: &str, candidates: &[PathBuf]) -> Option<PathBuf> {
         let found = candidates.iter().find(|file| file.is_file());
-        self.report_search(importer, &candidates, found);
+        self.report_search(importer, candidates, found);
         found.cloned()
     }
 
@@ -430,7 +457,10 @@ impl Resolver {
     /// Returns the file that an import would find if the standard library had no module of that name. Neither the
     /// importer itself nor an exact copy of the library's module counts.
     fn hidden_file(&self, importer: &str, path: &str, library_text: &str) -> Option<ModuleSource> {
-        let file = self.find_file(importer, path)?;
+        let file = self.find_file(
+            importer,
+            &self.candidates_in(&self.bases(importer, path), importer, path),
+        )?;
         let source = self.permitted_source(&file).ok()?;
         let is_importer = source.id == self.file_source(importer.into()).id;
         if is_importer || read_file(&source).is_ok_and(|text| text == library_text) {

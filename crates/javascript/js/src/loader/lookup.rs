@@ -229,6 +229,8 @@ pub struct Lookup<'a> {
     pub found: &'a FoundModules,
     /// The absolute directory of the file that asks.
     pub folder: &'a Path,
+    /// If that file is a script that is run through a symbolic link, the directory of the link's target.
+    pub target_folder: Option<&'a Path>,
     /// The kind of that file.
     pub importer: Importer,
 }
@@ -315,8 +317,16 @@ impl Lookup<'_> {
 
     /// Returns the directories to which a name may be relative, in their order.
     pub fn bases(&self, inclusion: Inclusion, name: &str) -> Vec<PathBuf> {
+        let folders = [self.folder].into_iter().chain(self.target_folder);
+        folders
+            .flat_map(|folder| self.bases_from(folder, inclusion, name))
+            .collect()
+    }
+
+    /// As [`Self::bases`], for a file in one directory.
+    fn bases_from(&self, folder: &Path, inclusion: Inclusion, name: &str) -> Vec<PathBuf> {
         let Importer { is_rhai, is_module, .. } = self.importer;
-        let own = self.folder.to_owned();
+        let own = folder.to_owned();
         let working_dir = self.search.working_dir.clone();
         let module_path = self.search.module_path.iter().cloned();
 
@@ -337,7 +347,7 @@ impl Lookup<'_> {
                 if is_rhai {
                     bases.push(own);
                 }
-                bases.extend(self.folder.ancestors().map(|folder| folder.join("node_modules")));
+                bases.extend(folder.ancestors().map(|folder| folder.join("node_modules")));
                 bases.extend(module_path);
                 bases.push(working_dir);
                 bases

@@ -128,6 +128,7 @@ pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Look
         files: &CheckedFiles(|file: &Path| resolver.check_readable(file, script.as_deref())),
         found: &FoundModules::of(resolver),
         folder: &resolver.directory_of(name),
+        target_folder: resolver.target_directory_of(name).as_deref(),
         importer: Importer {
             is_rhai: !resolver.sources.is_translated(name),
             is_in_rhai_run: script.as_deref().is_some_and(|script| has_extension(script, "rhai")),
