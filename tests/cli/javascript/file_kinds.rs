@@ -8,9 +8,12 @@ const SUITE: &str = "const jsunity = require('jsunity');
 const INDIRECT_SUITE: &str = "const { run } = require('jsunity');
     function start() { run(function suite() { return { testIt() { fs.write('mark', ''); } }; }); }
     function main() { start(); }
-    main();";
+    [1].forEach(main);
+    if (true) module.exports = start;";
 const SPEC: &str = "describe('a', () => it('b', () => fs.write('mark', '')));";
 const TASK: &str = "const before = 1; fs.write('mark', before.toString());";
+const TASK_WITH_SELF_TEST: &str = "function selfTest() { jsunity.run(() => ({})); }
+    if (ARGUMENTS[0]) selfTest(); else fs.write('mark', '');";
 const MODULE: &str = "fs.write('mark', ''); exports.a = 1;";
 const HELPER: &str = "const jsunity = require('jsunity'); fs.write('mark', '');
     function runOne(suite) { jsunity.run(suite); }
@@ -75,6 +78,7 @@ fn javascript_keeps_its_kind_through_every_stage_of_its_port() {
         ("a-spec.js", SUITE, "runs"),
         ("a-spec.js", SPEC, "runs"),
         ("a.js", TASK, "no tests"),
+        ("a.js", TASK_WITH_SELF_TEST, "no tests"),
         ("update-specs.js", TASK, "uncertain"),
         ("test_all-specs.js", TASK, "uncertain"),
         ("data.spec.js", MODULE, "no tests"),
@@ -173,4 +177,16 @@ fn a_stub_never_replaces_its_port() {
             assert_exit(&agencysh_in(&folder, &["port", "a.js"]), 0, "");
         }
     }
+}
+
+#[test]
+fn only_force_replaces_a_suite_by_something_else() {
+    let folder = project();
+    folder.file("a.js", format!("const fs = require('fs'); {SUITE}"));
+    assert_eq!(outcome(&folder, &["port", "a.js"]), "passes");
+
+    folder.file("a.js", "// See the port.");
+    assert_contains(&agencysh_in(&folder, &["port", "a.js"]).stdout, "no longer a suite");
+    assert_contains(&folder.read("a.rhai"), "mark");
+    assert_eq!(outcome(&folder, &["port", "--force", "a.js"]), "passes");
 }

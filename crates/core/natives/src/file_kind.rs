@@ -11,7 +11,7 @@ pub use agencysh_syntax::file_kind::{Classification, Doubt, FileKind};
 
 use crate::js;
 
-/// Classifies a file by its name and its text. For a Rhai file, the JavaScript of the same name beside it counts too.
+/// Classifies a file by its name and its text. For hand-written Rhai, a suite of the same name beside it counts too.
 ///
 /// # Errors
 /// `script.missing_port` if the file forwards to a port that does not exist.

@@ -56,7 +56,7 @@ pub(crate) fn kind_of(_: &Path, _: &str) -> NativeResult<FileKind> {
 
 /// Finds none, since a ported file could not run.
 pub(crate) fn origin_of(_: &Path, _: &str, _: impl Fn(&Path) -> Option<String>) -> Origin {
-    Origin::default()
+    Origin::Independent
 }
 
 /// Gives no hint, since the hints are about translated scripts.

@@ -81,12 +81,19 @@ impl Classification {
 }
 
 /// How a Rhai file is related to JavaScript.
-#[derive(Debug, Default)]
-pub struct Origin {
-    /// Whether `port` has written it.
-    pub is_translation: bool,
-    /// The kind of the JavaScript file of the same name beside it, if there is one.
-    pub source: Option<FileKind>,
+#[derive(Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// `port` has written it.
+    Translation {
+        /// The kind of the JavaScript at that time.
+        source_kind: FileKind,
+        /// Whether it has been changed by hand since.
+        is_edited: bool,
+    },
+    /// It has been written by hand, and counts as the port of the suite or spec of the same name beside it.
+    BesideSuite,
+    /// It has no JavaScript.
+    Independent,
 }
 
 /// Classifies a Rhai file.
@@ -96,13 +103,11 @@ pub fn classify_rhai(path: &Path, text: &str, origin: Origin) -> Classification 
     let has_test_name = has_test_name(path);
     let is_included = path.with_extension("").extension().is_some_and(|inner| inner == "inc");
 
-    // The translation of a suite or a spec has the kind of its source. A hand-written file beside one is its port, too.
-    let source = origin.source.filter(FileKind::uses_framework);
-    let is_beside_suite = matches!(source, Some(FileKind::Suite | FileKind::Spec));
-    let by_calls = kind_by_calls(&index, origin.is_translation);
-    let calls_framework = by_calls.is_some();
-    let framework_kind = source.filter(|_| origin.is_translation).or(by_calls);
-    let uses_framework = framework_kind.is_some() || is_beside_suite || has_tests_for_framework(&index);
+    let is_translation = matches!(origin, Origin::Translation { .. });
+    let is_beside_suite = origin == Origin::BesideSuite;
+    let framework_kind = framework_kind(&index, origin);
+    let runs_framework = framework_kind.is_some();
+    let uses_framework = runs_framework || is_beside_suite || has_tests_for_framework(&index);
 
     // `jsunity::run` and `mocha::run` leave out a function `test_…` that has been added to a ported file.
     let omits_tests = index.has_test_functions() && !index.runs_own_tests();
@@ -115,7 +120,7 @@ pub fn classify_rhai(path: &Path, text: &str, origin: Origin) -> Classification 
 
     let kind = match framework_kind {
         _ if is_included && !has_test_name => FileKind::Module,
-        Some(FileKind::Uncertain(_)) if has_test_name && !origin.is_translation => FileKind::Test,
+        Some(FileKind::Uncertain(_)) if has_test_name && !is_translation => FileKind::Test,
         Some(FileKind::Suite | FileKind::Spec) if omits_tests => FileKind::Test,
         Some(kind) => kind,
         None if has_test_name || is_beside_suite => FileKind::Test,
@@ -127,16 +132,22 @@ pub fn classify_rhai(path: &Path, text: &str, origin: Origin) -> Classification 
         uses_framework,
         needs_runner,
         // A translation may leave the call of jsunity to a helper.
-        runs_itself: (calls_framework || origin.is_translation) && !omits_tests,
+        runs_itself: (runs_framework || is_translation) && !omits_tests,
     }
 }
 
 /// The kind of a script that makes jsunity or mocha run tests while it is loaded.
-fn kind_by_calls(index: &ScriptIndex, is_translation: bool) -> Option<FileKind> {
-    // JavaScript without exports is a suite wherever it calls jsunity, and its port has to be found in its place.
-    let has_exports = index.has_tokens(&["export"]) || index.has_tokens(&["js", "::", "current_module"]);
-    let max_depth = if is_translation && !has_exports { usize::MAX } else { 1 };
-    let runs = |module| index.runs_at_load(framework_calls(index, &[module], &RUNNING_FUNCTIONS), max_depth);
+fn framework_kind(index: &ScriptIndex, origin: Origin) -> Option<FileKind> {
+    // A translation has the kind of its source. After an edit, it stays a suite or a spec while it names the framework.
+    if let Origin::Translation { source_kind, is_edited } = origin {
+        let names_framework = FRAMEWORK_MODULES.iter().any(|module| index.text.contains(module));
+        let is_still_test = names_framework && matches!(source_kind, FileKind::Suite | FileKind::Spec);
+        if !is_edited || is_still_test {
+            return Some(source_kind).filter(FileKind::uses_framework);
+        }
+    }
+
+    let runs = |module| framework_calls(index, &[module], &RUNNING_FUNCTIONS).any(|call| index.runs_at_load(call));
     let declares_test = || framework_calls(index, &[MOCHA], &DECLARING_FUNCTIONS).next().is_some();
     if runs(MOCHA) && declares_test() {
         Some(FileKind::Spec)

@@ -1,6 +1,5 @@
 //! The signs that a Rhai script has tests. What they mean for its kind is decided in [`crate::file_kind`].
 
-use std::collections::HashSet;
 use std::path::Path;
 
 use crate::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
@@ -52,28 +51,18 @@ pub fn framework_calls(index: &ScriptIndex, modules: &[&str], functions: &[&str]
 }
 
 impl ScriptIndex {
-    /// Returns whether code at one of the `offsets` is outside of all functions, or in one that such code calls through
-    /// at most `max_depth` calls, as with `main();`. A function of a helper module may run suites too, but only for
-    /// others.
-    pub(crate) fn runs_at_load(&self, offsets: impl Iterator<Item = usize>, max_depth: usize) -> bool {
-        let function_at = |offset: usize| {
-            let function = self.functions().find(|function| function.full_range.contains(&offset));
-            function.map(|function| function.name.as_str())
+    /// Returns whether code is outside of all functions, or in one that such code calls, as with `main();`. A function
+    /// of a helper module may run suites too, but only for others.
+    pub(crate) fn runs_at_load(&self, offset: usize) -> bool {
+        let function_at = |offset| self.functions().find(|function| function.full_range.contains(&offset));
+        let Some(function) = function_at(offset) else {
+            return true;
         };
-
-        // `None` stands for the top level. Each round adds the callers of the functions that are known so far.
-        let mut callers: HashSet<Option<&str>> = offsets.map(function_at).collect();
-        let mut latest = callers.clone();
-        for _ in 0..max_depth {
-            if latest.is_empty() || callers.contains(&None) {
-                break;
-            }
-            let is_call = |at: &usize| self.token(at + 1) == "(" && latest.contains(&Some(self.token(*at)));
-            let calls = (0..self.code.len()).filter(is_call);
-            let found = calls.map(|at| function_at(self.token_range(at).start));
-            latest = found.filter(|caller| callers.insert(*caller)).collect();
-        }
-        callers.contains(&None)
+        (0..self.code.len()).any(|at| {
+            self.token(at) == function.name
+                && self.token(at + 1) == "("
+                && function_at(self.token_range(at).start).is_none()
+        })
     }
 
     /// Returns whether the script has a test function, or may add a suite when it is loaded.

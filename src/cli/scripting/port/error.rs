@@ -30,6 +30,12 @@ pub(super) enum PortError {
     )]
     Stub(PathBuf),
     #[error(
+        "it is no longer a suite, so '{}' may have the only copy of its tests; {STUB_ADVICE} or discard them with \
+         --force",
+        .0.display()
+    )]
+    LosesTests(PathBuf),
+    #[error(
         "it has changed, and '{}' has been edited; make the same change there and write `source {source_hash}` \
          into the comment at its top, or discard the edits with --force",
         .path.display()

@@ -191,6 +191,7 @@ struct SourceFile {
     path: PathBuf,
     /// It is taken before the translator reads the file, so that a change in between makes the script outdated.
     hash: String,
+    kind: FileKind,
     script: PathBuf,
     /// Whether its translation must not replace an existing script, which may be the only copy of the code.
     is_stub: bool,
@@ -206,7 +207,8 @@ impl SourceFile {
 
         let contents = read_script_bytes(path).map_err(PortError::Read)?;
         let text = String::from_utf8_lossy(&contents);
-        if let FileKind::Forwarder(_) = classify(path, &text).map_err(PortError::Kind)?.kind {
+        let kind = classify(path, &text).map_err(PortError::Kind)?.kind;
+        if let FileKind::Forwarder(_) = kind {
             return Ok(None);
         }
 
@@ -214,6 +216,7 @@ impl SourceFile {
         let source = Self {
             path: path.to_owned(),
             hash: PortHeader::hash(&contents),
+            kind,
             is_stub: script.exists() && is_stub(path, &text, &script),
             script,
         };
@@ -247,9 +250,16 @@ impl SourceFile {
         options: &GlobalOptions,
         args: &PortOptions,
     ) -> Result<(PortedScript, Vec<Finding>), PortError> {
+        let header = PortHeader {
+            source: self.path.clone(),
+            source_hash: self.hash.clone(),
+            source_kind: self.kind.clone(),
+            is_loaded,
+            is_edited: false,
+        };
         let mut script = PortedScript {
             path: None,
-            text: PortHeader::prepend(&self.script, &self.path, &self.hash, is_loaded, &translation.text),
+            text: header.prepend(&self.script, &translation.text),
             // The lines of the header are attributed to the first line of the source.
             source_lines: [vec![1; PortHeader::LINES], translation.source_lines].concat(),
             status: ScriptStatus::Translated,
@@ -312,9 +322,14 @@ impl SourceFile {
 
         // The hash still identifies a source that has been renamed.
         let header = PortHeader::read(&self.script, existing);
-        match header.filter(|header| header.source == self.path || header.source_hash == self.hash) {
-            Some(header) if !header.is_edited => Ok(ScriptStatus::Translated),
+        let header = header.filter(|header| header.source == self.path || header.source_hash == self.hash);
+        // A suite that has turned into something else is probably a stub that `is_stub` cannot recognize.
+        let is_test = |kind: &FileKind| matches!(kind, FileKind::Suite | FileKind::Spec);
+        let loses_tests = !is_test(&self.kind) && header.as_ref().is_some_and(|header| is_test(&header.source_kind));
+        match header {
+            Some(header) if !header.is_edited && !loses_tests => Ok(ScriptStatus::Translated),
             _ if is_forced => Ok(ScriptStatus::Overwritten),
+            Some(_) if loses_tests => Err(PortError::LosesTests(shortest_path(&self.script))),
             Some(header) if header.source_hash == self.hash => Ok(ScriptStatus::Kept),
             Some(_) => Err(PortError::Conflict {
                 path: self.script.clone(),

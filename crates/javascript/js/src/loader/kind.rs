@@ -19,7 +19,7 @@ use agencysh_runtime::script::paths::{has_extension, shortest_path};
 use agencysh_syntax::file_kind::{Doubt, FileKind, Origin};
 
 use super::lookup::script_path;
-use super::port_header::has_port_header;
+use super::port_header::PortHeader;
 use super::tokens::{after_closing_bracket, required_name, string_value, tokens};
 
 /// The kind of the error for a forwarder whose port does not exist.
@@ -62,16 +62,21 @@ pub fn kind_of(file: &Path, text: &str) -> Result<FileKind, NativeError> {
 
 /// Returns how a Rhai file is related to JavaScript. `read` returns the text of another file, if it exists.
 pub fn origin_of(script: &Path, text: &str, read: impl Fn(&Path) -> Option<String>) -> Origin {
-    let is_translation = has_port_header(text);
+    if let Some(header) = PortHeader::read(script, text) {
+        return Origin::Translation {
+            source_kind: header.source_kind,
+            is_edited: header.is_edited,
+        };
+    }
+
     let source = script.with_extension("js");
-    let source = if is_test_module(script) && (is_translation || source.is_file()) {
-        Some(FileKind::Suite)
-    } else if has_extension(script, "rhai") {
-        read(&source).and_then(|text| kind_of(&source, &text).ok())
-    } else {
-        None
-    };
-    Origin { is_translation, source }
+    if has_extension(script, "rhai")
+        && let Some(text) = read(&source)
+        && (is_test_module(&source) || matches!(kind_of(&source, &text), Ok(FileKind::Suite | FileKind::Spec)))
+    {
+        return Origin::BesideSuite;
+    }
+    Origin::Independent
 }
 
 /// Returns whether a file has the name of a module that exports its suite. It counts as a suite, so that the runner

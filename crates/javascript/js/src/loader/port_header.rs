@@ -1,11 +1,12 @@
 //! The comment at the top of a ported file, which `port` and `test` use to detect changes to it or its source.
 //!
 //! ```text
-//! // Ported from "orders.js"
+//! // Ported from "orders.js", a jsunity suite
 //! // Hashes: source 5f1c0e6a9b3d2c47, translation 0a8e41d7c2b96f35
 //! ```
 //!
-//! Modification times would not work, because a checkout resets them.
+//! Modification times would not work, because a checkout resets them. The comment also has the kind of a source that is
+//! or may be a test, since the translation does not always show that, and has to be found when its source is gone.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +14,7 @@ use agencysh_os::atomic_file::parent_folder;
 use agencysh_runtime::script::paths::{absolute_file, normalized, relative_path, shortest_path};
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_runtime::with_causes;
-use agencysh_syntax::file_kind::FileKind;
+use agencysh_syntax::file_kind::{Doubt, FileKind};
 use sha2::{Digest, Sha256};
 
 use super::kind::kind_of;
@@ -24,13 +25,14 @@ const LOADED_MARK: &str = ", for internal.load";
 const HASHES_LINE: &str = "// Hashes: source ";
 const BETWEEN_HASHES: &str = ", translation ";
 
+const KIND_MARKS: [(FileKind, &str); 3] = [
+    (FileKind::Suite, ", a jsunity suite"),
+    (FileKind::Spec, ", a mocha spec"),
+    (FileKind::Uncertain(Doubt::NoDeclaration), ", which declares no test"),
+];
+
 /// A hash has to notice edits, not attacks, so the beginning of SHA-256 is enough.
 const HASH_BYTES: usize = 8;
-
-/// Returns whether `port` has written a script.
-pub(super) fn has_port_header(text: &str) -> bool {
-    text.lines().any(|line| line.starts_with(HASHES_LINE))
-}
 
 /// The header of a ported file.
 #[derive(Debug)]
@@ -39,6 +41,8 @@ pub struct PortHeader {
     pub source: PathBuf,
     /// The [`Self::hash`] that the source had when it was ported.
     pub source_hash: String,
+    /// The kind that the source had then. A module counts as a script.
+    pub source_kind: FileKind,
     /// Whether it was translated for `internal.load`, which only the file that loads it shows.
     pub is_loaded: bool,
     /// Whether the rest of the file differs from what `port` has written.
@@ -64,15 +68,18 @@ impl PortHeader {
         normalized(parent_folder(&absolute_file(script)))
     }
 
-    /// Returns the contents of the file `script`: a header, and the translation of the file `source`.
-    pub fn prepend(script: &Path, source: &Path, source_hash: &str, is_loaded: bool, translation: &str) -> String {
-        let relative = relative_path(source, &Self::script_directory(script));
+    /// Returns the contents of the file `script`: this header, and the translation of its source.
+    pub fn prepend(&self, script: &Path, translation: &str) -> String {
+        let relative = relative_path(&self.source, &Self::script_directory(script));
         // As JSON, no file name can end the comment.
         let name = serde_json::Value::from(relative.to_string_lossy());
         let rest = format!("\n{translation}");
         let own_hash = Self::hash(rest.trim_end().as_bytes());
-        let mark = if is_loaded { LOADED_MARK } else { "" };
-        let text = format!("{SOURCE_LINE}{name}{mark}\n{HASHES_LINE}{source_hash}{BETWEEN_HASHES}{own_hash}\n{rest}");
+        let kind = KIND_MARKS.iter().find(|(kind, _)| *kind == self.source_kind);
+        let kind = kind.map_or("", |(_, mark)| mark);
+        let loaded = if self.is_loaded { LOADED_MARK } else { "" };
+        let hashes = format!("{HASHES_LINE}{}{BETWEEN_HASHES}{own_hash}", self.source_hash);
+        let text = format!("{SOURCE_LINE}{name}{kind}{loaded}\n{hashes}\n{rest}");
         format!("{}\n", text.trim_end())
     }
 
@@ -85,7 +92,9 @@ impl PortHeader {
 
         // Both lines are removed, because the hash of the translation covers everything but them.
         let source_line = lines.remove(first).strip_prefix(SOURCE_LINE)?;
-        let name: String = serde_json::from_str(source_line.trim_end_matches(LOADED_MARK)).ok()?;
+        let (name, marks) = source_line.split_at(source_line.rfind('"')? + 1);
+        let name: String = serde_json::from_str(name).ok()?;
+        let kind = KIND_MARKS.into_iter().find(|(_, mark)| marks.starts_with(mark));
         let (source_hash, own_hash) = lines
             .remove(first)
             .strip_prefix(HASHES_LINE)?
@@ -101,7 +110,8 @@ impl PortHeader {
 
         Some(Self {
             source,
-            is_loaded: source_line.ends_with(LOADED_MARK),
+            source_kind: kind.map_or(FileKind::Script, |(kind, _)| kind),
+            is_loaded: marks.ends_with(LOADED_MARK),
             source_hash: source_hash.to_owned(),
             is_edited: Self::hash(lines.join("\n").trim_end().as_bytes()) != own_hash,
         })
@@ -150,7 +160,14 @@ mod tests {
         let script = Path::new("/tree/out/a.rhai");
         let source = Path::new("/tree/in/a \"b\"\n.js");
         for translation in ["print(1);\n", ""] {
-            let text = PortHeader::prepend(script, source, "1234", true, translation);
+            let written = PortHeader {
+                source: source.to_owned(),
+                source_hash: "1234".to_owned(),
+                source_kind: FileKind::Spec,
+                is_loaded: true,
+                is_edited: false,
+            };
+            let text = written.prepend(script, translation);
             for (text, is_edited) in [
                 (text.clone(), false),
                 (format!("\u{FEFF}{text}"), false),
@@ -160,6 +177,7 @@ mod tests {
             ] {
                 let header = PortHeader::read(script, &text).unwrap();
                 assert_eq!(header.source, source);
+                assert!(header.source_kind == FileKind::Spec && header.is_loaded);
                 assert_eq!(header.is_edited, is_edited, "{text}");
             }
         }

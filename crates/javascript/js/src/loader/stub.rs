@@ -77,6 +77,11 @@ fn only_exports_rhai(tokens: &[&str], folder: &Path) -> bool {
                 requires_rhai |= required_name(rest).is_none_or(|module| is_rhai_module(module, folder));
                 after_closing_bracket(arguments).map_or(&[], |(_, after)| after)
             }
+            // A shared helper computes the name of the port from this.
+            ["__filename", after @ ..] => {
+                requires_rhai = true;
+                after
+            }
             ["const" | "let" | "var", variable, after @ ..] => {
                 variables.push(*variable);
                 after
@@ -122,6 +127,7 @@ mod tests {
             ("const port = require('./b.rhai'); Object.assign(exports, port);", true),
             ("const port = `${stem}.rhai`; exports.a = require(port).a;", true),
             ("return jsunity.runTest(stem + '.rhai', true);", true),
+            ("return require('./forward')(__filename);", true),
             ("exports.all = names.map((name) => require(name));", false),
             ("const { runRhai } = require('jsunity'); runRhai('b.rhai');", false),
             ("module.exports = require('./both');", false),
