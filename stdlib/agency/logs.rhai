@@ -64,6 +64,9 @@ fn create(config, options) {
                 store::check_planned(model, id);
                 store::check_not_cleaned(model, id, id);
             }
+            if leader != () && options.wait {
+                feasibility::refuse_failed_leader(cluster, leader, model, options);
+            }
 
             log = log ?? store::log_handle(cluster, database, store::new_id(cluster));
             creation(log, config, servers, leader, options)
@@ -213,7 +216,8 @@ private fn choose_servers(cluster, model, count, leader, options) {
         // The list of servers comes from a model of its own, so that the write depends only on those that are chosen.
         let eligible = store::eligible_servers(cluster);
         if eligible.len() < count {
-            feasibility::retry_if_back(cluster, cluster.servers("dbserver").map(|server| server.id), model, options);
+            let all = cluster.servers("dbserver").map(|server| server.id);
+            feasibility::retry_if_back(cluster, if all.len() < count { [] } else { all }, model, options);
         }
         let ids = store::random_servers(eligible, count);
         for id in ids {

@@ -341,6 +341,7 @@ fn test_a_failed_server_is_not_appointed_as_the_leader() {
     follower.wait_until_failed();
     assert::throws(|| log.set_leader(follower), "argument.invalid");
     assert::throws(|| log.reconfigure(#{ leader: follower }), "argument.invalid");
+    assert::throws(|| logs::create(#{}, #{ leader: follower }), "argument.invalid");
 
     follower.resume();
     log.set_leader(follower);
@@ -354,7 +355,11 @@ fn test_a_creation_waits_for_a_server_that_is_back_but_still_recorded_as_failed(
     servers[0].wait_until_failed();
     assert::throws(create, "cluster.not_enough_servers");
 
+    servers::set_maintenance(true);
     servers[0].resume();
+    assert::throws(create, "cluster.not_enough_servers");
+
+    servers::set_maintenance(false, #{ wait: false });
     create.call().drop();
 }
 

@@ -20,16 +20,31 @@ fn refuse_if(problem, log, participants, model, options) {
     }
 }
 
+/// Throws if the server with this id is FAILED, and so cannot be the first leader of a log.
+fn refuse_failed_leader(cluster, id, model, options) {
+    if is_failed(model, id) {
+        retry_if_back(cluster, [id], model, options);
+        throw errors::of_kind("argument.invalid", `${cluster.find(id)} is FAILED; choose another leader`);
+    }
+}
+
 /// If one of the DB-servers with these `ids` is only still recorded as FAILED in the `model`, this waits for its new
 /// record, and then throws a conflict, so that the change is decided again.
 fn retry_if_back(cluster, ids, model, options) {
-    let failed = ids.filter(|id| model.get(`Supervision/Health/${id}/Status`) == "FAILED");
+    let failed = ids.filter(|id| is_failed(model, id));
+    // During maintenance, the supervision leaves the records as they are.
+    if failed.is_empty() || model::read(cluster, ["Supervision/Maintenance"]).is_in_maintenance() {
+        return;
+    }
+
     for server in cluster.servers("dbserver").filter(|server| server.id in failed) {
         if wait_for_return(server, options) {
             throw errors::of_kind(operation::CONFLICT, `the state of ${server} has just changed`);
         }
     }
 }
+
+private fn is_failed(model, id) { model.get(`Supervision/Health/${id}/Status`) == "FAILED" }
 
 /// Waits as long as a server is FAILED although it is alive. Returns whether it is no longer FAILED.
 private fn wait_for_return(server, options) {
