@@ -1,9 +1,9 @@
-//! What the kind of a file means for running it as a script.
+//! Prepares a file to run as a script: follows a forwarder or a symbolic link, and refuses a test file.
 
 use std::path::{Path, PathBuf};
 
 use agencysh_natives::FinalSymlink;
-use agencysh_natives::file_kind::{Doubt, FileKind, classify_file, follow_forwarder};
+use agencysh_natives::file_kind::{FileKind, Uncertainty, classify_file, follow_forwarder};
 use agencysh_natives::js::is_javascript;
 
 use super::{Host, HostBuilder, HostError, Script, ScriptError};
@@ -69,7 +69,10 @@ impl HostBuilder {
         self.restrictions().permitted_path(&target, FinalSymlink::Follow).ok()?;
 
         let file = classify_file(script).ok()?;
-        let is_script = matches!(file.kind, FileKind::Script | FileKind::Uncertain(Doubt::NoTestName));
+        let is_script = matches!(
+            file.kind,
+            FileKind::Script | FileKind::Uncertain(Uncertainty::NoTestName)
+        );
         if is_script && !file.needs_runner {
             Some(target)
         } else {

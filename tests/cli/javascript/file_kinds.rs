@@ -22,7 +22,7 @@ const HELPER: &str = "const jsunity = require('jsunity'); fs.write('mark', '');
 const RHAI_TASK: &str = "fs::write(`mark`, ``);";
 const RHAI_TEST: &str = "fn test_it() { fs::write(`mark`, ``); }";
 
-/// What has been done to a JavaScript file.
+/// The stages of porting a JavaScript file.
 #[derive(Debug, Clone, Copy)]
 enum Stage {
     Original,

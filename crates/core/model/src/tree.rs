@@ -42,7 +42,7 @@ pub struct Tree {
     liveness: Arc<LivenessReport>,
 }
 
-/// What a recording tree does with the reads that a rule leaves out, such as those of an [`Node::unrecorded`] name.
+/// Whether a recording tree skips the reads that a rule exempts, such as those of an [`Node::unrecorded`] name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Exemptions {
     #[default]

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use agencysh_runtime::NativeResult;
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_syntax::file_kind::classify_rhai;
-pub use agencysh_syntax::file_kind::{Classification, Doubt, FileKind};
+pub use agencysh_syntax::file_kind::{Classification, FileKind, Uncertainty};
 
 use crate::js;
 
@@ -22,7 +22,7 @@ pub fn classify(path: &Path, text: &str) -> NativeResult<Classification> {
     Ok(classify_rhai(path, text, js::origin_of(path, text, text_of)))
 }
 
-/// As [`classify`], but reads the file. One that cannot be read counts as empty, and is left to whoever runs it.
+/// As [`classify`], but reads the file. An unreadable file counts as empty; running it reports the error.
 ///
 /// # Errors
 /// As for [`classify`].

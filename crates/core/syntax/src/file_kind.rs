@@ -15,7 +15,7 @@ const DECLARING_FUNCTIONS: [&str; 4] = ["describe", "it", "xdescribe", "xit"];
 /// The functions of jsunity and mocha that run tests or report them.
 const RUNNING_FUNCTIONS: [&str; 3] = ["done", "run", "run_tests"];
 
-/// What a file is, judging by its name and its text.
+/// The kind of a file, judging by its name and its text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FileKind {
     /// A file without tests. In Rhai, any such file can also be imported.
@@ -32,12 +32,12 @@ pub enum FileKind {
     /// JavaScript that only stands for its port, which is the Rhai file at this path.
     Forwarder(PathBuf),
     /// It may be a test, which must not be overlooked, or a maintenance script, which a search must not execute.
-    Uncertain(Doubt),
+    Uncertain(Uncertainty),
 }
 
 /// Why the kind of a file is uncertain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Doubt {
+pub enum Uncertainty {
     /// It seems to define tests, but does not have the name of a test file.
     NoTestName,
     /// It has the name of a spec or runs mocha, but declares no test.
@@ -47,7 +47,12 @@ pub enum Doubt {
 impl FileKind {
     /// Returns whether the file gets mocha's functions when it is executed.
     pub fn runs_as_spec(&self) -> bool {
-        matches!(self, Self::Spec | Self::Uncertain(Doubt::NoDeclaration))
+        matches!(self, Self::Spec | Self::Uncertain(Uncertainty::NoDeclaration))
+    }
+
+    /// Returns whether the file is certainly a test for jsunity or mocha.
+    pub fn is_suite_or_spec(&self) -> bool {
+        matches!(self, Self::Suite | Self::Spec)
     }
 
     fn uses_framework(&self) -> bool {
@@ -58,7 +63,7 @@ impl FileKind {
 /// The kind of a file, and how its tests have to be started.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Classification {
-    /// What the file is.
+    /// The kind of the file.
     pub kind: FileKind,
     /// Whether it was written for jsunity or mocha, and so expects the servers that ArangoDB's runner starts.
     pub uses_framework: bool,
@@ -92,7 +97,7 @@ pub enum Origin {
     },
     /// It has been written by hand, and counts as the port of the suite or spec of the same name beside it.
     BesideSuite,
-    /// It has no JavaScript.
+    /// It has been written by hand, and has no suite or spec beside it.
     Independent,
 }
 
@@ -124,7 +129,7 @@ pub fn classify_rhai(path: &Path, text: &str, origin: Origin) -> Classification 
         Some(FileKind::Suite | FileKind::Spec) if omits_tests => FileKind::Test,
         Some(kind) => kind,
         None if has_test_name || is_beside_suite => FileKind::Test,
-        None if uses_framework || index.defines_tests() => FileKind::Uncertain(Doubt::NoTestName),
+        None if uses_framework || index.defines_tests() => FileKind::Uncertain(Uncertainty::NoTestName),
         None => FileKind::Script,
     };
     Classification {
@@ -141,9 +146,11 @@ fn framework_kind(index: &ScriptIndex, origin: Origin) -> Option<FileKind> {
     // A translation has the kind of its source. After an edit, it stays a suite or a spec while it names the framework.
     if let Origin::Translation { source_kind, is_edited } = origin {
         let names_framework = FRAMEWORK_MODULES.iter().any(|module| index.text.contains(module));
-        let is_still_test = names_framework && matches!(source_kind, FileKind::Suite | FileKind::Spec);
-        if !is_edited || is_still_test {
-            return Some(source_kind).filter(FileKind::uses_framework);
+        if !is_edited && !source_kind.uses_framework() {
+            return None;
+        }
+        if !is_edited || (names_framework && source_kind.is_suite_or_spec()) {
+            return Some(source_kind);
         }
     }
 
@@ -154,7 +161,7 @@ fn framework_kind(index: &ScriptIndex, origin: Origin) -> Option<FileKind> {
     } else if runs(JSUNITY) {
         Some(FileKind::Suite)
     } else if runs(MOCHA) {
-        Some(FileKind::Uncertain(Doubt::NoDeclaration))
+        Some(FileKind::Uncertain(Uncertainty::NoDeclaration))
     } else {
         None
     }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::file_kind::{Doubt, FileKind, classify_file, follow_forwarder, text_of};
+use agencysh_natives::file_kind::{FileKind, Uncertainty, classify_file, follow_forwarder, text_of};
 use agencysh_natives::js::loader::PortHeader;
 use agencysh_natives::js::loader::tokens::{required_name, tokens};
 use agencysh_runtime::script::paths::has_extension;
@@ -123,19 +123,19 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
 /// # Errors
 /// `test.uncertain_file` if it may be a maintenance script; `script.missing_port` if it forwards to a missing port.
 pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
-    let FileKind::Uncertain(doubt) = classify_file(path).map_err(ScriptError::from)?.kind else {
+    let FileKind::Uncertain(uncertainty) = classify_file(path).map_err(ScriptError::from)?.kind else {
         return Ok(());
     };
 
-    let (problem, remedy) = match doubt {
-        Doubt::NoTestName => (
+    let (problem, remedy) = match uncertainty {
+        Uncertainty::NoTestName => (
             "seems to define tests, but does not have the name of a test file",
             format!(
                 "rename it to {}_test.rhai",
                 path.file_stem().unwrap_or_default().display()
             ),
         ),
-        Doubt::NoDeclaration => (
+        Uncertainty::NoDeclaration => (
             "seems to be a spec for mocha, but declares no test",
             "name it on the command line".to_owned(),
         ),

@@ -324,8 +324,10 @@ impl SourceFile {
         let header = PortHeader::read(&self.script, existing);
         let header = header.filter(|header| header.source == self.path || header.source_hash == self.hash);
         // A suite that has turned into something else is probably a stub that `is_stub` cannot recognize.
-        let is_test = |kind: &FileKind| matches!(kind, FileKind::Suite | FileKind::Spec);
-        let loses_tests = !is_test(&self.kind) && header.as_ref().is_some_and(|header| is_test(&header.source_kind));
+        let had_tests = header
+            .as_ref()
+            .is_some_and(|header| header.source_kind.is_suite_or_spec());
+        let loses_tests = had_tests && !self.kind.is_suite_or_spec();
         match header {
             Some(header) if !header.is_edited && !loses_tests => Ok(ScriptStatus::Translated),
             _ if is_forced => Ok(ScriptStatus::Overwritten),

@@ -352,8 +352,10 @@ impl Resolver {
 
     /// Lets a script also find the modules beside `target`, the file that it is a link to, after all others.
     pub fn set_link_target(&self, script: &Path, target: Option<&Path>) {
-        // The test runner takes each file as it finds it.
-        let target = target.filter(|_| !self.linker.runs_tests());
+        // A test file only knows the place of its link.
+        if self.linker.runs_tests() {
+            return;
+        }
         let name = script.to_string_lossy().into_owned();
         *lock(&self.linked_script) = target.map(|target| (name, parent_folder(target).to_owned()));
     }
@@ -457,10 +459,9 @@ impl Resolver {
     /// Returns the file that an import would find if the standard library had no module of that name. Neither the
     /// importer itself nor an exact copy of the library's module counts.
     fn hidden_file(&self, importer: &str, path: &str, library_text: &str) -> Option<ModuleSource> {
-        let file = self.find_file(
-            importer,
-            &self.candidates_in(&self.bases(importer, path), importer, path),
-        )?;
+        // A file beside the target of a link comes last, and so is not hidden.
+        let candidates = self.candidates_in(&self.bases(importer, path), importer, path);
+        let file = self.find_file(importer, &candidates)?;
         let source = self.permitted_source(&file).ok()?;
         let is_importer = source.id == self.file_source(importer.into()).id;
         if is_importer || read_file(&source).is_ok_and(|text| text == library_text) {

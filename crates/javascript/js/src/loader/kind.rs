@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 
 use agencysh_runtime::NativeError;
 use agencysh_runtime::script::paths::{has_extension, shortest_path};
-use agencysh_syntax::file_kind::{Doubt, FileKind, Origin};
+use agencysh_syntax::file_kind::{FileKind, Origin, Uncertainty};
 
 use super::lookup::script_path;
 use super::port_header::PortHeader;
@@ -53,7 +53,7 @@ pub fn kind_of(file: &Path, text: &str) -> Result<FileKind, NativeError> {
     } else if has_exports(&tokens) {
         FileKind::Module
     } else if has_spec_name(file) {
-        FileKind::Uncertain(Doubt::NoDeclaration)
+        FileKind::Uncertain(Uncertainty::NoDeclaration)
     } else {
         FileKind::Script
     };
@@ -72,7 +72,7 @@ pub fn origin_of(script: &Path, text: &str, read: impl Fn(&Path) -> Option<Strin
     let source = script.with_extension("js");
     if has_extension(script, "rhai")
         && let Some(text) = read(&source)
-        && (is_test_module(&source) || matches!(kind_of(&source, &text), Ok(FileKind::Suite | FileKind::Spec)))
+        && (is_test_module(&source) || kind_of(&source, &text).is_ok_and(|kind| kind.is_suite_or_spec()))
     {
         return Origin::BesideSuite;
     }
@@ -317,7 +317,7 @@ mod tests {
             "class Job { describe(what) {} }",
             "const exports = list(); exports.pop(); manifest.exports = { exports: 1 };",
         ] {
-            let uncertain = FileKind::Uncertain(Doubt::NoDeclaration);
+            let uncertain = FileKind::Uncertain(Uncertainty::NoDeclaration);
             assert_eq!(kind("update-specs.js", text), uncertain, "{text}");
         }
         for text in ["exports.a = 1;", "const a = 1; module.exports = { a };"] {

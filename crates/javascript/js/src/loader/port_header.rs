@@ -14,7 +14,7 @@ use agencysh_os::atomic_file::parent_folder;
 use agencysh_runtime::script::paths::{absolute_file, normalized, relative_path, shortest_path};
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_runtime::with_causes;
-use agencysh_syntax::file_kind::{Doubt, FileKind};
+use agencysh_syntax::file_kind::{FileKind, Uncertainty};
 use sha2::{Digest, Sha256};
 
 use super::kind::kind_of;
@@ -28,7 +28,10 @@ const BETWEEN_HASHES: &str = ", translation ";
 const KIND_MARKS: [(FileKind, &str); 3] = [
     (FileKind::Suite, ", a jsunity suite"),
     (FileKind::Spec, ", a mocha spec"),
-    (FileKind::Uncertain(Doubt::NoDeclaration), ", which declares no test"),
+    (
+        FileKind::Uncertain(Uncertainty::NoDeclaration),
+        ", which declares no test",
+    ),
 ];
 
 /// A hash has to notice edits, not attacks, so the beginning of SHA-256 is enough.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use agencysh_natives::file_kind::{Doubt, FileKind, classify};
+use agencysh_natives::file_kind::{FileKind, Uncertainty, classify};
 use agencysh_syntax::index::NameTarget;
 
 use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
@@ -20,7 +20,7 @@ pub(super) fn check(source: &IndexedSource) -> Vec<Diagnostic> {
     let kind = classify(Path::new(&source.name), &source.index.text).map(|file| file.kind);
     if !matches!(
         kind,
-        Ok(FileKind::Test | FileKind::Suite | FileKind::Uncertain(Doubt::NoTestName))
+        Ok(FileKind::Test | FileKind::Suite | FileKind::Uncertain(Uncertainty::NoTestName))
     ) {
         return Vec::new();
     }
