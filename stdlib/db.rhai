@@ -6,7 +6,8 @@
 //! request waits for up to `arango::timeout()`, even during a failover, and is never repeated. After
 //! `arango.timeout`, a change may or may not have been made. ArangoDB chooses the defaults that are not stated.
 //!
-//! The emulator has no transactions, views, analyzers and tasks, and it neither explains nor tracks queries.
+//! For the rest of ArangoDB's API, such as views, analyzers and tasks, use `arango::request`. The emulator has no
+//! transactions, and does not explain queries.
 //! Option `timeout: seconds`: for all requests together; by default each has `arango::timeout()`.
 //!
 //! ```rhai
@@ -135,7 +136,11 @@ fn collection(collection_name, options) {
     let database = options.database ?? name();
     let parts = #{ database: database, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
     let existing = support::send("GET", path("collection", collection_name), (), parts, options);
-    support::collection(existing ?? throw_not_found(`collection '${collection_name}'`, database), database, ())
+    if existing == () {
+        let message = `there is no collection '${collection_name}' in database '${database}'`;
+        throw support::error(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message) + #{ code: 404 };
+    }
+    support::collection(existing, database, ())
 }
 
 /// Lists the names of the collections, including system collections.
@@ -144,7 +149,9 @@ fn collection(collection_name, options) {
 fn collections() { collections(#{}) }
 fn collections(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    sorted_names(get_body("/_api/collection", options).result)
+    let names = get_body("/_api/collection", options).result.map(|description| description.name);
+    names.sort(|first, second| if first.to_lower() < second.to_lower() { -1 } else { 1 });
+    names
 }
 
 /// Drops a collection, in the current database or that of the option `database`; a missing one is ignored.
@@ -240,34 +247,6 @@ fn parse(text, options) {
     support::without_status(send("POST", "/_api/query", #{ query: text }, options))
 }
 
-/// Lists the running queries.
-///
-/// `db::running_queries(options?: map) -> array`
-fn running_queries() { running_queries(#{}) }
-fn running_queries(options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    get_body("/_api/query/current", options)
-}
-
-/// Lists the slow queries.
-///
-/// `db::slow_queries(options?: map) -> array`
-fn slow_queries() { slow_queries(#{}) }
-fn slow_queries(options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    get_body("/_api/query/slow", options)
-}
-
-/// Kills a running query.
-///
-/// `db::kill_query(id: string, options?: map) -> ()`
-fn kill_query(id) { kill_query(id, #{}) }
-fn kill_query(id, options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    send("DELETE", path("query", id), (), options);
-    ()
-}
-
 /// Begins a stream transaction; its methods are in `db/transaction`.
 ///
 /// `db::begin(collections: map, options?: map) -> Transaction`
@@ -306,89 +285,6 @@ fn execute_transaction(collections, action) { execute_transaction(collections, a
 fn execute_transaction(collections, action, options) {
     let options = errors::check_options(options, global::TRANSACTION_OPTIONS + #{ params: "any" });
     send("POST", "/_api/transaction", transaction_body(collections, options) + #{ action: action }, options)?.result
-}
-
-/// Creates a view.
-///
-/// `db::create_view(name: string, type: string, properties?: map, options?: map) -> ()`
-fn create_view(name, type) { create_view(name, type, #{}) }
-fn create_view(name, type, properties) { create_view(name, type, properties, #{}) }
-fn create_view(name, type, properties, options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the properties");
-    let properties = support::plain(take(properties));
-    support::check_maps("db::create_view(name, type, properties, options)", properties, options);
-    send("POST", "/_api/view", (properties ?? #{}) + #{ name: name, type: type }, options);
-    ()
-}
-
-/// Lists the names of the views.
-///
-/// `db::views(options?: map) -> array`
-fn views() { views(#{}) }
-fn views(options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    sorted_names(get_body("/_api/view", options).result)
-}
-
-/// Returns the properties of a view, after applying any `changes`.
-///
-/// `db::view_properties(name: string, changes?: map, options?: map) -> map`
-///
-/// Errors: 1203 if there is no such view.
-fn view_properties(name) { view_properties(name, ()) }
-fn view_properties(view_name, changes) { view_properties(view_name, changes, #{}) }
-fn view_properties(view_name, changes, options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the changes");
-    let changes = support::plain(take(changes));
-
-    support::check_maps("db::view_properties(name, changes, options)", changes, options);
-    let method = if changes == () { "GET" } else { "PATCH" };
-    let parts = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
-    let existing = support::send(method, path("view", view_name) + "/properties", changes, parts, options);
-
-    let all = support::without_status(existing ?? throw_not_found(`view '${view_name}'`, name()));
-    all.filter(|key, value| key !in ["globallyUniqueId", "id", "name", "type"])
-}
-
-/// Drops a view; a missing one is ignored.
-///
-/// `db::drop_view(name: string, options?: map) -> ()`
-fn drop_view(name) { drop_view(name, #{}) }
-fn drop_view(name, options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    support::send("DELETE", path("view", name), (), #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] }, options);
-    ()
-}
-
-/// Creates an analyzer, and returns its definition.
-///
-/// `db::create_analyzer(name: string, type: string, properties?: map, features?: array, options?: map) -> map`
-fn create_analyzer(name, type) { create_analyzer(name, type, (), ()) }
-fn create_analyzer(name, type, properties) { create_analyzer(name, type, properties, ()) }
-fn create_analyzer(name, type, properties, features) { create_analyzer(name, type, properties, features, #{}) }
-fn create_analyzer(name, type, properties, features, options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    let fields = #{ name: name, type: type, properties: properties, features: features };
-    support::without_status(send("POST", "/_api/analyzer", fields.filter(|key, value| value != ()), options))
-}
-
-/// Lists the definitions of the analyzers.
-///
-/// `db::analyzers(options?: map) -> array`
-fn analyzers() { analyzers(#{}) }
-fn analyzers(options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    get_body("/_api/analyzer", options).result
-}
-
-/// Drops an analyzer that is not in use.
-///
-/// `db::drop_analyzer(name: string, options?: map) -> ()`
-fn drop_analyzer(name) { drop_analyzer(name, #{}) }
-fn drop_analyzer(name, options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    send("DELETE", path("analyzer", name), (), options);
-    ()
 }
 
 /// Creates a user.
@@ -430,41 +326,6 @@ fn drop_user(name, options) {
     ()
 }
 
-/// Registers a task, whose `command` is JavaScript that runs in the server, and returns its description.
-///
-/// `db::create_task(definition: map, options?: map) -> map`
-fn create_task(definition) { create_task(definition, #{}) }
-fn create_task(definition, options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    let definition = support::plain(take(definition));
-
-    let task = if definition.id == () {
-        send("POST", "/_api/tasks", definition, options)
-    } else {
-        send("PUT", path("tasks", definition.id), definition, options)
-    };
-    support::without_status(task)
-}
-
-/// Lists the tasks.
-///
-/// `db::tasks(options?: map) -> array`
-fn tasks() { tasks(#{}) }
-fn tasks(options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    get_body("/_api/tasks", options)
-}
-
-/// Removes a task.
-///
-/// `db::drop_task(id: string, options?: map) -> ()`
-fn drop_task(id) { drop_task(id, #{}) }
-fn drop_task(id, options) {
-    let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    send("DELETE", path("tasks", id), (), options);
-    ()
-}
-
 /// Sends a request to the current database. `limit` has the caller's options, of which only `timeout` counts.
 private fn send(method, path, body, limit) { support::send(method, path, body, #{}, limit) }
 
@@ -481,12 +342,6 @@ private fn path(api, name) {
 /// Converts a boolean option to 1 or 0. A missing one stays `()`, so that the server's default applies.
 private fn query_flag(option) { if option == () { () } else if option { 1 } else { 0 } }
 
-private fn sorted_names(descriptions) {
-    let names = descriptions.map(|description| description.name);
-    names.sort(|first, second| if first.to_lower() < second.to_lower() { -1 } else { 1 });
-    names
-}
-
 /// The server takes the collections of each kind of access as an array.
 private fn transaction_body(collections, given) {
     let collections = support::plain(take(collections));
@@ -497,10 +352,4 @@ private fn transaction_body(collections, given) {
         }
     }
     arango::parameters(given) + #{ collections: collections }
-}
-
-/// Throws the same not-found error that the server would return.
-private fn throw_not_found(description, database) {
-    let message = `there is no ${description} in database '${database}'`;
-    throw support::error(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message) + #{ code: 404 };
 }

@@ -156,11 +156,9 @@ fn views_send_the_expected_requests() {
 
     check(&view, &[
         (r#"db._createView("search", "arangosearch", #{ links: #{} }).type()"#,
-            "POST /_api/view", created.clone(), value!("arangosearch")),
-        (r#"plain::create_view("search", "arangosearch", #{ links: #{} })"#, "POST /_api/view", created, NONE),
+            "POST /_api/view", created, value!("arangosearch")),
         (r#"db._view("9").name()"#, "GET /_api/view/9", NONE, value!("search")),
         (r#"db._view("9").properties()"#, "GET /_api/view/search/properties", NONE, properties.clone()),
-        (r#"plain::view_properties("9")"#, "GET /_api/view/9/properties", NONE, properties.clone()),
         (r#"db._view("9").properties(#{ commitIntervalMsec: 5 })"#,
             "PATCH /_api/view/search/properties", changes.clone(), properties.clone()),
         (r#"db._view("9").properties(#{ commitIntervalMsec: 5 }, false)"#,
@@ -168,12 +166,10 @@ fn views_send_the_expected_requests() {
         (r#"let view = db._view("9"); view.rename("find"); view.name()"#,
             "PUT /_api/view/search/rename", value!({"name": "find"}), value!("find")),
         (r#"db._dropView("search")"#, "DELETE /_api/view/search", NONE, NONE),
-        (r#"plain::drop_view("search")"#, "DELETE /_api/view/search", NONE, NONE),
     ]);
 
     check(&value!({"result": [{"name": "B"}, {"name": "a"}]}), &[
         ("db._views().map(|view| view.name())", "GET /_api/view", NONE, value!(["a", "B"])),
-        ("plain::views()", "GET /_api/view", NONE, value!(["a", "B"])),
     ]);
 }
 
@@ -186,17 +182,13 @@ fn analyzers_send_the_expected_requests() {
     check(&words, &[
         (r#"analyzers.save("words", "delimiter", #{ delimiter: " " }, ["norm"])"#,
             "POST /_api/analyzer", words.clone(), words.clone()),
-        (r#"plain::create_analyzer("same", "identity")"#,
-            "POST /_api/analyzer", value!({"name": "same", "type": "identity"}), words.clone()),
         (r#"let a = analyzers.analyzer("shop::words"); [a.name(), a.type(), a.properties(), a.features()]"#,
             "GET /_api/analyzer/shop%3A%3Awords", NONE, value!(["words", "delimiter", {"delimiter": " "}, ["norm"]])),
         (r#"analyzers.remove("words", true)"#, "DELETE /_api/analyzer/words?force=true", NONE, NONE),
-        (r#"plain::drop_analyzer("words")"#, "DELETE /_api/analyzer/words", NONE, NONE),
     ]);
 
     check(&value!({"result": [words]}), &[
         ("analyzers.toArray()[0].name()", "GET /_api/analyzer", NONE, value!("words")),
-        ("plain::analyzers()", "GET /_api/analyzer", NONE, value!([words])),
     ]);
 }
 
@@ -209,14 +201,13 @@ fn tasks_send_the_expected_requests() {
     check(&task, &[
         (r#"tasks.register(#{ command: "1;", period: 2 })"#,
             "POST /_api/tasks", value!({"command": "1;", "period": 2}), task.clone()),
-        (r#"plain::create_task(#{ id: "tick", command: "1;" })"#,
+        (r#"tasks.register(#{ id: "tick", command: "1;" })"#,
             "PUT /_api/tasks/tick", value!({"id": "tick", "command": "1;"}), task.clone()),
         (r#"tasks.get("tick")"#, "GET /_api/tasks/tick", NONE, task.clone()),
         (r#"tasks.unregister(#{ id: "tick" })"#, "DELETE /_api/tasks/tick", NONE, task.clone()),
-        (r#"plain::drop_task("tick")"#, "DELETE /_api/tasks/tick", NONE, NONE),
     ]);
 
-    check(&value!([task]), &[("plain::tasks()", "GET /_api/tasks", NONE, value!([task]))]);
+    check(&value!([task]), &[("tasks.get()", "GET /_api/tasks", NONE, value!([task]))]);
 }
 
 /// `queries/aql-queries/`
@@ -248,11 +239,9 @@ fn explaining_and_tracking_queries_send_the_expected_requests() {
 
     check(&value!([]), &[
         ("queries.current(true)", "GET /_api/query/current?all=true", NONE, value!([])),
-        ("plain::running_queries()", "GET /_api/query/current", NONE, value!([])),
-        ("plain::slow_queries()", "GET /_api/query/slow", NONE, value!([])),
+        ("queries.slow()", "GET /_api/query/slow", NONE, value!([])),
         ("queries.clearSlow();", "DELETE /_api/query/slow", NONE, NONE),
         (r#"queries.kill(#{ id: "8", all: true });"#, "DELETE /_api/query/8?all=true", NONE, NONE),
-        (r#"plain::kill_query("8")"#, "DELETE /_api/query/8", NONE, NONE),
     ]);
 }
 
