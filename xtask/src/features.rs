@@ -134,11 +134,11 @@ mod tests {
             ("core/cluster", "emulation/emulator", Some("build"), "*", false),
             ("core/cluster", "emulation/emulator", Some("dev"), "*", true),
             ("core/cluster", "emulation/emulator", Some("dev"), "=0.1.0", false),
-            ("core/cluster", "tools/doctor", None, "=0.1.0", false),
-            ("core/natives", "tools/doctor", None, "=0.1.0", true),
-            ("core/natives", "tools/lint", None, "=0.1.0", false),
-            ("tools/doctor", "emulation/emulator", None, "=0.1.0", false),
-            ("tools/ui", "tools/doctor", None, "=0.1.0", true),
+            ("core/cluster", "operator/doctor", None, "=0.1.0", false),
+            ("core/natives", "operator/doctor", None, "=0.1.0", true),
+            ("core/natives", "editor/lint", None, "=0.1.0", false),
+            ("operator/doctor", "emulation/emulator", None, "=0.1.0", false),
+            ("operator/ui", "operator/doctor", None, "=0.1.0", true),
         ] {
             let package = json!({
                 "name": name(from), "version": "0.1.0", "manifest_path": path(from).join("Cargo.toml"),

@@ -20,7 +20,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
 
     // Work in a copy, so that npm leaves nothing in the checkout.
     let work = sh.create_temp_dir()?;
-    workspace::copy_contents(&sh, "editors/vscode", work.path())?;
+    workspace::copy_contents(&sh, "crates/editor/vscode", work.path())?;
     sh.copy_file("LICENSE", work.path())?;
     sh.change_dir(work.path());
 
