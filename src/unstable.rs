@@ -11,12 +11,12 @@ pub use {
         Environment, OnCancel, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds, random_seed,
     },
     agencysh_natives::{
-        DataHandle, ErrorName, LargeInteger, NativeContext, NativeError, NativeResult, handle, of_tree, reference,
-        to_json, to_plain,
+        DataHandle, ErrorName, LargeInteger, NativeContext, NativeError, NativeResult, handle, of_tree, to_json,
+        to_plain,
     },
     agencysh_os::{OwnerProcess, lock},
+    agencysh_runtime::reference::NativeDoc,
     agencysh_runtime::script::{ScriptError, abort},
-    agencysh_runtime::source::stdlib::PRELUDE,
     agencysh_store::path::{absolute_path, segments},
 };
 
@@ -25,12 +25,13 @@ pub use crate::host::{
     Frontend, Target, attach_arguments, call_function, cluster_of_scripts, eval_with, on_caller_stack, rebind_handle,
     script_error, set_variable, share_cluster, spare_builder, target_choice, variable,
 };
+pub use crate::parts::CATALOGUE;
 
 #[cfg(feature = "testing")]
 #[doc(no_inline)]
 pub use {
     crate::host::testing::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests},
-    agencysh_natives::file_kind::classify_file,
+    agencysh_runtime::script::file_kind::classify_file,
     agencysh_testing::{
         FileResult, FileTags, FoundFiles, Glob, Observer, Selection, TestEvent, TestRun, TestSettings, TestShard,
         check_found_file, validate_isolation_check,

@@ -6,13 +6,15 @@
 //! * `scripting`, `operator`, `servers` and `help` contain the commands, and `repl` is the interactive shell.
 //! * `output` prints results and errors, `exit` defines the exit codes, and `interrupt` handles Ctrl-C.
 
+mod agency_command;
 mod args;
 mod exit;
 mod help;
 mod interrupt;
+pub(crate) mod keys;
 mod operator;
 mod output;
-mod repl;
+pub(crate) mod repl;
 mod scripting;
 mod servers;
 
@@ -31,7 +33,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use exit::ExitCode;
 use help::examples;
 use help::{completions, doc, reference_pages};
-use operator::{command_context, dump, inspect, replay, script_commands, ui};
+use operator::{command_context, dump, inspect, replay, ui};
 use output::OutputFormat;
 use output::report::Reporter;
 use scripting::{check, fmt, init, lsp, port, run, test};
@@ -271,7 +273,7 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
     // Declaring the options of a script command compiles its script, so that is only done where it may be needed.
     let wants_help = tokens.iter().any(|token| token.is("help") || token.is_help_option());
     let is_mentioned = |name: &str| wants_help || tokens.iter().any(|token| token.is(name));
-    let mut program = script_commands::add(program, is_mentioned);
+    let mut program = keys::add(program, is_mentioned);
 
     let rewritten = argv::rewrite(&tokens, &program).map_err(|problem| program.error(problem.kind(), problem))?;
     let command = SelectedCommand::find(&program, &rewritten)
@@ -311,8 +313,8 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -
         return Ok(code_or_report(&cli.options, checked.map(|_| ExitCode::OK)));
     }
 
-    if let Some((name, arguments)) = script_commands::selected_command(matches) {
-        let result = script_commands::run(&cli.options, name, arguments);
+    if let Some((name, arguments)) = keys::selected_command(matches) {
+        let result = keys::run(&cli.options, name, arguments);
         return Ok(code_or_report(&cli.options, result));
     }
 
@@ -366,7 +368,7 @@ fn print_clap_error(error: &clap::Error, profile: profile::Profile) -> ExitCode 
     }
 }
 
-/// The command line without the commands of the standard library.
+/// The command line without the commands for keys.
 fn base_command() -> clap::Command {
     // clap would replace the program's description by the doc comment of a flattened enum.
     let root = Cli::command();
@@ -377,7 +379,7 @@ fn base_command() -> clap::Command {
 
 /// The command line with all commands. They do not have their shared options yet.
 fn full_command() -> clap::Command {
-    script_commands::add(base_command(), |_| true)
+    keys::add(base_command(), |_| true)
 }
 
 /// Treats empty environment variables as unset.

@@ -11,7 +11,7 @@ use agencysh_natives::ChildShell;
 use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
 use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
-use agencysh_natives::{NAMESPACES, NativeContext, NativeContextBuilder, Permissions};
+use agencysh_natives::{NativeContext, NativeContextBuilder, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -20,7 +20,8 @@ use rhai::{Module, Shared};
 
 use super::interrupt::TestRunCancelHandle;
 use super::target_settings::SharedTargetSettings;
-use super::{Host, HostError, InterruptHandle, Limits, Target, stdlib};
+use super::{Host, HostError, InterruptHandle, Limits, Target};
+use crate::parts::CATALOGUE;
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
@@ -413,7 +414,6 @@ impl HostBuilder {
         ModuleSearch {
             host_modules: mem::take(&mut self.module_sources),
             folders: self.module_folders.clone(),
-            namespaces: NAMESPACES.iter().map(|(name, _)| *name).collect(),
             on_import: self.on_import.take(),
             working_dir: self.javascript_working_dir.take(),
         }
@@ -434,6 +434,7 @@ impl HostBuilder {
 
         let log_queue = Arc::downgrade(self.log_levels.queue());
         let mut context = NativeContextBuilder {
+            catalogue: &CATALOGUE,
             control,
             permissions: Some(permissions.clone()),
             extensions: vec![
@@ -459,7 +460,7 @@ impl HostBuilder {
         let context = self.target.register(context, settings)?.build();
 
         #[cfg(feature = "javascript")]
-        agencysh_natives::js::loader::set_translator(&context, super::javascript::translate);
+        agencysh_js::loader::set_translator(&context, super::javascript::translate);
 
         Ok(context)
     }
@@ -484,11 +485,11 @@ impl HostBuilder {
             .modules
             .iter()
             .map(|(name, _)| name)
-            .find(|name| NAMESPACES.iter().any(|(taken, _)| taken == name));
+            .find(|name| CATALOGUE.is_built_in(name));
         let scripts = self
             .module_sources
             .keys()
-            .find(|name| stdlib::module_source(name).is_some());
+            .find(|name| CATALOGUE.module_source(name).is_some());
 
         match natives.or(scripts) {
             Some(name) => Err(HostError::new(
@@ -507,7 +508,6 @@ fn new_interpreter(
     modules: Vec<(String, Shared<Module>)>,
 ) -> Interpreter {
     let mut interpreter = Interpreter::new(Arc::clone(context), search);
-    agencysh_natives::register(&mut interpreter.engine, Arc::clone(context));
     for (name, module) in modules {
         interpreter.resolver.parser.declare_module(&name);
         interpreter.engine.register_static_module(name, module);

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use agencysh_natives::js::loader::lookup::Lookup;
-use agencysh_natives::js::loader::translation::{Form, TranslatedScript};
-use agencysh_natives::js::loader::with_lookup;
+use agencysh_js::loader::lookup::Lookup;
+use agencysh_js::loader::translation::{Form, TranslatedScript};
+use agencysh_js::loader::with_lookup;
 use agencysh_natives::{NativeContext, NativeError};
 use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
 use agencysh_runtime::script::paths::Search;
@@ -18,7 +18,7 @@ pub(crate) struct TranslatedEntry {
     pub(crate) undeclared_names: Vec<String>,
 }
 
-/// The [`Translator`](agencysh_natives::js::loader::Translator) of all hosts.
+/// The [`Translator`](agencysh_js::loader::Translator) of all hosts.
 pub(super) fn translate(
     name: &str,
     source: &str,

@@ -68,7 +68,6 @@ use agencysh_runtime::script::interpreter::Interpreter;
 
 pub(crate) use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
 pub(crate) use agencysh_runtime::script::{ScriptError, ScriptFileError, read_script, read_script_from};
-pub(crate) use agencysh_runtime::source::stdlib;
 pub(crate) use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
 pub(crate) use error::SettingsError;
@@ -213,7 +212,7 @@ impl Host {
             arguments,
         });
         self.context.serves_foreign_engine.store(true, Ordering::Relaxed);
-        agencysh_natives::register_functions(engine, Arc::clone(&self.context));
+        agencysh_runtime::register(engine, Arc::clone(&self.context));
     }
 
     /// Resets the state of the last run, and starts the deadline.

@@ -12,11 +12,11 @@ use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
 use agencysh_natives::explain::{Explainer, stop_error};
-use agencysh_natives::js::{translate_entry, translate_script};
 use agencysh_natives::test::TestRegistry;
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
 use agencysh_runtime::failures::Failures;
+use agencysh_runtime::language::{Language, missing_translator};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
@@ -174,10 +174,17 @@ impl Host {
 
         // A missing file has the same error in both languages.
         if self.builder.reads_as_javascript(path) && path.exists() {
-            let translated = translate_script(&self.interpreter.resolver, path);
+            let language = self.language_for(&path.to_string_lossy())?;
+            let translated = language.translate_script(&self.interpreter.resolver, path);
             return Ok(translated.map_err(ScriptError::from)?);
         }
         Ok(read_script(path)?)
+    }
+
+    /// Returns the language that translates the JavaScript called `name`. Fails in a build without it.
+    fn language_for(&self, name: &str) -> Result<&'static dyn Language, HostError> {
+        let language = self.context.catalogue.language();
+        language.ok_or_else(|| ScriptError::from(missing_translator(name)).into())
     }
 
     /// Runs code without any check or warning. Errors call it `<eval>`.
@@ -424,7 +431,9 @@ impl Host {
 
         let text = &match script.text {
             Some(text) if kind == ScriptKind::JavaScript => {
-                let translated = translate_entry(&self.interpreter.resolver, name, &text);
+                let translated = self
+                    .language_for(name)?
+                    .translate_entry(&self.interpreter.resolver, name, &text);
                 translated.map_err(ScriptError::from)?
             }
             Some(text) => text,

@@ -65,7 +65,7 @@ impl Script {
 
     /// Code that errors call `name`. It is JavaScript if the name ends in `.js`, and Rhai otherwise.
     pub fn text(name: &str, text: &str) -> Self {
-        if agencysh_natives::js::is_javascript(name.as_ref()) {
+        if agencysh_runtime::script::paths::is_javascript(name.as_ref()) {
             return Self::of_kind(ScriptKind::JavaScript, name, text);
         }
         Self::of_kind(ScriptKind::Text, name, text)

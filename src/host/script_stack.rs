@@ -6,12 +6,12 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Mutex;
 
-use agencysh_natives::js::ObjectRegistry;
 use agencysh_os::lock;
 use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
 
 use super::HostError;
+use crate::parts::ObjectRegistry;
 
 /// [`MAX_CALL_DEPTH`](super::MAX_CALL_DEPTH) nested calls fit, even with the deepest expressions.
 const STACK_BYTES: usize = 256 << 20;

@@ -8,12 +8,12 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_js::loader::globals;
 use agencysh_lint::Linter;
 use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::js::loader::globals;
 use agencysh_natives::target::TargetSettings;
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
@@ -552,11 +552,11 @@ impl ReplSession {
             .modules
             .iter()
             .filter(|(_, module)| !module.path.starts_with("arangosh/"));
-        let namespaces = agencysh_natives::NAMESPACES.iter().map(|(name, _)| *name);
+        let namespaces = self.host.context.catalogue.namespaces();
         let modules = imported
-            .map(|(alias, _)| alias.as_str())
-            .chain(namespaces)
-            .chain(super::stdlib::PRELUDE.map(|(name, _)| name));
+            .map(|(alias, _)| alias)
+            .map(String::as_str)
+            .chain(namespaces.map(|name| name as &str));
 
         agencysh_port::SessionNames {
             variables,

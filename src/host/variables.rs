@@ -51,7 +51,7 @@ impl Variables {
 
         let result = run();
         #[cfg(feature = "javascript")]
-        for (name, changed) in agencysh_natives::js::loader::globals::assigned(&interpreter.context) {
+        for (name, changed) in agencysh_js::loader::globals::assigned(&interpreter.context) {
             if let Some(value) = self.0.get_mut(&name) {
                 *value = without_objects(changed);
             }

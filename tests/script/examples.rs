@@ -1,10 +1,11 @@
 //! Every built-in function is documented, and every example runs.
 
+use agencysh::unstable::CATALOGUE;
 use agencysh::{Host, Permissions, Script};
 use agencysh_cluster::LaunchOptions;
-use agencysh_natives::reference::{NativeDoc, find, reference};
+use agencysh_natives::arangosh_names::find;
 use agencysh_natives::required_permissions;
-use agencysh_runtime::source::stdlib;
+use agencysh_runtime::reference::NativeDoc;
 use agencysh_test_support::parallel::check_all;
 use axum::Router;
 use axum::extract::{Path, Request};
@@ -155,8 +156,8 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
 #[test]
 fn every_function_has_all_parts_of_its_documentation() {
     let mut missing = Vec::new();
-    for doc in all_docs().iter().filter(|doc| !stdlib::is_internal(&doc.namespace)) {
-        let can_fail = required_permissions(&doc.full_name())
+    for doc in all_docs().iter().filter(|doc| !CATALOGUE.is_internal(&doc.namespace)) {
+        let can_fail = required_permissions(&CATALOGUE, &doc.full_name())
             .is_some_and(|needs| !needs.always.is_empty() || !needs.sometimes.is_empty());
         let parts = [
             ("summary", doc.summary.is_empty()),
@@ -221,7 +222,7 @@ fn every_option_map_is_declared_once_and_with_valid_defaults() {
 
 #[test]
 fn the_options_of_launch_are_those_that_the_launcher_reads() {
-    let launch = find(reference(), "cluster::launch")[0];
+    let launch = find(CATALOGUE.built_in_reference(), "cluster::launch")[0];
     let mut read = serde_json::to_value(LaunchOptions::default()).unwrap();
     let read = read.as_object_mut().unwrap();
     // A launched cluster has the seed of its run.
@@ -240,8 +241,8 @@ fn the_options_of_launch_are_those_that_the_launcher_reads() {
 
 /// Returns the documentation of all built-in and library functions.
 fn all_docs() -> Vec<NativeDoc> {
-    let mut docs = reference().to_vec();
-    docs.extend(agencysh_natives::reference::stdlib_reference());
+    let mut docs = CATALOGUE.built_in_reference().to_vec();
+    docs.extend(CATALOGUE.modules_reference().cloned());
     docs
 }
 
@@ -252,7 +253,7 @@ fn is_thin_module(name: &str) -> bool {
 
 /// Returns the comment at the head of a module of the standard library.
 fn head_of(module: &str) -> NativeDoc {
-    let lines = stdlib::module_source(module).unwrap().lines();
+    let lines = CATALOGUE.module_source(module).unwrap().lines();
     let comment: Vec<&str> = lines.map_while(|line| line.strip_prefix("//!")).collect();
     let head = NativeDoc::parse(module, "(head)", &comment.join("\n"));
     assert!(!head.example.is_empty(), "{module} has no example");
@@ -265,7 +266,7 @@ fn every_example_runs() {
     let url = start_fixture_server();
     let mut docs = all_docs();
     docs.retain(|doc| !doc.example.is_empty());
-    let modules = stdlib::module_names();
+    let modules = CATALOGUE.module_names();
     docs.extend(
         modules
             .iter()
@@ -282,7 +283,7 @@ fn every_example_runs() {
 
 #[test]
 fn functions_are_found_by_their_arangosh_name() {
-    let docs = reference();
+    let docs = CATALOGUE.built_in_reference();
     let names = |text| {
         find(docs, text)
             .into_iter()

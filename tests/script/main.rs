@@ -22,6 +22,7 @@ mod http;
 mod js_collections;
 mod js_values;
 mod language;
+mod libraries;
 mod manager_http;
 mod mock_network;
 mod modules;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use agencysh::unstable::CATALOGUE;
 use agencysh::{Host, LaunchOptions, Permissions, Script};
-use agencysh_natives::reference::reference;
 
 use crate::markdown::code_blocks;
 
@@ -89,8 +89,8 @@ fn names_in_tables(separator: &str) -> BTreeSet<String> {
 
 #[test]
 fn all_functions_in_the_tables_exist() {
-    let mut docs = reference().to_vec();
-    docs.extend(agencysh_natives::reference::stdlib_reference());
+    let mut docs = CATALOGUE.built_in_reference().to_vec();
+    docs.extend(CATALOGUE.modules_reference().cloned());
     let known: BTreeSet<String> = docs.into_iter().map(|doc| doc.signature.callee).collect();
 
     let handles = ["agency.", "cluster.", "job.", "log.", "server."];

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use agencysh::unstable::CATALOGUE;
 use agencysh::unstable::Target;
 use agencysh::{Host, HostBuilder, HostError, Limits, Permission, Permissions};
 use agencysh_client::ClientAuth;
@@ -9,10 +10,8 @@ use agencysh_client::http::Endpoint;
 #[cfg(feature = "emulator")]
 use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
 #[cfg(feature = "emulator")]
-use agencysh_natives::{
-    reference::{NativeDoc, reference},
-    required_permissions,
-};
+use agencysh_natives::required_permissions;
+use agencysh_runtime::reference::NativeDoc;
 
 use crate::server::{MockServer, json, redirect};
 use crate::stop_cause::{STOP_AFTER, assert_ends_soon};
@@ -603,9 +602,9 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
         .unwrap();
 
     let mut mismatches = Vec::new();
-    for doc in reference() {
+    for doc in CATALOGUE.built_in_reference() {
         let name = doc.full_name();
-        let Some(needs) = required_permissions(&name) else {
+        let Some(needs) = required_permissions(&CATALOGUE, &name) else {
             mismatches.push(format!("{name} is not in the table of permissions"));
             continue;
         };

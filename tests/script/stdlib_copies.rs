@@ -5,10 +5,10 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use agencysh::unstable::CATALOGUE;
 use agencysh_cluster::BackendKind;
-use agencysh_natives::reference::module_reference;
-use agencysh_runtime::options::{self, Declaration};
-use agencysh_runtime::source::stdlib;
+use agencysh_runtime::library;
+use agencysh_runtime::options::Declaration;
 use serde_json::{Map, Value, json};
 use tempfile::TempDir;
 
@@ -43,9 +43,9 @@ const RECEIVERS: &str = r#"
     let server = cluster::current().leader();
 "#;
 
-fn modules() -> Vec<String> {
-    let mut names = stdlib::module_names();
-    names.retain(|name| !name.starts_with("arangosh/"));
+fn modules() -> Vec<&'static str> {
+    let mut names = CATALOGUE.module_names();
+    names.retain(|name| !name.starts_with("arangosh/") && !name.starts_with("commands/"));
     names
 }
 
@@ -58,9 +58,10 @@ fn copy_modules(edit: impl Fn(String) -> String) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let prefix = format!("{}/", folder.path().display());
     for module in modules() {
-        let source = stdlib::module_source(&module)
+        let source = CATALOGUE
+            .module_source(module)
             .unwrap()
-            .replace(stdlib::SOURCE_PREFIX, &prefix);
+            .replace(library::SOURCE_PREFIX, &prefix);
 
         let file = folder.path().join(format!("{module}.rhai"));
         fs::create_dir_all(file.parent().unwrap()).unwrap();
@@ -71,10 +72,10 @@ fn copy_modules(edit: impl Fn(String) -> String) -> TempDir {
 
 /// Returns the imports that make a script use the copies. They share one line, so that line numbers stay the same.
 fn imports() -> String {
-    let import = |module: &String| {
+    let import = |module: &&str| {
         // Other aliases, such as `log`, would hide a namespace of built-in functions.
         let name = alias(module);
-        let prefix = if stdlib::prelude_module(name).is_some() {
+        let prefix = if CATALOGUE.prelude_module(name).is_some() {
             ""
         } else {
             "our_"
@@ -154,16 +155,20 @@ fn a_copy_can_have_further_options() {
 
 #[test]
 fn the_overloads_are_those_of_the_documented_signature() {
-    for module in modules().iter().filter(|module| !stdlib::is_internal(module)) {
+    for module in modules().iter().filter(|module| !CATALOGUE.is_internal(module)) {
         let mut documented = BTreeSet::new();
-        for doc in module_reference(module) {
+        for doc in CATALOGUE.module_reference(module) {
             let parameters = &doc.signature.parameters;
             let required = parameters.iter().filter(|parameter| !parameter.label.contains("?:"));
             documented.extend((required.count()..=parameters.len()).map(|count| (&*doc.name, count)));
         }
 
         assert_eq!(
-            stdlib::public_functions(module).collect::<BTreeSet<_>>(),
+            CATALOGUE
+                .public_functions(module)
+                .iter()
+                .copied()
+                .collect::<BTreeSet<_>>(),
             documented,
             "{module}"
         );
@@ -174,9 +179,13 @@ fn the_overloads_are_those_of_the_documented_signature() {
 #[test]
 fn the_declared_options_are_the_documented_ones() {
     let mut expected = Vec::new();
-    for module in modules().iter().filter(|module| !stdlib::is_internal(module)) {
-        for (name, count) in stdlib::public_functions(module) {
-            let doc = module_reference(module).iter().find(|doc| doc.name == name).unwrap();
+    for module in modules().iter().filter(|module| !CATALOGUE.is_internal(module)) {
+        for &(name, count) in CATALOGUE.public_functions(module) {
+            let doc = CATALOGUE
+                .module_reference(module)
+                .iter()
+                .find(|doc| doc.name == name)
+                .unwrap();
             let call = format!("{}({})", doc.signature.callee, vec!["#{}"; count].join(", "));
             expected.push((call, as_declared(&doc.options)));
         }
@@ -187,10 +196,7 @@ fn the_declared_options_are_the_documented_ones() {
         ("logs::checked_config(#{})", "agency/logs::checked_config"),
         ("our_specs::checked_flags(#{})", "agency/support/specs::checked_flags"),
     ] {
-        expected.push((
-            call.to_owned(),
-            as_declared(&options::declared(function, &[stdlib::OPTIONS])),
-        ));
+        expected.push((call.to_owned(), as_declared(&CATALOGUE.options(function))));
     }
 
     let folder = copy_modules(|source| {

@@ -8,8 +8,9 @@ use std::time::Duration;
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientError, ClientOptions};
 use agencysh_control::RunControl;
+use agencysh_natives::NativeContext;
 use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::{NativeContext, register};
+use agencysh_test_support::engine::register;
 use rhai::{Dynamic, Engine};
 use serde_json::{Value, json};
 
@@ -262,10 +263,7 @@ fn scripts_access_the_agency_with_methods() {
     let client = start();
     let target = AgencyTarget::lazy(Arc::new(move |_| Ok(client.clone())));
     let mut engine = Engine::new();
-    register(
-        &mut engine,
-        NativeContext::builder().extension(Arc::new(target)).build(),
-    );
+    register(&mut engine, NativeContext::builder().extension(Arc::new(target)));
 
     let script = r#"
         let a = agency::current();

@@ -1,7 +1,6 @@
 //! The reference of scripts as data, from which `_manager.py` creates its classes.
 
-use agencysh::unstable::reference::{NativeDoc, element_type, functions_of, methods_of};
-use agencysh::unstable::{PRELUDE, handle};
+use agencysh::unstable::{CATALOGUE, NativeDoc, handle};
 use pyo3::prelude::*;
 use serde_json::{Value, json};
 
@@ -16,21 +15,19 @@ pub(crate) fn reference(py: Python<'_>) -> PyResult<Bound<'_, PyAny>> {
             "noun": handle.noun,
             "properties": handle.properties,
             "key": handle.key_property,
-            "functions": methods_of(handle).map(function_json).collect::<Value>(),
+            "functions": CATALOGUE.method_docs(handle).map(function_json).collect::<Value>(),
         })
     });
-    let modules = PRELUDE
-        .iter()
-        .map(|(name, _)| *name)
-        .chain(["wait"])
-        .map(|name| json!({"name": name, "functions": functions_of(name).map(function_json).collect::<Value>()}));
+    let modules = CATALOGUE.prelude().map(|(name, _)| name).chain(["wait"]).map(
+        |name| json!({"name": name, "functions": CATALOGUE.function_docs(name).map(function_json).collect::<Value>()}),
+    );
 
     from_json(
         py,
         &json!({
             "handles": handles.collect::<Value>(),
             "modules": modules.collect::<Value>(),
-            "launch": functions_of("cluster").find(|function| function.name == "launch").map(function_json),
+            "launch": CATALOGUE.function_docs("cluster").find(|function| function.name == "launch").map(function_json),
         }),
     )
 }
@@ -49,7 +46,7 @@ fn function_json(function: &NativeDoc) -> Value {
         "parameters": parameters.collect::<Value>(),
         "options": options.collect::<Value>(),
         "result": function.signature.result,
-        "element": element_type(function),
+        "element": handle::element_type(function),
         "summary": function.summary,
         "description": function.description,
         "errors": function.errors,
@@ -59,5 +56,5 @@ fn function_json(function: &NativeDoc) -> Value {
 /// Returns the member that was probably meant by a name which a type of handles does not have.
 #[pyfunction]
 pub(crate) fn intended_member(type_name: &str, name: &str) -> Option<String> {
-    handle::intended_member(handle::type_named(type_name)?, name)
+    handle::intended_member(&CATALOGUE, handle::type_named(type_name)?, name)
 }

@@ -143,7 +143,8 @@ pub(crate) fn refusal_of_found_file(path: PathBuf) -> Option<String> {
 /// Returns whether a file forwards to a port that does not exist.
 #[pyfunction]
 pub(crate) fn lacks_port(path: PathBuf) -> bool {
-    agencysh::unstable::classify_file(&path).is_err_and(|error| error.kind() == "script.missing_port")
+    let language = agencysh::unstable::CATALOGUE.language();
+    agencysh::unstable::classify_file(language, &path).is_err_and(|error| error.kind() == "script.missing_port")
 }
 
 /// Returns a seed for a run that has none.

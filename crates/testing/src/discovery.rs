@@ -10,9 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::file_kind::{FileKind, Uncertainty, classify_file, follow_forwarder, text_of};
-use agencysh_natives::js::loader::PortHeader;
-use agencysh_natives::js::loader::tokens::{required_name, tokens};
+use agencysh_js::loader::PortHeader;
+use agencysh_js::loader::tokens::{required_name, tokens};
+use agencysh_runtime::script::file_kind::{FileKind, Uncertainty, classify_file, follow_forwarder, text_of};
 use agencysh_runtime::script::paths::has_extension;
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_syntax::index::ScriptIndex;
@@ -123,7 +123,10 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
 /// # Errors
 /// `test.uncertain_file` if it may be a maintenance script; `script.missing_port` if it forwards to a missing port.
 pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
-    let FileKind::Uncertain(uncertainty) = classify_file(path).map_err(ScriptError::from)?.kind else {
+    let FileKind::Uncertain(uncertainty) = classify_file(agencysh_js::LIBRARY.language, path)
+        .map_err(ScriptError::from)?
+        .kind
+    else {
         return Ok(());
     };
 
@@ -147,7 +150,7 @@ pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
 
 /// Returns the port to which a file forwards, or else that file. If the port is missing, reading the file fails.
 pub(crate) fn file_to_run(path: &Path) -> PathBuf {
-    follow_forwarder(path).map_or_else(|_| path.to_owned(), |(file, _)| file)
+    follow_forwarder(agencysh_js::LIBRARY.language, path).map_or_else(|_| path.to_owned(), |(file, _)| file)
 }
 
 pub(crate) fn canonical(path: &Path) -> PathBuf {
@@ -265,7 +268,7 @@ fn is_to_be_found(path: &Path) -> bool {
         return false;
     }
 
-    match classify_file(path).map(|file| file.kind) {
+    match classify_file(agencysh_js::LIBRARY.language, path).map(|file| file.kind) {
         // The port of a forwarder is found by itself.
         Ok(FileKind::Script | FileKind::Module | FileKind::Forwarder(_)) => false,
         Ok(FileKind::Test | FileKind::Suite | FileKind::Spec | FileKind::Uncertain(_)) => {
@@ -384,7 +387,11 @@ mod tests {
         ] {
             let file = folder.path().join(name);
             std::fs::write(&file, text).unwrap();
-            assert_eq!(classify_file(&file).unwrap().kind == FileKind::Spec, is_suite, "{name}");
+            assert_eq!(
+                classify_file(agencysh_js::LIBRARY.language, &file).unwrap().kind == FileKind::Spec,
+                is_suite,
+                "{name}"
+            );
         }
     }
 }

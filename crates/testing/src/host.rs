@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_natives::NativeContext;
+use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::script::{CallState, ScriptError};
 use rhai::{AST, Dynamic, EvalAltResult, FnPtr};
 use serde_json::{Map, Value};
@@ -17,6 +18,9 @@ pub type HostResult<T> = Result<T, Box<ScriptError>>;
 
 /// Creates the hosts of a test run.
 pub trait HostFactory: Sync {
+    /// Returns the libraries of the hosts.
+    fn catalogue(&self) -> &'static Catalogue;
+
     /// A host for a file. Without `servers` it has no agency.
     ///
     /// # Errors

@@ -5,14 +5,14 @@
 
 use std::path::Path;
 
-use agencysh_natives::file_kind::classify_file;
-use agencysh_natives::js::is_javascript;
 use agencysh_natives::test::{LoadPhase, TEST_HOOKS};
+use agencysh_runtime::library::{self, Catalogue};
 use agencysh_runtime::random::seed_generator;
+use agencysh_runtime::script::file_kind::classify_file;
 use agencysh_runtime::script::interpreter::public_functions;
+use agencysh_runtime::script::paths::is_javascript;
 use agencysh_runtime::script::{Location, ScriptError};
 use agencysh_runtime::source::Sources;
-use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::test_file::{FRAMEWORK_MODULES, framework_calls};
 use rhai::AST;
@@ -97,7 +97,7 @@ impl TestScript {
     /// # Errors
     /// The file cannot be read or compiled, a test has parameters, or these functions fail.
     pub(crate) fn read(path: &Path, hosts: &dyn HostFactory, settings: &TestSettings, seed: u64) -> HostResult<Self> {
-        let classification = classify_file(path).map_err(ScriptError::from)?;
+        let classification = classify_file(hosts.catalogue().language(), path).map_err(ScriptError::from)?;
         let is_ported = is_javascript(path) || classification.uses_framework;
         if is_ported {
             protocols::check_path(path)?;
@@ -138,7 +138,7 @@ impl TestScript {
         let adds_suites = tests.is_empty()
             || index.mentions_adding_suites()
             || framework_calls(&index, &FRAMEWORK_MODULES, &["run"]).next().is_some()
-            || imports_own_module(&index);
+            || imports_own_module(hosts.catalogue(), &index);
         let runs_own_tests = is_ported && index.runs_own_tests();
         let phases = requested_phases(&index);
 
@@ -177,11 +177,11 @@ fn requested_phases(index: &ScriptIndex) -> Vec<LoadPhase> {
 }
 
 /// Returns whether a script loads a module from outside the standard library. Such a module may add suites, too.
-fn imports_own_module(index: &ScriptIndex) -> bool {
+fn imports_own_module(catalogue: &Catalogue, index: &ScriptIndex) -> bool {
     let mut paths = index.imports().chain(index.requires()).map(|(path, _)| path);
     paths.any(|path| {
-        let name = stdlib::module_name(path);
-        stdlib::module_source(name).is_none() || stdlib::is_internal(name)
+        let name = library::module_name(path);
+        catalogue.module_source(name).is_none() || catalogue.is_internal(name)
     })
 }
 

@@ -17,8 +17,8 @@ use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestRegistry, TestSuite, failure_order};
 use agencysh_runtime::Permission;
 use agencysh_runtime::failures::{Failures, RecordedFailure};
+use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::script::{ScriptError, TimeoutTrace, debugger};
-use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::Dynamic;
 
 use crate::host::{Completion, HostResult, ScriptHost, TestCode};

@@ -9,8 +9,8 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_natives::js::is_javascript;
 use agencysh_runtime::FinalSymlink;
+use agencysh_runtime::script::paths::is_javascript;
 use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
 use rhai::Dynamic;
 

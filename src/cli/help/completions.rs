@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use agencysh_natives::reference;
 use agencysh_os::atomic_file;
 use clap_complete::{Shell, generate};
 use rhai::Engine;
 
 use crate::cli::args::shared_options;
 use crate::cli::{ExitCode, GlobalOptions, full_command, output};
+use crate::parts::CATALOGUE;
 
 /// Prints completions for a shell, or else the manual page.
 pub(crate) fn print(shell: Option<Shell>) -> ExitCode {
@@ -40,7 +40,7 @@ pub(crate) fn write_definitions(options: &GlobalOptions, folder: &Path) -> ExitC
 /// Returns the number of files.
 fn write_files(folder: &Path) -> std::io::Result<usize> {
     let mut engine = Engine::new();
-    reference::register_metadata(&mut engine);
+    CATALOGUE.register_metadata(&mut engine);
     std::fs::create_dir_all(folder)?;
 
     let mut count = 0;

@@ -6,14 +6,15 @@ use std::sync::LazyLock;
 use agencysh_doctor::{explain, finding_ids};
 use agencysh_natives::arangosh_names::{self, UnmappedName};
 use agencysh_natives::handle::{self, HandleType};
-use agencysh_natives::language_reference::{LANGUAGE_NAMESPACE, language_reference};
-use agencysh_natives::reference::{self, NativeDoc};
-use agencysh_natives::{NAMESPACES, Permission, required_permissions};
+use agencysh_natives::{Permission, required_permissions};
 use agencysh_runtime::nearest;
+use agencysh_runtime::reference::NativeDoc;
+use agencysh_runtime::reference::{LANGUAGE_NAMESPACE, language_reference};
 
 use crate::cli::ExitCode;
+use crate::cli::keys;
 use crate::cli::output::{self, option_hints};
-use crate::host::stdlib;
+use crate::parts::CATALOGUE;
 
 /// The namespace for translated scripts.
 pub(crate) const JS: &str = "js";
@@ -56,16 +57,12 @@ fn report_unknown(problem: &str, near: Option<&str>, fallback_hint: String) -> E
 
 /// Prints the source of a command or module of the standard library.
 pub(crate) fn print_source(name: &str) -> ExitCode {
-    if let Some(text) = stdlib::command_source(name).or_else(|| stdlib::module_source(name)) {
+    if let Some(text) = keys::source(name).or_else(|| CATALOGUE.module_source(name)) {
         output::write(text);
         return ExitCode::OK;
     }
 
-    let known: Vec<String> = stdlib::command_names()
-        .into_iter()
-        .map(str::to_owned)
-        .chain(stdlib::public_module_names())
-        .collect();
+    let known: Vec<&str> = keys::names().chain(CATALOGUE.public_module_names()).collect();
     let problem = format!("the standard library has no script '{name}'");
     report_unknown(
         &problem,
@@ -82,7 +79,7 @@ fn nearest_name(name: &str) -> Option<String> {
 /// The names of the namespaces, functions and findings, and arangosh's names.
 pub(crate) fn names() -> Vec<String> {
     let docs = functions();
-    let mut known: Vec<String> = reference::namespaces().iter().map(|&name| name.to_owned()).collect();
+    let mut known: Vec<String> = CATALOGUE.namespaces().map(str::to_owned).collect();
     for doc in docs {
         known.push(doc.signature.callee.clone());
         known.extend(arangosh_names::replaced_names(doc).into_iter().map(str::to_owned));
@@ -101,9 +98,9 @@ pub(crate) fn names() -> Vec<String> {
 /// Documentation of all built-in functions and of the public modules of the standard library.
 pub(crate) fn functions() -> &'static [NativeDoc] {
     static DOCS: LazyLock<Vec<NativeDoc>> = LazyLock::new(|| {
-        let mut library = reference::stdlib_reference();
-        library.retain(|doc| !stdlib::is_internal(&doc.namespace));
-        [reference::reference(), &library].concat()
+        let modules = CATALOGUE.public_module_names().into_iter();
+        let scripted = modules.flat_map(|module| CATALOGUE.module_reference(module));
+        CATALOGUE.built_in_reference().iter().chain(scripted).cloned().collect()
     });
     &DOCS
 }
@@ -118,9 +115,8 @@ pub(crate) fn own_functions() -> impl Iterator<Item = &'static NativeDoc> {
 /// The namespaces of the built-in functions.
 pub(crate) fn namespaces() -> &'static [&'static str] {
     static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
-        let mut names: Vec<&str> = NAMESPACES.iter().map(|(name, _)| *name).collect();
+        let mut names: Vec<&str> = CATALOGUE.built_in_namespaces().collect();
         names.sort_unstable();
-        names.dedup();
         names
     });
     &NAMES
@@ -151,7 +147,7 @@ pub(crate) fn text(name: Option<&str>) -> Option<String> {
     }
 
     describe_matches(&language_matches(name))
-        .or_else(|| describe_matches(&reference::find(docs, name)))
+        .or_else(|| describe_matches(&arangosh_names::find(docs, name)))
         .or_else(|| unmapped_name_text(name))
 }
 
@@ -187,7 +183,7 @@ fn unmapped_name_text(name: &str) -> Option<String> {
 /// Returns whether a function belongs to the namespace, the module or the type of handles that is called `name`.
 fn is_member(doc: &NativeDoc, name: &str) -> bool {
     doc.namespace == name
-        || stdlib::prelude_module(name) == Some(&doc.namespace)
+        || CATALOGUE.prelude_module(name) == Some(&doc.namespace)
         || handle::type_named(name).is_some_and(|handle| handle_of(doc) == Some(handle))
 }
 
@@ -274,7 +270,7 @@ fn facts(doc: &NativeDoc) -> String {
         ("Errors", doc.errors.clone()),
         ("arangosh equivalent", doc.arangosh_equivalent.clone()),
     ];
-    if let Some(needs) = required_permissions(&doc.full_name()) {
+    if let Some(needs) = required_permissions(&CATALOGUE, &doc.full_name()) {
         facts.extend([
             ("Restricted by", restricting_options(needs.always)),
             ("Restricted for some arguments by", restricting_options(needs.sometimes)),

@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 
 use super::admin::AdminCommand;
 use super::inspect::InspectCommand;
-use super::script_commands;
+use crate::cli::agency_command;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output};
 use crate::host::{Host, HostError};
 
@@ -54,7 +54,7 @@ impl AgencyCommand {
 
 /// Runs a command of the command line; `name` is its first word.
 pub(crate) fn run(options: &GlobalOptions, name: &str, command: &AgencyCommand) -> CommandResult {
-    script_commands::run_in_host(options, name, |host| {
+    agency_command::run_in_host(options, name, |host| {
         interrupt::run_script(options, host, || command.execute(host, options.format))
     })
 }
@@ -67,9 +67,9 @@ pub(crate) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>
     match matches.and_then(|matches| AgencyCommand::from_arg_matches(&matches)) {
         Ok(command) => {
             let result = command.execute(host, options.format);
-            result.unwrap_or_else(|error| script_commands::report(&options.reporter(), &error))
+            result.unwrap_or_else(|error| agency_command::report(&options.reporter(), &error))
         }
-        Err(error) => script_commands::report_usage(&error),
+        Err(error) => agency_command::report_usage(&error),
     }
 }
 

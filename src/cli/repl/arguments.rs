@@ -4,10 +4,9 @@ use clap::parser::ValueSource;
 use clap::{Arg, Command, Subcommand};
 
 use super::lookup::NameKind;
+use crate::cli::keys;
 use crate::cli::operator::command_context::AgencyCommand;
 use crate::cli::operator::inspect::InspectCommand;
-use crate::cli::operator::script_commands;
-use crate::host::stdlib;
 
 /// The kind of argument that is expected at the cursor.
 #[derive(Debug, PartialEq, Eq)]
@@ -78,8 +77,8 @@ pub(super) fn is_report(name: &str, words: &[String]) -> bool {
 }
 
 fn definition(name: &str) -> Option<Command> {
-    if stdlib::command_source(name).is_some() {
-        return Some(script_commands::repl_command(name));
+    if keys::source(name).is_some() {
+        return Some(keys::repl_command(name));
     }
     AgencyCommand::all().find_subcommand(name).cloned()
 }

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use agencysh_runtime::nearest;
 
 use super::in_home;
+use crate::cli::keys;
 use crate::cli::operator::command_context::AgencyCommand;
-use crate::host::stdlib;
 
 /// The operation that a REPL command selects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -192,7 +192,7 @@ pub(super) fn help_text() -> String {
 
 /// Names of the agencysh commands that work in the REPL, with the colon.
 pub(super) fn program_commands() -> Vec<String> {
-    let scripts = stdlib::command_names().into_iter().map(str::to_owned);
+    let scripts = keys::names().map(str::to_owned);
     let mut names: Vec<String> = scripts
         .chain(AgencyCommand::names())
         .map(|name| format!(":{name}"))

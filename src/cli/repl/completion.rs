@@ -6,16 +6,13 @@
 //!
 //! The same lookups give the signature hint for an unfinished call, and the topics of `help`.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
-
+use agencysh_js::member_name;
+use agencysh_js::output::inspection;
 use agencysh_lsp::Inference;
 use agencysh_natives::handle;
-use agencysh_natives::js::member_name;
-use agencysh_natives::js::output::inspection;
-use agencysh_natives::language_reference::methods_by_type;
-use agencysh_natives::reference::{self, NativeDoc, Signature};
 use agencysh_natives::{escape_control_characters, open_tree};
+use agencysh_runtime::reference::methods_by_type;
+use agencysh_runtime::reference::{NativeDoc, Signature};
 use agencysh_syntax::cursor::{CursorContext, Receiver, unfinished_call};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{Dynamic, Map};
@@ -24,13 +21,11 @@ use rustyline::completion::Pair;
 use super::lookup::{ClusterNames, NameKind};
 use super::tokens::KEYWORDS;
 use crate::cli::help::doc;
-use crate::host::{ReplSession, stdlib};
+use crate::host::ReplSession;
+use crate::parts::CATALOGUE;
 
 /// The module of arangosh's `db`, whose members include the collections.
 const DB: &str = "arangosh/db";
-
-/// The method names of each type, keyed by the name that the type has in signatures.
-static METHODS: LazyLock<BTreeMap<String, BTreeSet<String>>> = LazyLock::new(methods_by_type);
 
 /// A candidate that is inserted as it is shown.
 pub(super) fn candidate(name: impl Into<String>) -> Pair {
@@ -85,7 +80,7 @@ impl CompletionSources<'_> {
                 let kind = callee.and_then(|callee| argument_kind(callee, before, typed));
                 kind.map_or_else(Vec::new, |kind| name_candidates(self.names, &kind, escaped))
             }
-            CursorContext::Import => stdlib::public_module_names().into_iter().map(candidate).collect(),
+            CursorContext::Import => CATALOGUE.public_module_names().into_iter().map(candidate).collect(),
             CursorContext::Name => {
                 // Within the options map of a call, only its keys are offered.
                 let option_keys = infer(self.session, before, |types| types.option_keys(types.index.text.len()));
@@ -105,8 +100,8 @@ impl CompletionSources<'_> {
             .filter(|function| function.module.as_deref() == Some(module));
         let mut items: Vec<Pair> = imported.map(|function| call(&function.name)).collect();
         if items.is_empty() {
-            items.extend(reference::functions_of(module).map(|doc| call(&doc.name)));
-            items.extend(reference::constants(module).into_iter().flatten().map(candidate));
+            items.extend(CATALOGUE.function_docs(module).map(|doc| call(&doc.name)));
+            items.extend(CATALOGUE.constants(module).into_iter().flatten().map(candidate));
         }
         items
     }
@@ -178,7 +173,7 @@ impl CompletionSources<'_> {
             }
         }
 
-        for namespace in reference::namespaces() {
+        for namespace in CATALOGUE.namespaces() {
             names.push(candidate(format!("{namespace}::")));
         }
         for (alias, _) in self.session.modules() {
@@ -200,6 +195,7 @@ fn infer<T>(session: &ReplSession, code: &str, query: impl Fn(&Inference<'_>) ->
         .modules()
         .map(|(alias, path)| format!("import {path:?} as {alias};"));
     query(&Inference {
+        catalogue: &CATALOGUE,
         index: &ScriptIndex::new(imports.chain([code.to_owned()]).collect()),
         outer_type: &|variable| session_namespace(session, variable),
     })
@@ -277,7 +273,7 @@ fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<S
 /// The methods in a namespace of the reference. In an arangosh module, every function is a method of the module object.
 pub(super) fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
     if let Some(handle) = handle::type_named(namespace) {
-        return reference::methods_of(handle).collect();
+        return CATALOGUE.method_docs(handle).collect();
     }
 
     let is_object = namespace.starts_with(doc::ARANGOSH_PREFIX);
@@ -288,11 +284,13 @@ pub(super) fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
 
 /// The names of the methods that Rhai itself has for a type.
 pub(super) fn rhai_methods(type_name: &str) -> Vec<&'static str> {
-    let of_type = METHODS.iter().filter(|(name, _)| name.eq_ignore_ascii_case(type_name));
+    let of_type = methods_by_type()
+        .iter()
+        .filter(|(name, _)| name.eq_ignore_ascii_case(type_name));
     of_type.flat_map(|(_, names)| names).map(String::as_str).collect()
 }
 
-/// The candidate for a method, by the conventions of `stdlib/arangosh/README.md` where they apply.
+/// The candidate for a method, by the conventions of `crates/javascript/js/arangosh/README.md` where they apply.
 fn documented_member(doc: &NativeDoc) -> Option<Pair> {
     if !doc.namespace.starts_with(doc::ARANGOSH_PREFIX) {
         return Some(call(&doc.name));
@@ -313,7 +311,7 @@ fn documented_function(
 ) -> Option<&'static NativeDoc> {
     let candidates = match receiver {
         Some(receiver) => documented_methods(&namespace_of(session, receiver)?),
-        None => reference::functions_of(module?).collect(),
+        None => CATALOGUE.function_docs(module?).collect(),
     };
     candidates.into_iter().find(|doc| doc.name == name)
 }
@@ -348,7 +346,7 @@ pub(super) fn help_topics(prefix: &str) -> Vec<Pair> {
     topics.extend(["arangosh", "findings", "functions"].map(str::to_owned));
     topics.retain(|topic| topic.starts_with(prefix));
     if prefix.is_empty() {
-        topics.retain(|topic| reference::namespaces().contains(&topic.as_str()));
+        topics.retain(|topic| CATALOGUE.namespaces().any(|name| name == topic));
     }
 
     // A namespace stands for its members until its separator has been typed.

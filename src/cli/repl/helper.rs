@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use agencysh_natives::{escape_control_characters, reference};
+use agencysh_natives::escape_control_characters;
 use agencysh_syntax::cursor::{self, CursorContext};
 use rustyline::completion::{Completer, FilenameCompleter, Pair};
 use rustyline::highlight::{CmdKind, Highlighter};
@@ -20,6 +20,7 @@ use super::lookup::ClusterNames;
 use super::pasted::without_prompts;
 use super::{command, language, tokens};
 use crate::host::{ReplSession, TargetProbe};
+use crate::parts::CATALOGUE;
 
 /// Uses the session without running code.
 pub(super) struct LineHelper {
@@ -201,7 +202,7 @@ impl Highlighter for LineHelper {
         } else {
             tokens::bracket_pair(line, position)
         };
-        tokens::highlight(line, brackets, reference::namespaces()).into()
+        tokens::highlight(line, brackets, &Vec::from_iter(CATALOGUE.namespaces())).into()
     }
 
     fn highlight_hint<'h>(&self, hint: &'h str) -> Cow<'h, str> {

@@ -57,6 +57,15 @@ use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::cli::args::connection::TargetSummary;
 use crate::host::{ReplSession, TargetProbe};
 
+use agencysh_runtime::library::{Library, rhai_modules};
+
+/// The module `display`, which shows lists of handles as tables.
+pub(crate) static LIBRARY: Library = Library {
+    modules: rhai_modules!("src/cli/repl"),
+    internal: &["display"],
+    ..Library::EMPTY
+};
+
 type LineEditor = Editor<LineHelper, FileHistory>;
 
 #[derive(Debug, Args)]

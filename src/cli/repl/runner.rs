@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 use agencysh_client::{AgencyClient, ClientError, truncated};
 use agencysh_logging::secrets::{mask_endpoint, mask_source};
 use agencysh_natives as natives;
-use agencysh_natives::js::is_javascript;
 use agencysh_os::atomic_file;
+use agencysh_runtime::script::paths::is_javascript;
 use rhai::Dynamic;
 
 use super::command::{self, ReplAction, ReplCommand, expand_path};
@@ -23,13 +23,15 @@ use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
 use super::transcript::{Saved, Transcript};
 use super::{arguments, completion, has_typed_ahead, pager, tokens, value_help};
+use crate::cli::agency_command;
 use crate::cli::args::connection::TargetSummary;
 use crate::cli::help::doc;
-use crate::cli::operator::{command_context, script_commands};
+use crate::cli::keys;
+use crate::cli::operator::command_context;
 use crate::cli::output::{self, option_hints};
 use crate::cli::scripting::run;
 use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, interrupt};
-use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, TranslatedEntry, stdlib};
+use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, TranslatedEntry};
 
 const HELP: &str = "\
 Enter code; its value is printed and stored as `_last`, in Rhai also as `_`. Unfinished code continues on the next line.
@@ -655,7 +657,7 @@ impl<'o> EntryRunner<'o> {
     fn last_value(&mut self) -> Option<ShownValue> {
         let shown = show::last_value(&mut self.session.borrow_mut());
         if let Err(error) = &shown {
-            self.code = script_commands::report(&self.reporter, error);
+            self.code = agency_command::report(&self.reporter, error);
         }
         shown.ok()
     }
@@ -767,8 +769,8 @@ impl<'o> EntryRunner<'o> {
 
     fn run_words(&self, name: &str, words: Vec<String>) -> ExitCode {
         let session = self.session.borrow();
-        if stdlib::command_source(name).is_some() {
-            return script_commands::run_words(session.host(), &self.reporter, name, words);
+        if keys::source(name).is_some() {
+            return keys::run_words(session.host(), &self.reporter, name, words);
         }
         command_context::run_words(self.options, session.host(), [vec![name.to_owned()], words].concat())
     }

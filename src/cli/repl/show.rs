@@ -1,10 +1,10 @@
 //! Formats values for display in the REPL.
 //!
 //! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor. To show a
-//! handle, `stdlib/display.rhai` asks the cluster for its present state.
+//! handle, `display.rhai` asks the cluster for its present state.
 
+use agencysh_js::output::inspection;
 use agencysh_model::words;
-use agencysh_natives::js::output::inspection;
 use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
 use agencysh_runtime::handle::HandleType;
 use rhai::{Array, Dynamic};

@@ -1,8 +1,8 @@
 //! `help leader` and `help leader.suspend`: the reference of a value or of its method, found without running code.
 
-use agencysh_natives::js::output::inspection;
-use agencysh_natives::language_reference::language_reference;
-use agencysh_natives::reference::NativeDoc;
+use agencysh_js::output::inspection;
+use agencysh_runtime::reference::NativeDoc;
+use agencysh_runtime::reference::language_reference;
 use agencysh_syntax::cursor::{self, CursorContext};
 
 use super::completion::{documented_methods, namespace_of, rhai_methods, value_of};

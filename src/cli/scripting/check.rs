@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use agencysh_natives::from_json;
-use agencysh_natives::js::is_javascript;
+use agencysh_runtime::script::paths::is_javascript;
 
 use super::script_files::scripts_below;
 use crate::cli::args::project::ProjectHosts;

@@ -3,9 +3,9 @@
 use std::io::{self, IsTerminal, stdin};
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::js::is_javascript;
 use agencysh_natives::{escape_within_lines, with_causes};
 use agencysh_os::atomic_file;
+use agencysh_runtime::script::paths::is_javascript;
 use agencysh_runtime::script::read_script_bytes;
 use clap::Args;
 use similar::TextDiff;

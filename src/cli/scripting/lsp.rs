@@ -6,10 +6,12 @@ use std::sync::Arc;
 
 use agencysh_lint::Diagnostic;
 use agencysh_lsp::ScriptChecker;
+use agencysh_runtime::library::Catalogue;
 
 use crate::cli::args::project::ProjectHosts;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions};
 use crate::host::ScriptError;
+use crate::parts::CATALOGUE;
 
 /// Serves an editor until it exits.
 pub(crate) fn run(options: &GlobalOptions) -> CommandResult {
@@ -25,6 +27,10 @@ pub(crate) fn run(options: &GlobalOptions) -> CommandResult {
 struct EditorHost(ProjectHosts);
 
 impl ScriptChecker for EditorHost {
+    fn catalogue(&self) -> &'static Catalogue {
+        &CATALOGUE
+    }
+
     fn check(&self, path: &Path, text: &str) -> Vec<Diagnostic> {
         match self.0.host_for(path) {
             Ok(host) => host.diagnostics(path, text).unwrap_or_default(),

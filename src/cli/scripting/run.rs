@@ -11,11 +11,11 @@ use std::path::Path;
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_js::loader::lookup::script_path;
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::file_kind::follow_forwarder;
-use agencysh_natives::js::loader::lookup::script_path;
 use agencysh_natives::{open_source, source_error};
+use agencysh_runtime::script::file_kind::follow_forwarder;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 use agencysh_testing::ClusterRequirements;
 
@@ -33,6 +33,7 @@ use crate::host::testing::LaunchOverrides;
 use crate::host::{
     Host, HostBuilder, HostError, ReplSession, RunResult, Script, ScriptKind, ScriptOutcome, Target, read_script_from,
 };
+use crate::parts::CATALOGUE;
 
 const STDIN: &str = "<stdin>";
 
@@ -93,7 +94,8 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     let builder = project.modules.apply(builder);
 
     // A missing port is reported by the run.
-    let is_suite = follow_forwarder(file).is_ok_and(|(_, classification)| classification.uses_framework);
+    let is_suite =
+        follow_forwarder(CATALOGUE.language(), file).is_ok_and(|(_, classification)| classification.uses_framework);
     let is_for_arangosh = is_suite || options.is_javascript(file);
     let choice = options.connection.choose(RunKind::Script, &[])?;
     if choice.setting.is_some() || !matches!(choice.servers, Servers::Started(_)) {
@@ -179,7 +181,7 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
             ProjectSettings::possible_files_of_script(file, &options.offline_builder()?),
         );
         // A forwarder depends on its port, also while that is missing.
-        if !follow_forwarder(file).is_ok_and(|(script, _)| script == file) {
+        if !follow_forwarder(CATALOGUE.language(), file).is_ok_and(|(script, _)| script == file) {
             watch.add_import(file, &shortest_path(&absolute_file(&script_path(file))));
         }
         let imports = watch.clone();

@@ -10,10 +10,11 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_natives::agency::target_client;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::js::is_javascript;
 use agencysh_natives::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
+use agencysh_runtime::library::Catalogue;
+use agencysh_runtime::script::paths::is_javascript;
 use agencysh_testing::{
     ClusterRequirements, Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode,
 };
@@ -26,8 +27,13 @@ use super::runner::TestRunner;
 use crate::host::debugging::PausedFailures;
 use crate::host::run::{Callee, explainer};
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
+use crate::parts::CATALOGUE;
 
 impl HostFactory for TestRunner {
+    fn catalogue(&self) -> &'static Catalogue {
+        &CATALOGUE
+    }
+
     fn create(&self, file: &Path, servers: Option<RequestedServers<'_>>) -> HostResult<Box<dyn ScriptHost>> {
         let builder = self.builder_of(file);
         let target = match servers {

@@ -1,7 +1,8 @@
 //! `doc`, `definitions` and `completions`.
 
+use agencysh::unstable::CATALOGUE;
 use agencysh_natives::arangosh_names;
-use agencysh_natives::reference::{find, reference};
+use agencysh_natives::arangosh_names::find;
 
 use crate::repl::Repl;
 use crate::repl::arangosh::check;
@@ -126,7 +127,7 @@ const GLOBALS: &str = "
 
 #[test]
 fn every_arangosh_global_has_an_equivalent_or_a_reason() {
-    let docs = reference();
+    let docs = CATALOGUE.built_in_reference();
     let mut wrong = Vec::new();
     for name in GLOBALS.split_whitespace() {
         let owners = arangosh_names::replacements(docs, name).len();
@@ -145,7 +146,7 @@ fn every_arangosh_global_has_an_equivalent_or_a_reason() {
 
 #[test]
 fn an_arangosh_name_shows_the_page_of_its_equivalent() {
-    let docs = reference();
+    let docs = CATALOGUE.built_in_reference();
     for name in GLOBALS.split_whitespace() {
         if let [owner] = find(docs, name).as_slice() {
             let by_own_name = find(docs, &owner.full_name());
@@ -159,7 +160,11 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
 
 #[test]
 fn each_method_of_the_agency_manager_is_found_with_and_without_its_object() {
-    let docs = [reference(), &agencysh_natives::reference::stdlib_reference()].concat();
+    let docs = CATALOGUE
+        .built_in_reference()
+        .iter()
+        .chain(CATALOGUE.modules_reference());
+    let docs: Vec<_> = docs.cloned().collect();
     let methods = docs.iter().filter(|doc| doc.namespace == "arangosh/agency_mgr");
     let methods = methods.filter(|doc| !doc.name.starts_with("get_") && !doc.name.starts_with("set_"));
     let methods: Vec<&str> = methods.map(|doc| doc.name.trim_end_matches('_')).collect();

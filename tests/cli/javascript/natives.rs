@@ -4,8 +4,8 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
+use agencysh::unstable::CATALOGUE;
 use agencysh_natives::arangosh_names::replaced_names;
-use agencysh_natives::reference::reference;
 
 use crate::support::{Folder, agencysh};
 
@@ -39,7 +39,7 @@ fn expression_of(name: &str) -> Option<String> {
 #[test]
 fn every_native_of_the_reference_has_its_javascript_name() {
     let mut expressions = Vec::new();
-    for doc in reference() {
+    for doc in CATALOGUE.built_in_reference() {
         expressions.extend(replaced_names(doc).into_iter().filter_map(expression_of));
     }
     assert!(expressions.len() > 100, "{expressions:?}");
@@ -54,7 +54,7 @@ fn every_native_of_the_reference_has_its_javascript_name() {
 /// arangosh removes globals such as `SYS_TEST_PORT` when it starts, so scripts need the name in a module.
 #[test]
 fn the_reference_names_a_member_for_every_native() {
-    let names: Vec<Vec<&str>> = reference().iter().map(replaced_names).collect();
+    let names: Vec<Vec<&str>> = CATALOGUE.built_in_reference().iter().map(replaced_names).collect();
     let natives = names.iter().flatten();
     for native in natives.filter(|name| name.starts_with("SYS_") || name.starts_with("FS_")) {
         let mut synonyms = names.iter().filter(|names| names.contains(native)).flatten();

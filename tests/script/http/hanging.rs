@@ -5,7 +5,8 @@ use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
 use agencysh_control::RunControl;
-use agencysh_natives::{NativeContext, register};
+use agencysh_natives::NativeContext;
+use agencysh_test_support::engine::register;
 use rhai::{Blob, Engine, EvalAltResult, Map, Scope};
 
 use crate::server::{FullBacklog, MockServer, redirect};
@@ -59,7 +60,7 @@ impl Caller {
     fn new() -> Self {
         let control = RunControl::default();
         let mut engine = Engine::new();
-        register(&mut engine, NativeContext::builder().control(control.clone()).build());
+        register(&mut engine, NativeContext::builder().control(control.clone()));
         Self {
             engine,
             control,

@@ -7,7 +7,8 @@ use std::io::Write as _;
 use std::time::{Duration, Instant};
 
 use agencysh_control::RunControl;
-use agencysh_natives::{NativeContext, register};
+use agencysh_natives::NativeContext;
+use agencysh_test_support::engine::register;
 use rhai::{Dynamic, Engine, Map, Scope};
 
 use self::hanging::trickle;
@@ -19,7 +20,7 @@ use crate::wait::{assert_eq_with_doubled_timeout, with_doubled_timeout};
 /// Evaluates a script with `url` in scope. The error is the map that the script would catch.
 fn run_within(control: RunControl, url: &str, script: &str) -> Result<Dynamic, Map> {
     let mut engine = Engine::new();
-    register(&mut engine, NativeContext::builder().control(control).build());
+    register(&mut engine, NativeContext::builder().control(control));
     let mut scope = Scope::new();
     scope.push("url", url.to_owned());
     engine

@@ -1,8 +1,12 @@
-//! `#[natives("namespace")]`: exports the functions of a module to scripts.
+//! The macros with which a crate fills its `Library`: `#[natives("namespace")]` exports Rust functions to scripts, and
+//! `rhai_modules!` embeds scripts.
 //!
-//! Any file of `agencysh-natives` shows its use.
+//! Any file of `agencysh-natives` shows the use of the first, and `agencysh-stdlib` that of the second.
 
+mod modules;
 mod option_notation;
+
+use std::path::Path;
 
 use proc_macro::TokenStream;
 use quote::{format_ident, quote};
@@ -10,6 +14,22 @@ use syn::{
     Attribute, Expr, FnArg, Item, ItemFn, ItemMod, LitStr, Pat, PathSegment, ReturnType, Type, parse_macro_input,
     parse_quote,
 };
+
+/// Embeds the Rhai files below a directory, as the `modules` of a `Library`.
+///
+/// The directory is relative to the crate's `Cargo.toml`. The name of a module is its path within the directory,
+/// without the extension. A malformed declaration of options in a doc comment fails the build.
+#[proc_macro]
+pub fn rhai_modules(directory: TokenStream) -> TokenStream {
+    let directory = parse_macro_input!(directory as LitStr);
+    let root = std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default();
+
+    let code = modules::embed(&Path::new(&root).join(directory.value()));
+    match code.and_then(|code| code.parse::<TokenStream>().map_err(|error| error.to_string())) {
+        Ok(tokens) => tokens,
+        Err(message) => syn::Error::new_spanned(directory, message).into_compile_error().into(),
+    }
+}
 
 /// Exports the functions and constants of a module to scripts, in a namespace.
 ///
@@ -27,7 +47,9 @@ use syn::{
 /// unchanged.
 ///
 /// A function with an option map has a parameter of the type `CallOptions`, and declares the options in its doc
-/// comment, as `agencysh_runtime::options` describes. The module's `OPTIONS` has them as a table.
+/// comment, as `agencysh_runtime::options` describes.
+///
+/// The module gets a constant `FUNCTIONS`, which belongs in the `functions` of the static `crate::LIBRARY`.
 ///
 /// The functions can also be called from Rust. The engine calls wrappers in the inner module `exports`, which add the
 /// function name and position to errors.
@@ -62,14 +84,18 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
             use super::*;
             #(#items)*
 
-            pub const OPTIONS: &[::agencysh_runtime::options::Signature] = &[#(#declarations),*];
+            pub const FUNCTIONS: ::agencysh_runtime::library::NativeFunctions =
+                ::agencysh_runtime::library::NativeFunctions {
+                    namespace: #namespace,
+                    manifest: &exports::RHAI_MANIFEST,
+                    options: &[#(#declarations),*],
+                };
 
             #[::rhai::plugin::export_module(manifest)]
             #[allow(clippy::unwrap_used, unused_variables, reason = "generated")]
             pub mod exports {
                 #(#exports)*
             }
-            pub use exports::RHAI_MANIFEST;
         }
     }
     .into()
@@ -82,7 +108,7 @@ struct ModuleParts {
     items: Vec<Item>,
     /// The items of the inner module, which the engine sees.
     exports: Vec<Item>,
-    /// The entries of `OPTIONS`.
+    /// The options of the functions.
     declarations: Vec<Expr>,
 }
 
@@ -128,7 +154,7 @@ fn is_exported_unchanged(function: &ItemFn) -> bool {
         .any(|attribute| attribute.path().is_ident("rhai_fn"))
 }
 
-/// Returns the entry of `OPTIONS` for a function, from its doc comment or the module's.
+/// Returns the options of a function, from its doc comment or the module's.
 fn options_signature(function: &ItemFn, namespace: &str, module_attributes: &[Attribute]) -> syn::Result<Expr> {
     let name = format!("{namespace}::{}", function.sig.ident);
     let code = option_notation::signature(&name, &comment_of(&function.attrs), &comment_of(module_attributes))
@@ -169,7 +195,7 @@ impl ExportedParameters {
                     exported.parameters.push(parse_quote!(#name: #map_type));
                     parse_quote!({
                         static DECLARED: ::std::sync::LazyLock<::agencysh_runtime::options::Declarations> =
-                            ::std::sync::LazyLock::new(|| crate::declared_options(#full_name));
+                            ::std::sync::LazyLock::new(|| crate::LIBRARY.options(#full_name));
                         ::agencysh_runtime::CallOptions::new(#name, DECLARED.clone())?
                     })
                 }

@@ -1,6 +1,4 @@
 //! Reads the options in a doc comment, whose notation `agencysh_runtime::options` describes.
-//!
-//! The build script of that crate includes this file, too, for the standard library.
 
 const TYPES: &[&str] = &[
     "any", "array", "blob", "boolean", "function", "integer", "map", "number", "seconds", "string",

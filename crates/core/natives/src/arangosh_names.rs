@@ -10,8 +10,7 @@
 //! replaces only that use of the name.
 
 use UnmappedName::{Alternative, NotProvided};
-
-use super::native_doc::NativeDoc;
+use agencysh_runtime::reference::NativeDoc;
 
 /// The reason why no built-in function replaces a name of arangosh.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -142,6 +141,39 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ("internal.threadNumber", NotProvided(SERVER_ONLY)),
     ("internal.trustedProxies", NotProvided(SERVER_ONLY)),
 ];
+
+/// Finds functions by name. Falls back to the replacements of an arangosh name, then to any that mention the text.
+pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
+    let text = text.trim().trim_end_matches("()");
+    let query = text.to_lowercase();
+    // A function of arangosh's modules has an arangosh name, for which the replacement is the better answer.
+    let is_own = |doc: &&NativeDoc| !doc.namespace.starts_with("arangosh/");
+    let named: Vec<&NativeDoc> = docs
+        .iter()
+        .filter(|doc| doc.full_name() == query || (doc.name == text && is_own(doc)))
+        .collect();
+    if !named.is_empty() {
+        return named;
+    }
+
+    // Look for the name in a signature, such as `log.term` or `logs::create`.
+    if let Some(doc) = docs.iter().filter(is_own).find(|doc| doc.signature.callee == query) {
+        return vec![doc];
+    }
+
+    let replacements = replacements(docs, text);
+    if !replacements.is_empty() || find_unmapped_name(text).is_some() {
+        return replacements;
+    }
+
+    docs.iter()
+        .filter(|doc| {
+            doc.signature.callee.eq_ignore_ascii_case(&query)
+                || doc.full_name().contains(&query)
+                || doc.arangosh_equivalent.to_lowercase().contains(&query)
+        })
+        .collect()
+}
 
 /// Returns why no built-in function replaces a name.
 pub fn find_unmapped_name(name: &str) -> Option<UnmappedName> {

@@ -44,8 +44,7 @@ impl Model {
     }
 
     /// The snapshot for a diagnosis, which depends on all that was read.
-    #[cfg(feature = "doctor")]
-    pub(crate) fn snapshot(&self) -> Snapshot {
+    pub fn snapshot(&self) -> Snapshot {
         self.ask(|tree| paths::CLUSTER.map(|path| tree.get(path).is_some()));
         Snapshot {
             tree: self.snapshot.tree.without_misses(),

@@ -2,8 +2,7 @@
 //! Functions that need none are omitted.
 
 use agencysh_runtime::Permission::{self, AgencyWrites, Environment, Files, Network, Ports, Processes};
-
-use crate::NAMESPACES;
+use agencysh_runtime::library::Catalogue;
 
 /// Permissions that a function needs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -316,9 +315,9 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
 ];
 
 /// Returns the permissions that a built-in function such as `fs::read` needs; `None` outside the built-in namespaces.
-pub fn required_permissions(function: &str) -> Option<RequiredPermissions> {
+pub fn required_permissions(catalogue: &Catalogue, function: &str) -> Option<RequiredPermissions> {
     let (namespace, name) = function.split_once("::")?;
-    if !NAMESPACES.iter().any(|(known, _)| *known == namespace) {
+    if !catalogue.is_built_in(namespace) {
         return None;
     }
 

@@ -25,7 +25,7 @@ use super::errors::natives::normalize;
 use super::http::DEFAULT_TIMEOUT;
 use crate::cluster::ServerHandle;
 use crate::cluster_error;
-use crate::file_kind::{FileKind, follow_forwarder};
+use agencysh_runtime::script::file_kind::{FileKind, follow_forwarder};
 
 /// Error kind that marks a test as skipped.
 pub const SKIPPED_KIND: &str = "test.skipped";
@@ -599,7 +599,7 @@ pub(super) mod natives {
     /// ```
     fn classify(run: &Run, path: &str) -> Result<Dynamic> {
         run.permitted_path(path.as_ref(), FinalSymlink::Follow)?;
-        let (file, classification) = follow_forwarder(path.as_ref())?;
+        let (file, classification) = follow_forwarder(run.catalogue.language(), path.as_ref())?;
         let kind = match classification.kind {
             // A port is in Rhai, and so does not forward again.
             FileKind::Script | FileKind::Forwarder(_) => "script",

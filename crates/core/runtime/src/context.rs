@@ -14,6 +14,7 @@ use rhai::{Dynamic, NativeCallContext};
 use super::error::NativeError;
 use super::permissions::Permissions;
 use super::random;
+use crate::library::Catalogue;
 use crate::limits::Limits;
 use crate::link::Linker;
 use crate::lock;
@@ -37,6 +38,8 @@ pub struct NativeContext {
     /// Whether an engine of the embedding program calls the functions. Each call then has to activate the credentials
     /// that are masked in messages, which a host does once for the whole run.
     pub serves_foreign_engine: std::sync::atomic::AtomicBool,
+    /// The libraries that scripts can use.
+    pub catalogue: &'static Catalogue,
     /// The deadlines, the interrupt and the environment of the run.
     pub control: RunControl,
     /// Allows escape sequences in the output; scripts can change it.
@@ -171,6 +174,8 @@ impl NativeContext {
 /// Builder of a [`NativeContext`].
 #[derive(Clone, Default)]
 pub struct NativeContextBuilder {
+    /// The libraries that scripts can use; none by default.
+    pub catalogue: &'static Catalogue,
     /// See [`NativeContext::control`].
     pub control: RunControl,
     /// Script and arguments; see also [`NativeContext::set_invocation`].
@@ -200,6 +205,12 @@ pub struct NativeContextBuilder {
 }
 
 impl NativeContextBuilder {
+    /// Sets the libraries that scripts can use.
+    pub fn catalogue(mut self, catalogue: &'static Catalogue) -> Self {
+        self.catalogue = catalogue;
+        self
+    }
+
     /// Sets the deadlines, the interrupt and the environment of the run.
     pub fn control(mut self, control: RunControl) -> Self {
         self.control = control;
@@ -233,6 +244,7 @@ impl NativeContextBuilder {
 
         let run = Arc::new(NativeContext {
             serves_foreign_engine: false.into(),
+            catalogue: self.catalogue,
             control: self.control,
             color: Mutex::new(self.color),
             pretty: Mutex::new(self.pretty),

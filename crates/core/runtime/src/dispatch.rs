@@ -10,13 +10,14 @@
 
 use std::any::TypeId;
 
-use rhai::plugin::{FnManifestEntry, ModuleManifest};
+use rhai::plugin::FnManifestEntry;
 use rhai::{FnNamespace, FuncRegistration, Module, RhaiFunc, Shared, Variant};
 
 use super::argument::{as_integer, type_id_with_article, type_with_article};
 use super::error::NativeError;
 use super::tree::open_tree;
 use super::{DataHandle, into_plain};
+use crate::library::NativeFunctions;
 use crate::prelude::*;
 
 /// A parameter of any type. Unlike `Dynamic`, it does not turn a `js` object into a map, which would sort its members.
@@ -57,11 +58,11 @@ pub fn method_arities(native: &FnManifestEntry, receiver: TypeId) -> Vec<usize> 
     arities
 }
 
-/// Builds the module from `manifests`, without doc comments.
-pub fn build_module(namespace: &'static str, manifests: impl Iterator<Item = &'static ModuleManifest>) -> Module {
+/// Builds the module of a namespace, without doc comments.
+pub fn build_module(namespace: &'static str, functions: &'static [NativeFunctions]) -> Module {
     let mut module = Module::new();
     module.set_id(namespace);
-    for manifest in manifests {
+    for NativeFunctions { manifest, .. } in functions {
         manifest.init_eager(&mut module);
         for native in manifest.functions() {
             native.with_param_types(&mut |types| add_overloads(&mut module, namespace, native, types));

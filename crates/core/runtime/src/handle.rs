@@ -27,8 +27,10 @@ pub struct HandleType {
     pub alternatives: &'static [(&'static str, &'static str)],
     /// The remedy for any unknown member, if a similar name would not help.
     pub usage: Option<&'static str>,
-    /// The name and the number of arguments of each overload of its methods, sorted.
-    pub methods: Vec<(&'static str, usize)>,
+    /// The name and the number of arguments of each overload of its methods in Rust.
+    ///
+    /// [`Catalogue::methods`](crate::library::Catalogue::methods) adds those of its module.
+    pub built_in_methods: Vec<(&'static str, usize)>,
     /// Returns the text with which a value of this type is printed.
     pub label: fn(&Dynamic) -> Option<String>,
     /// Returns the [`Self::key_property`] of a value of this type, if it is known.
@@ -61,11 +63,6 @@ impl HandleType {
 
     pub(crate) fn with_id(id: TypeId) -> Option<&'static Self> {
         Self::all().find(|handle| handle.id == id)
-    }
-
-    /// Returns whether it has a method that takes this number of arguments.
-    pub fn accepts(&self, method: &str, arguments: usize) -> bool {
-        self.methods.contains(&(method, arguments))
     }
 }
 

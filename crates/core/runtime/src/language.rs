@@ -1,12 +1,14 @@
 //! The interface through which a crate above this one adds a language that is translated into Rhai.
 //!
-//! A host has at most one such [`Language`]. It supplies rules for the [pass](crate::rewrite) and a loader for its
-//! files, and describes each source that it has translated with a [`Translation`].
+//! A catalogue has at most one such [`Language`], which comes with a [library](crate::library::Library::language). It
+//! supplies rules for the [pass](crate::rewrite) and a loader for its files, explains its errors, and describes each
+//! source that it has translated with a [`Translation`].
 
 use std::any::Any;
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
 
+use agencysh_syntax::file_kind::{FileKind, Origin};
 use rhai::{Engine, Expr, ScriptFuncDef};
 
 use crate::link::File;
@@ -21,10 +23,19 @@ pub trait Language: Send + Sync {
     fn apply_first_rules(&self, tree: &mut SyntaxTree);
 
     /// Applies the rules that come after all others.
-    fn apply_last_rules(&self, engine: &Engine, tree: &mut SyntaxTree, is_translated: bool);
+    fn apply_last_rules(&self, engine: &Engine, run: &Run, tree: &mut SyntaxTree, is_translated: bool);
 
     /// Returns whether a file is in this language, judging by its name.
     fn is_source(&self, file: &Path) -> bool;
+
+    /// Returns the kind of a file in this language.
+    ///
+    /// # Errors
+    /// It forwards to a port that does not exist.
+    fn kind_of(&self, file: &Path, text: &str) -> Result<FileKind>;
+
+    /// Returns how a Rhai file is related to a file in this language.
+    fn origin_of(&self, script: &Path, text: &str) -> Origin;
 
     /// Returns the files that an import of `path` may mean, the preferred one first.
     fn module_files(&self, path: &Path, is_importer_translated: bool) -> Vec<PathBuf>;
@@ -38,11 +49,45 @@ pub trait Language: Send + Sync {
     /// The file cannot be read or translated.
     fn translate_module(&self, resolver: &Resolver, file: &Path) -> Result<String>;
 
+    /// Returns the Rhai code for the script of a run, which the caller has found to be permitted.
+    ///
+    /// # Errors
+    /// The file cannot be read or translated.
+    fn translate_script(&self, resolver: &Resolver, file: &Path) -> Result<String>;
+
+    /// Returns the Rhai code for source code that is typed or given on the command line. Errors call it `name`.
+    ///
+    /// # Errors
+    /// It cannot be translated.
+    fn translate_entry(&self, resolver: &Resolver, name: &str, text: &str) -> Result<String>;
+
+    /// Returns the name and source text of the module that `importer` requires as `path`; `None` if it has no code.
+    ///
+    /// # Errors
+    /// It is not found, or cannot be read.
+    fn read_required(&self, resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>>;
+
+    /// Converts a thrown object of this language to an error map; `None` for any other value.
+    fn error_map(&self, thrown: &Dynamic) -> Option<Map>;
+
+    /// If an error of the engine stands for a `TypeError` of this language, returns the message of that.
+    fn type_error_message(&self, engine_message: &str) -> Option<String>;
+
+    /// If an error of the engine may come from a short form in a ported file, returns a hint with the exact form.
+    fn exact_form(&self, engine_message: &str) -> Option<String>;
+
     /// Called whenever a file has executed imports at its top level.
     ///
     /// # Errors
     /// The file must not continue.
     fn check_imports(&self, call: &Call, file: &File) -> EngineResult<()>;
+}
+
+/// Returns the error for running the JavaScript called `name` in a build without the translator.
+pub fn missing_translator(name: &str) -> NativeError {
+    let message =
+        format!("cannot run '{name}': agencysh was built without JavaScript; enable its Cargo feature `javascript`");
+    NativeError::plain("port.not_translated", message)
 }
 
 /// The file that a module has been ported from.

@@ -5,7 +5,8 @@
 //! | [`script`] | the engine with its limits, compilation, imports |
 //! | [`link`] | lexical scope across modules |
 //! | [`rewrite`] | the pass that adapts a syntax tree before it runs |
-//! | [`source`] | the texts of scripts and of the standard library |
+//! | [`source`] | the texts of scripts |
+//! | [`library`], [`reference`](mod@reference) | what a crate offers to scripts; the documentation of that |
 //! | [`language`] | the interface for a language that is translated into Rhai |
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`options`], [`convert`], [`dispatch`] | arguments, options, JSON, the module of a namespace |
@@ -62,6 +63,7 @@ mod json_parser;
 pub mod json_path;
 pub mod language;
 mod large_integer;
+pub mod library;
 mod limits;
 pub mod link;
 pub mod log;
@@ -70,8 +72,10 @@ pub mod options;
 pub mod overrides;
 mod permissions;
 pub mod prelude;
+mod print;
 pub mod printing;
 pub mod random;
+pub mod reference;
 pub mod rewrite;
 pub mod script;
 mod script_error;
@@ -103,13 +107,15 @@ pub use permissions::{
     Destination, FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory, check_variable,
     resolve, resolve_no_follow, temp_directory,
 };
+pub use print::{MAX_PRINT_ARGUMENTS, register_print};
 pub use printing::{compact, masked, pretty};
 pub use suggestion::{did_you_mean, nearest};
 
 /// Result of a built-in function for the engine.
 pub type EngineResult<T> = Result<T, Box<rhai::EvalAltResult>>;
 
-/// Registers our additions to Rhai's standard package, and the context that all built-in functions get.
+/// Registers our additions to Rhai's standard package, the functions of the context's catalogue, and the context that
+/// they get. `print` stays as it is; see [`register_print`].
 pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
     static FUNCTIONS: LazyLock<Shared<Module>> = LazyLock::new(|| {
         let mut module = overrides::module();
@@ -120,5 +126,13 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         module.into()
     });
     engine.register_global_module(Shared::clone(&FUNCTIONS));
+
+    // An engine has only one such hook. A library that replaces it has to call this function from its own.
+    #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
+    engine.on_missing_function(|name, args, is_method, mut context| {
+        link::call_new_gateway(name, args, is_method, &mut context)
+    });
+
+    context.catalogue.register_functions(engine);
     engine.set_default_tag(Dynamic::from(context));
 }

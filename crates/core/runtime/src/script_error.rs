@@ -10,7 +10,7 @@ use agencysh_logging::secrets::{MASK, mask, mask_json, mask_source};
 use serde_json::{Map, Value, json};
 
 use crate::failures::{ErrorId, Failures, ForeignError};
-use crate::source::stdlib::SOURCE_PREFIX;
+use crate::library::SOURCE_PREFIX;
 use crate::{ErrorName, NativeContext, NativeError};
 
 /// The error kind for an expired script deadline. The script can catch this error.

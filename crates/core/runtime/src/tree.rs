@@ -20,6 +20,7 @@ use crate::call;
 use crate::dispatch::add_function;
 use crate::handle::HandleType;
 use crate::large_integer::from_unsigned;
+use crate::library::Catalogue;
 use crate::prelude::*;
 use crate::rewrite::is_empty_write_back;
 
@@ -102,13 +103,13 @@ const OTHER_READERS: &[&str] = &[
 
 /// Returns whether the built-in method that has this name leaves its receiver as it is, unless its callback changes
 /// `this`.
-pub fn is_reader(method: &str) -> bool {
+pub fn is_reader(catalogue: &Catalogue, method: &str) -> bool {
     if READERS.iter().any(|(name, _)| *name == method) || OTHER_READERS.contains(&method) {
         return true;
     }
 
     // A method of a handle changes the object behind it, unless maps, arrays or strings have one of the same name.
-    let is_of_handle = HandleType::all().any(|handle| handle.methods.iter().any(|(name, _)| *name == method));
+    let is_of_handle = HandleType::all().any(|handle| catalogue.methods(handle).any(|(name, _)| name == method));
     is_of_handle && !is_writer(method) && method != "replace"
 }
 

@@ -2,8 +2,27 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh_natives::{NativeContextBuilder, register};
+use agencysh_runtime::library::Catalogue;
+use agencysh_runtime::{NativeContextBuilder, register_print};
 use rhai::{Dynamic, Engine, EvalAltResult, Map, Scope};
+
+/// The libraries, for the tests of crates that cannot use the program's own catalogue.
+pub static CATALOGUE: Catalogue = Catalogue::new(
+    &[
+        &agencysh_natives::LIBRARY,
+        &agencysh_stdlib::LIBRARY,
+        &agencysh_doctor_library::LIBRARY,
+        &agencysh_js::LIBRARY,
+    ],
+    &[],
+);
+
+/// Registers all built-in functions and `print` with an engine.
+pub fn register(engine: &mut Engine, context: NativeContextBuilder) {
+    let context = context.catalogue(&CATALOGUE).build();
+    register_print(engine, Arc::clone(&context));
+    agencysh_runtime::register(engine, context);
+}
 
 /// Scripts have a temporary directory `dir` in scope; their output is captured.
 pub struct TestEngine {
@@ -28,7 +47,7 @@ impl TestEngine {
 
         let mut rhai = Engine::new();
         rhai.set_optimization_level(rhai::OptimizationLevel::None);
-        register(&mut rhai, configure(builder).build());
+        register(&mut rhai, configure(builder));
         Self {
             rhai,
             directory: tempfile::tempdir().unwrap(),

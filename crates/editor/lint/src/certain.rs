@@ -21,7 +21,7 @@ impl Linter<'_> {
     pub fn certain_error(&self, name: &str, text: &str) -> Option<ScriptError> {
         let ast = self.parse(text).ok()?;
         let source = IndexedSource::new(name, text);
-        let script = AnalyzedScript::new(&source, &ast);
+        let script = AnalyzedScript::new(self.catalogue(), &source, &ast);
         let (reached, end) = reached_nodes(&script);
 
         let narrow = self.knowing_names_in(&reached);

@@ -7,9 +7,8 @@
 use std::collections::HashSet;
 use std::path::PathBuf;
 
-use agencysh_natives::js::read_required;
+use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::script::ScriptError;
-use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 use rhai::{EvalAltResult, Position, Scope};
@@ -29,7 +28,7 @@ impl Linter<'_> {
         let mut diagnostics = recovered.errors;
         diagnostics.extend(self.import_errors(&names));
         if let Some(ast) = &recovered.ast {
-            let script = AnalyzedScript::new(&source, ast);
+            let script = AnalyzedScript::new(self.catalogue(), &source, ast);
             diagnostics.extend(script.nodes().flat_map(|node| rules::unknown_name(node, &names)));
             // Warn only if the whole script parsed: a skipped statement could cause false warnings.
             if recovered.is_complete {
@@ -46,7 +45,7 @@ impl Linter<'_> {
     pub fn warnings(&self, name: &str, text: &str, has_try_block: bool) -> Vec<ScriptError> {
         let Ok(ast) = self.parse(text) else { return Vec::new() };
         let source = IndexedSource::new(name, text);
-        let script = AnalyzedScript::new(&source, &ast);
+        let script = AnalyzedScript::new(self.catalogue(), &source, &ast);
 
         let mut diagnostics = rules::warnings(&script, self);
         if has_try_block {
@@ -76,7 +75,7 @@ impl Linter<'_> {
             return Vec::new();
         };
         let source = IndexedSource::new(name, &text);
-        let mut script = AnalyzedScript::new(&source, &tree.into_written());
+        let mut script = AnalyzedScript::new(self.catalogue(), &source, &tree.into_written());
         script.is_entry = true;
 
         let mut warnings = Vec::new();
@@ -109,7 +108,7 @@ impl Linter<'_> {
             let imported = index.imports().map(|(path, _)| resolver.read_module(&importer, path));
             let required = index
                 .requires()
-                .filter_map(|(path, _)| read_required(resolver, &importer, path).transpose());
+                .filter_map(|(path, _)| resolver.read_required(&importer, path).transpose());
 
             // Modules of the standard library and of the host have names in angle brackets.
             for (name, text) in imported.chain(required).flatten() {
@@ -144,7 +143,7 @@ impl Linter<'_> {
         // Unlike imports, modules of `js::require` may form cycles.
         let required = source.index.requires();
         let required = required
-            .filter_map(|(path, offset)| Some((read_required(resolver, &source.name, path).transpose()?, offset)));
+            .filter_map(|(path, offset)| Some((resolver.read_required(&source.name, path).transpose()?, offset)));
 
         let mut diagnostics = Vec::new();
         for (module, offset) in imported.chain(required) {

@@ -27,7 +27,11 @@ pub fn advise(interpreter: &Interpreter, error: &EvalAltResult, name: &str, posi
     if matches!(error, EvalAltResult::ErrorFunctionNotFound(..))
         && let Ok(ast) = linter.parse(&source.index.text)
     {
-        diagnostic = with_other_errors(diagnostic, &AnalyzedScript::new(&source, &ast), &names);
+        diagnostic = with_other_errors(
+            diagnostic,
+            &AnalyzedScript::new(linter.catalogue(), &source, &ast),
+            &names,
+        );
     }
 
     let mut explained = diagnostic.error;

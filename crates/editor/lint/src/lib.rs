@@ -26,6 +26,7 @@ mod testing;
 
 use std::sync::OnceLock;
 
+use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::{AST, ParseError, Scope};
 
@@ -48,6 +49,10 @@ impl<'a> Linter<'a> {
             interpreter,
             host_functions: OnceLock::new(),
         }
+    }
+
+    fn catalogue(&self) -> &'static Catalogue {
+        self.interpreter.context.catalogue
     }
 
     /// Parses a script as written, without the statements and functions that are added for a run.

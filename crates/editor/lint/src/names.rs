@@ -8,9 +8,8 @@ use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
-use agencysh_natives::reference::{constants, reference};
 use agencysh_runtime::DataHandle;
-use agencysh_runtime::source::stdlib;
+use agencysh_runtime::library;
 use agencysh_runtime::tree::{ArrayTree, MapTree};
 use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget};
 use rhai::{Dynamic, Engine, FnNamespace, FuncInfo};
@@ -170,7 +169,7 @@ impl<'a> KnownNames<'a> {
             let DeclarationKind::Import { path } = &declaration.kind else {
                 continue;
             };
-            if let Some(namespace) = stdlib::imported_namespace(path) {
+            if let Some(namespace) = library::imported_namespace(path) {
                 self.add_namespace(namespace, &declaration.name);
             }
             if let Ok((name, text)) = self.linter.interpreter.resolver.read_module(&source.name, path) {
@@ -186,7 +185,13 @@ impl<'a> KnownNames<'a> {
 
     /// Adds the functions of a built-in namespace, which a script has imported under this alias.
     fn add_namespace(&mut self, namespace: &str, alias: &str) {
-        for doc in reference().iter().filter(|doc| doc.namespace == namespace) {
+        for doc in self
+            .linter
+            .catalogue()
+            .built_in_reference()
+            .iter()
+            .filter(|doc| doc.namespace == namespace)
+        {
             let parameters = doc.signature.parameters.iter();
             let names: Vec<String> = parameters.map(|parameter| parameter.name.clone()).collect();
 
@@ -291,7 +296,7 @@ impl<'a> KnownNames<'a> {
     pub(crate) fn variables_of(&self, module: &str) -> Option<Vec<String>> {
         let mut imported = self.modules.iter().filter(|(alias, _)| alias == module).peekable();
         if imported.peek().is_none() {
-            return constants(module);
+            return self.linter.catalogue().constants(module);
         }
 
         let variables = imported.flat_map(|(_, source)| source.index.exported_variables());

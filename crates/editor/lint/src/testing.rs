@@ -1,27 +1,17 @@
 //! Support for the tests of rules and hints.
 
-use std::sync::Arc;
-
-use agencysh_natives::{NAMESPACES, NativeContextBuilder};
+use agencysh_runtime::NativeContext;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::ModuleSearch;
+use agencysh_test_support::engine::CATALOGUE;
 use rhai::Scope;
 
 use crate::{Diagnostic, Linter};
 
 pub(crate) fn interpreter() -> Interpreter {
-    let context = NativeContextBuilder::default().build();
-    let namespaces = NAMESPACES.iter().map(|(name, _)| *name).collect();
-    let mut interpreter = Interpreter::new(
-        Arc::clone(&context),
-        ModuleSearch {
-            namespaces,
-            ..ModuleSearch::default()
-        },
-    );
-    agencysh_natives::register(&mut interpreter.engine, context);
-    interpreter
+    let context = NativeContext::builder().catalogue(&CATALOGUE).build();
+    Interpreter::new(context, ModuleSearch::default())
 }
 
 pub(crate) fn check(text: &str) -> Vec<Diagnostic> {

@@ -8,15 +8,15 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use agencysh_natives::handle;
-use agencysh_natives::reference::{NativeDoc, Signature, constants, functions_of, namespaces};
-use agencysh_runtime::source::stdlib;
+use agencysh_runtime::library::Catalogue;
+use agencysh_runtime::reference::{NativeDoc, Signature};
 use agencysh_syntax::cursor::{self, CursorContext, Receiver};
 use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
 use agencysh_syntax::tokens::KEYWORDS;
 use lsp_types::{CompletionItem, CompletionItemKind, InsertTextFormat, Range, TextEdit};
 
 use crate::protocol::{Positions, markdown};
-use crate::reference::{NO_MODULE, REFERENCE, function_doc};
+use crate::reference::{NO_MODULE, function_doc, global_functions, methods};
 use crate::types::{Inference, map_keys};
 use crate::workspace::{Document, Workspace};
 
@@ -69,6 +69,7 @@ impl CompletionCandidate {
 impl Workspace {
     /// Candidates at an offset. `has_snippets` is set if the editor can put the cursor between parentheses.
     pub(crate) fn completion(&self, document: &Document, offset: usize, has_snippets: bool) -> Vec<CompletionItem> {
+        let catalogue = self.host.catalogue();
         let index = &document.index;
         let Some((context, start)) = cursor::context(&index.text[..offset]) else {
             return Vec::new();
@@ -76,15 +77,15 @@ impl Workspace {
 
         let mut items = match &context {
             CursorContext::ModuleItem { module } => self.module_items(document, module),
-            CursorContext::Member { receiver } => members(index, receiver, start),
-            CursorContext::Import => modules(&document.path),
+            CursorContext::Member { receiver } => members(catalogue, index, receiver, start),
+            CursorContext::Import => modules(catalogue, &document.path),
             CursorContext::Key { .. } | CursorContext::StringArgument { .. } => Vec::new(),
-            CursorContext::Name => match Inference::new(index).option_keys(start) {
+            CursorContext::Name => match Inference::new(catalogue, index).option_keys(start) {
                 Some(keys) => keys
                     .into_iter()
                     .map(|key| plain_candidate(key, CompletionItemKind::Field))
                     .collect(),
-                None => names(index, start),
+                None => names(catalogue, index, start),
             },
         };
 
@@ -114,8 +115,11 @@ impl Workspace {
                 .collect();
         }
 
-        let functions = functions_of(module).map(|doc| native_candidate(doc, CompletionItemKind::Function));
-        let constants = constants(module).into_iter().flatten();
+        let catalogue = self.host.catalogue();
+        let functions = catalogue
+            .function_docs(module)
+            .map(|doc| native_candidate(doc, CompletionItemKind::Function));
+        let constants = catalogue.constants(module).into_iter().flatten();
         functions
             .chain(constants.map(|name| plain_candidate(name, CompletionItemKind::Constant)))
             .collect()
@@ -155,10 +159,15 @@ fn declared_candidate(declaration: &Declaration, module: &str) -> CompletionCand
 }
 
 /// Methods and keys of the value before the dot.
-fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<CompletionCandidate> {
+fn members(
+    catalogue: &'static Catalogue,
+    index: &ScriptIndex,
+    receiver: &Receiver<'_>,
+    start: usize,
+) -> Vec<CompletionCandidate> {
     // The index just after the tokens that precede the dot.
     let end = index.code.partition_point(|token| token.end <= start).saturating_sub(1);
-    let receiver_type = Inference::new(index).type_before(end);
+    let receiver_type = Inference::new(catalogue, index).type_before(end);
     let mut keys: BTreeSet<&str> = BTreeSet::new();
     if receiver_type.as_deref().is_none_or(|name| name == "map") {
         keys.extend(likely_keys(index, receiver, start));
@@ -173,7 +182,7 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
         sort_text: Some(format!("0{key}")),
         ..plain_candidate(key, CompletionItemKind::Field)
     });
-    let methods = REFERENCE.methods(receiver_type.as_deref()).into_iter();
+    let methods = methods(catalogue, receiver_type.as_deref()).into_iter();
     let methods = methods.map(|doc| native_candidate(doc, CompletionItemKind::Method));
     let own = index.functions().map(|function| CompletionCandidate {
         sort_text: Some(format!("~{}", function.name)),
@@ -205,9 +214,11 @@ fn likely_keys<'a>(index: &'a ScriptIndex, receiver: &Receiver<'_>, start: usize
 }
 
 /// Modules of the standard library, and scripts beside the document.
-fn modules(document: &Path) -> Vec<CompletionCandidate> {
-    let names = stdlib::public_module_names()
+fn modules(catalogue: &Catalogue, document: &Path) -> Vec<CompletionCandidate> {
+    let names = catalogue
+        .public_module_names()
         .into_iter()
+        .map(str::to_owned)
         .chain(sibling_scripts(document));
     names
         .map(|name| plain_candidate(name, CompletionItemKind::Module))
@@ -235,17 +246,15 @@ fn sibling_scripts(document: &Path) -> Vec<String> {
 }
 
 /// Variables, functions, modules and keywords.
-fn names(index: &ScriptIndex, offset: usize) -> Vec<CompletionCandidate> {
+fn names(catalogue: &Catalogue, index: &ScriptIndex, offset: usize) -> Vec<CompletionCandidate> {
     let variables = index
         .visible_at(offset)
         .map(|variable| declared_candidate(variable, NO_MODULE));
     let functions = index
         .functions()
         .map(|function| declared_candidate(function, NO_MODULE));
-    let native_functions = REFERENCE
-        .global_functions()
-        .map(|doc| native_candidate(doc, CompletionItemKind::Function));
-    let namespaces = namespaces().iter().copied();
+    let native_functions = global_functions().map(|doc| native_candidate(doc, CompletionItemKind::Function));
+    let namespaces = catalogue.namespaces();
     let keywords = KEYWORDS
         .iter()
         .map(|word| plain_candidate(*word, CompletionItemKind::Keyword));

@@ -1,11 +1,11 @@
 //! Documentation on hover, and signatures while a call is typed.
 
-use agencysh_natives::reference::{NativeDoc, constants, functions_of};
+use agencysh_runtime::reference::NativeDoc;
 use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget, NameUse};
 use lsp_types::{ActiveParameter, Hover, ParameterInformation, SignatureHelp, SignatureInformation};
 
 use crate::protocol::{Positions, markdown};
-use crate::reference::{NO_MODULE, REFERENCE, function_doc};
+use crate::reference::{NO_MODULE, function_doc, language_functions, methods};
 use crate::types::Inference;
 use crate::workspace::{Document, Workspace};
 
@@ -33,14 +33,15 @@ impl Workspace {
         match target {
             NameTarget::Local(declaration) => Some(self.describe_variable(document, &index.declarations[*declaration])),
             NameTarget::ModuleItem { module, name } if index.import_path(module).is_none() => {
-                if constants(module)?.contains(name) {
+                if self.host.catalogue().constants(module)?.contains(name) {
                     Some(format!("`{module}::{name}`"))
                 } else {
                     None
                 }
             }
             NameTarget::Namespace(namespace) => {
-                let names: Vec<String> = functions_of(namespace).map(|doc| format!("`{}`", doc.name)).collect();
+                let functions = self.host.catalogue().function_docs(namespace);
+                let names: Vec<String> = functions.map(|doc| format!("`{}`", doc.name)).collect();
                 if names.is_empty() {
                     None
                 } else {
@@ -54,6 +55,7 @@ impl Workspace {
 
     /// The functions that a name may refer to.
     fn documentation(&self, document: &Document, name: &NameUse) -> Vec<NativeDoc> {
+        let catalogue = self.host.catalogue();
         let index = &document.index;
         match &name.target {
             NameTarget::Function(function) => index
@@ -65,21 +67,25 @@ impl Workspace {
                     let overloads = imported.index.functions_named(name);
                     overloads.map(|overload| function_doc(overload, module)).collect()
                 }
-                None => functions_of(module).filter(|doc| doc.name == *name).cloned().collect(),
+                None => catalogue
+                    .function_docs(module)
+                    .filter(|doc| doc.name == *name)
+                    .cloned()
+                    .collect(),
             },
             // The script does not declare the name, so it is built in: a method after a dot, and otherwise a function.
             NameTarget::Unknown(function) => {
                 let at = index.code.partition_point(|token| token.end <= name.range.start);
                 match at.checked_sub(1) {
                     Some(dot) if [".", "?."].contains(&index.token(dot)) => {
-                        let methods = REFERENCE.methods(Inference::new(index).type_before(dot).as_deref());
+                        let methods = methods(catalogue, Inference::new(catalogue, index).type_before(dot).as_deref());
                         methods
                             .into_iter()
                             .filter(|doc| doc.name == *function)
                             .cloned()
                             .collect()
                     }
-                    _ => REFERENCE.language_functions(function).cloned().collect(),
+                    _ => language_functions(function).cloned().collect(),
                 }
             }
             _ => Vec::new(),
@@ -99,7 +105,7 @@ impl Workspace {
             DeclarationKind::Parameter | DeclarationKind::Function { .. } => "",
         };
 
-        match Inference::new(&document.index).declared_type(declaration) {
+        match Inference::new(self.host.catalogue(), &document.index).declared_type(declaration) {
             Some(type_name) => format!("`{keyword}{name}: {type_name}`"),
             None => format!("`{keyword}{name}`"),
         }

@@ -24,12 +24,16 @@ mod workspace;
 use std::path::Path;
 
 use agencysh_lint::Diagnostic;
+use agencysh_runtime::library::Catalogue;
 
 pub use server::serve;
 pub use types::Inference;
 
 /// Checks scripts and finds their modules for the server.
 pub trait ScriptChecker: Send + Sync {
+    /// Returns the libraries that scripts can use.
+    fn catalogue(&self) -> &'static Catalogue;
+
     /// Finds mistakes in a script, which need not be saved.
     fn check(&self, path: &Path, text: &str) -> Vec<Diagnostic>;
 

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io::{BufRead, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{self, Receiver, Sender};
-use std::sync::{Arc, LazyLock, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use agencysh_syntax::format;
 use lsp_server::{ErrorCode, Message, Notification, Request, RequestId, Response};
@@ -24,7 +24,7 @@ use crate::capabilities::server_capabilities;
 use crate::diagnostics::{diagnostics, quick_fixes};
 use crate::navigation::{folding_ranges, symbols};
 use crate::protocol::Positions;
-use crate::reference::REFERENCE;
+use crate::reference;
 use crate::transport::next_message;
 use crate::workspace::{Document, Workspace, path_of};
 
@@ -62,7 +62,8 @@ pub fn serve(
     std::thread::spawn(move || check_documents(&*checker_host, &jobs, &checker_output));
 
     // Load the reference in the background, since it would delay the first request too much.
-    std::thread::spawn(|| LazyLock::force(&REFERENCE));
+    let catalogue = host.catalogue();
+    std::thread::spawn(move || reference::methods(catalogue, Some("string")));
 
     let mut server = LanguageServer {
         workspace: Workspace::new(host),

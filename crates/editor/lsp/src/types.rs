@@ -5,12 +5,13 @@
 //! `open` and `at` are indexes of tokens, and `steps` is what remains of `MAX_STEPS`.
 
 use agencysh_natives::handle;
-use agencysh_natives::reference::{NativeDoc, element_type, functions_of, module_reference};
+use agencysh_runtime::library::Catalogue;
+use agencysh_runtime::reference::NativeDoc;
 use agencysh_syntax::cursor::{self, Receiver};
 use agencysh_syntax::index::{Declaration, NameTarget, ScriptIndex};
 use agencysh_syntax::tokens::TokenKind;
 
-use crate::reference::{NO_MODULE, REFERENCE, function_doc, result_type};
+use crate::reference::{NO_MODULE, function_doc, language_functions, methods, result_type};
 
 /// Maximum number of variables that a type is followed through.
 const MAX_STEPS: usize = 8;
@@ -20,6 +21,8 @@ const ARANGOSH_PREFIX: &str = "arangosh/";
 
 /// Infers types from literals and from the signatures in the reference. Types have the same names as there.
 pub struct Inference<'a> {
+    /// The libraries that the script can use.
+    pub catalogue: &'static Catalogue,
     /// The script, which may be unfinished.
     pub index: &'a ScriptIndex,
     /// Returns the type of a variable that the script does not declare, or of a member of it. Used by the REPL.
@@ -27,8 +30,9 @@ pub struct Inference<'a> {
 }
 
 impl<'a> Inference<'a> {
-    pub(crate) fn new(index: &'a ScriptIndex) -> Self {
+    pub(crate) fn new(catalogue: &'static Catalogue, index: &'a ScriptIndex) -> Self {
         Self {
+            catalogue,
             index,
             outer_type: &|_| None,
         }
@@ -53,7 +57,8 @@ impl<'a> Inference<'a> {
         let function = self.callee(index.token_at(name.range.end), MAX_STEPS)?;
 
         let given = map_keys(index, index.token_at(map));
-        let keys = function.options_at(position).into_iter().map(|option| option.name);
+        let options = self.catalogue.options_at(&function, position);
+        let keys = options.into_iter().map(|option| option.name);
         let mut keys: Vec<String> = keys.filter(|key| !given.contains(key)).map(str::to_owned).collect();
         keys.sort();
         Some(keys)
@@ -115,9 +120,9 @@ impl<'a> Inference<'a> {
                     // A bracket after an operand is an index. Its type is known only directly after a call: `f()[0]`.
                     "[" if open == 0 || !ends_operand(index, open - 1) => "array",
                     "[" if index.token(open - 1) == ")" => {
-                        element_type(&self.callee(index.open_index(open - 1)?, steps)?)?
+                        handle::element_type(&self.callee(index.open_index(open - 1)?, steps)?)?
                     }
-                    "(" => return call_type(&self.callee(open, steps)?),
+                    "(" => return call_type(self.catalogue, &self.callee(open, steps)?),
                     _ => return None,
                 }
             }
@@ -129,6 +134,7 @@ impl<'a> Inference<'a> {
     /// Returns the function of the call with this opening parenthesis.
     fn callee(&self, open: usize, steps: usize) -> Option<NativeDoc> {
         let index = self.index;
+        let catalogue = self.catalogue;
         let callee = open.checked_sub(1)?;
 
         let doc = match &index.name_at(index.code[callee].start)?.target {
@@ -136,17 +142,19 @@ impl<'a> Inference<'a> {
                 return Some(function_doc(index.functions_named(function).next()?, NO_MODULE));
             }
             NameTarget::ModuleItem { module, name } => match index.import_path(module) {
-                Some(path) => module_reference(path).iter().find(|doc| doc.name == *name),
-                None => functions_of(module).find(|doc| doc.name == *name),
+                Some(path) => catalogue.module_reference(path).iter().find(|doc| doc.name == *name),
+                None => catalogue.function_docs(module).find(|doc| doc.name == *name),
             },
             NameTarget::Unknown(function) if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) => {
                 let methods = match self.operand_type(callee - 2, steps).as_deref() {
-                    Some(module) if module.starts_with(ARANGOSH_PREFIX) => module_reference(module).iter().collect(),
-                    receiver_type => REFERENCE.methods(receiver_type),
+                    Some(module) if module.starts_with(ARANGOSH_PREFIX) => {
+                        catalogue.module_reference(module).iter().collect()
+                    }
+                    receiver_type => methods(catalogue, receiver_type),
                 };
                 methods.into_iter().find(|doc| doc.name == *function)
             }
-            NameTarget::Unknown(function) => REFERENCE.language_functions(function).next(),
+            NameTarget::Unknown(function) => language_functions(function).next(),
             _ => None,
         };
         doc.cloned()
@@ -156,10 +164,10 @@ impl<'a> Inference<'a> {
 /// Returns the type of a function's result.
 ///
 /// If one of arangosh's functions returns an object that has its own module, the type is the name of that module.
-fn call_type(function: &NativeDoc) -> Option<String> {
+fn call_type(catalogue: &Catalogue, function: &NativeDoc) -> Option<String> {
     let result = result_type(&function.signature)?;
     let module = format!("{ARANGOSH_PREFIX}{result}");
-    let is_object = function.namespace.starts_with(ARANGOSH_PREFIX) && !module_reference(&module).is_empty();
+    let is_object = function.namespace.starts_with(ARANGOSH_PREFIX) && !catalogue.module_reference(&module).is_empty();
     Some(if is_object { module } else { result.to_owned() })
 }
 
@@ -220,6 +228,8 @@ fn closing_bracket(index: &ScriptIndex, open: usize) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_test_support::engine::CATALOGUE;
+
     use super::*;
 
     #[test]
@@ -240,7 +250,9 @@ mod tests {
         ] {
             let index = ScriptIndex::new(text.to_owned());
             assert_eq!(
-                Inference::new(&index).type_before(index.code.len()).as_deref(),
+                Inference::new(&CATALOGUE, &index)
+                    .type_before(index.code.len())
+                    .as_deref(),
                 expected,
                 "{text}"
             );

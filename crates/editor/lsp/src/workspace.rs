@@ -6,8 +6,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use agencysh_runtime::library;
 use agencysh_runtime::script::read_script_bytes;
-use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::{DeclarationKind, NameTarget, ScriptIndex};
 use lsp_types::Location;
 use url::Url;
@@ -130,9 +130,9 @@ impl Workspace {
         let path = document
             .index
             .import_path(alias)
-            .or_else(|| stdlib::prelude_module(alias))?;
+            .or_else(|| self.host.catalogue().prelude_module(alias))?;
         // A built-in namespace may be imported, but has no source.
-        if stdlib::imported_namespace(path).is_some() {
+        if library::imported_namespace(path).is_some() {
             return None;
         }
         self.module(&document.path, path)
@@ -140,7 +140,7 @@ impl Workspace {
 
     /// Returns the URI of a module. Standard library modules are written to the user's cache, so editors can open them.
     pub(crate) fn module_uri(&self, module: &ImportedModule) -> Option<String> {
-        let Some(name) = module.name.strip_prefix(stdlib::SOURCE_PREFIX) else {
+        let Some(name) = module.name.strip_prefix(library::SOURCE_PREFIX) else {
             return uri_of(Path::new(&module.name));
         };
 

@@ -6,28 +6,38 @@ use agencysh_runtime::language::{Language, Original};
 use agencysh_runtime::link::File;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::SyntaxTree;
-use agencysh_runtime::script::paths::suffixed;
+use agencysh_runtime::script::file_kind::text_of;
+use agencysh_runtime::script::paths::{is_javascript, suffixed};
 use agencysh_runtime::script::resolver::Resolver;
+use agencysh_syntax::file_kind::{FileKind, Origin};
 use rhai::Engine;
 
 use crate::loader::lookup::script_path;
 use crate::loader::translation::Form;
-use crate::loader::{self, PortHeader, replacements};
-use crate::rules::Rules;
+use crate::loader::{self, PortHeader, kind, replacements};
+use crate::{error, rules};
 
-pub(crate) struct JavaScript(pub(crate) Rules);
+pub(crate) struct JavaScript;
 
 impl Language for JavaScript {
     fn apply_first_rules(&self, tree: &mut SyntaxTree) {
-        Rules::apply_first(tree);
+        rules::apply_first(tree);
     }
 
-    fn apply_last_rules(&self, engine: &Engine, tree: &mut SyntaxTree, is_translated: bool) {
-        self.0.apply_last(engine, tree, is_translated);
+    fn apply_last_rules(&self, engine: &Engine, run: &Run, tree: &mut SyntaxTree, is_translated: bool) {
+        rules::apply_last(engine, run, tree, is_translated);
     }
 
     fn is_source(&self, file: &Path) -> bool {
         is_javascript(file)
+    }
+
+    fn kind_of(&self, file: &Path, text: &str) -> Result<FileKind> {
+        kind::kind_of(file, text)
+    }
+
+    fn origin_of(&self, script: &Path, text: &str) -> Origin {
+        kind::origin_of(script, text, text_of)
     }
 
     fn module_files(&self, path: &Path, is_importer_translated: bool) -> Vec<PathBuf> {
@@ -63,13 +73,31 @@ impl Language for JavaScript {
         loader::translate_file(resolver, file, &Form::Module)
     }
 
+    fn translate_script(&self, resolver: &Resolver, file: &Path) -> Result<String> {
+        loader::translate_file(resolver, file, &Form::Main)
+    }
+
+    fn translate_entry(&self, resolver: &Resolver, name: &str, text: &str) -> Result<String> {
+        loader::translate(resolver, name, text, &Form::Entry)
+    }
+
+    fn read_required(&self, resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>> {
+        loader::read_required(resolver, importer, path)
+    }
+
+    fn error_map(&self, thrown: &Dynamic) -> Option<Map> {
+        error::thrown_to_error_map(thrown)
+    }
+
+    fn type_error_message(&self, engine_message: &str) -> Option<String> {
+        error::type_error_message(engine_message)
+    }
+
+    fn exact_form(&self, engine_message: &str) -> Option<String> {
+        error::exact_form(engine_message)
+    }
+
     fn check_imports(&self, call: &Call, file: &File) -> EngineResult<()> {
         replacements::check_imports(call, file)
     }
-}
-
-/// Returns whether a file is JavaScript by its name. ArangoDB's tests load parts that are called `*.inc`.
-pub fn is_javascript(file: &Path) -> bool {
-    file.extension()
-        .is_some_and(|extension| extension == "js" || extension == "inc")
 }

@@ -7,6 +7,7 @@
 //! * `values`, `objects`, `functions`, `operators` and `error` implement the language.
 //! * `collections`, `text` and `builtins` implement its standard library.
 //! * `lodash`, `assertions` and `output` implement what arangosh adds: lodash, jsunity's assertions and `print`.
+//! * The directory `arangosh`, beside `src`, has arangosh's modules, which are written in Rhai.
 //! * `language` connects the crate to the runtime. It provides `rules` for syntax trees and a [`loader`] for files.
 //! * `recursion` keeps deep values and calls from overflowing the stack.
 //!
@@ -36,36 +37,69 @@ pub mod values;
 mod tests;
 
 use std::any::TypeId;
-use std::sync::Arc;
+use std::collections::HashMap;
+use std::sync::{Arc, LazyLock};
 
+use agencysh_runtime::library::{Library, NativeFunctions, rhai_modules};
 use agencysh_runtime::{EngineResult, ErrorName, NativeContext, NativeError, dispatch};
-use rhai::plugin::ModuleManifest;
+use rhai::plugin::FnManifestEntry;
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
 
 pub use builtins::{Builtin, builtin, lodash_name};
 pub use collections::iteration::ITERATOR_KEY;
-pub use error::{exact_form, thrown_to_error_map, type_error_message};
 pub use functions::function_object::is_constructor_name;
 use functions::native::Native;
-pub use functions::native::bind;
-pub use language::is_javascript;
-pub use loader::kind::{kind_of, origin_of};
 pub use loader::modules::member_name;
-pub use loader::{read_required, translate_entry, translate_script};
 use objects::object::JsObject;
 pub use objects::object_registry::ObjectRegistry;
 pub use objects::prototypes::is_missing_method;
 use objects::{methods, properties};
 use values::null;
 
+/// The namespace `js`, arangosh's modules, and JavaScript as a language.
+pub static LIBRARY: Library = Library {
+    functions: &[
+        assertions::natives::FUNCTIONS,
+        operators::bitwise::natives::FUNCTIONS,
+        builtins::buffer::natives::FUNCTIONS,
+        builtins::natives::FUNCTIONS,
+        objects::class::natives::FUNCTIONS,
+        output::console::natives::FUNCTIONS,
+        objects::constructors::natives::FUNCTIONS,
+        builtins::date::natives::FUNCTIONS,
+        error::natives::FUNCTIONS,
+        functions::function::natives::FUNCTIONS,
+        functions::generator::natives::FUNCTIONS,
+        loader::globals::natives::FUNCTIONS,
+        builtins::json::natives::FUNCTIONS,
+        lodash::aggregation::natives::FUNCTIONS,
+        lodash::arrays::natives::FUNCTIONS,
+        lodash::iteration::natives::FUNCTIONS,
+        lodash::objects::natives::FUNCTIONS,
+        lodash::random::natives::FUNCTIONS,
+        lodash::slices::natives::FUNCTIONS,
+        builtins::math::natives::FUNCTIONS,
+        objects::members::natives::FUNCTIONS,
+        loader::modules::natives::FUNCTIONS,
+        values::null::natives::FUNCTIONS,
+        values::number::natives::FUNCTIONS,
+        operators::natives::FUNCTIONS,
+        values::predicates::natives::FUNCTIONS,
+        text::strings::natives::FUNCTIONS,
+    ],
+    modules: rhai_modules!("."),
+    internal: &["arangosh/js_unity", "arangosh/support"],
+    build_namespace,
+    register_globals,
+    language: Some(&language::JavaScript),
+    ..Library::EMPTY
+};
+
 /// Maximum length of arrays that are created at once.
 const MAX_ARRAY_LENGTH: usize = 1 << 26;
 
 /// A function of `js`, which takes its arguments as they are.
-pub type BoundFunction = Box<dyn Fn(&Call, Vec<Dynamic>) -> EngineResult<Dynamic> + Send + Sync>;
-
-/// Finds the function of `js` that has this name and takes this number of arguments.
-pub type FunctionLookup = fn(&str, usize) -> Option<BoundFunction>;
+type BoundFunction = Box<dyn Fn(&Call, Vec<Dynamic>) -> EngineResult<Dynamic> + Send + Sync>;
 
 /// A parameter for all remaining arguments.
 #[derive(Clone)]
@@ -81,15 +115,24 @@ type Result<T = Dynamic> = EngineResult<T>;
 type MethodResult = Result<Option<Dynamic>>;
 
 /// Builds the module of the namespace. Its functions take values of any type.
-pub fn module(manifests: impl Iterator<Item = &'static ModuleManifest>) -> Module {
+fn build_namespace(name: &'static str, functions: &'static [NativeFunctions]) -> Module {
     let mut module = Module::new();
-    module.set_id("js");
+    module.set_id(name);
     module.set_var("NULL", null::null());
-    for entry in manifests.flat_map(ModuleManifest::functions) {
+    for entry in functions.iter().flat_map(|file| file.manifest.functions()) {
         Native::new(entry).register(&mut module);
     }
     module.build_index();
     module
+}
+
+/// Finds the function `js::name`.
+fn function_named(name: &str) -> Option<&'static FnManifestEntry> {
+    static FUNCTIONS: LazyLock<HashMap<&str, &FnManifestEntry>> = LazyLock::new(|| {
+        let functions = LIBRARY.functions.iter().flat_map(|file| file.manifest.functions());
+        functions.map(|function| (function.name(), function)).collect()
+    });
+    FUNCTIONS.get(name).copied()
 }
 
 /// Adds a function that takes its arguments by value, so no variable is locked while it calls back into the script.
@@ -107,10 +150,7 @@ fn add_function(
 /// Lets `engine` use objects and call JavaScript's methods.
 ///
 /// It sets the engine's callback for missing functions, which finds the methods that scripts give to their objects.
-pub fn register(engine: &mut Engine, context: &NativeContext, find_function: FunctionLookup) {
-    if let Some(linker) = context.linker() {
-        linker.set_language(Box::new(language::JavaScript(rules::Rules::new(find_function))));
-    }
+fn register_globals(engine: &mut Engine) {
     properties::register(engine);
     methods::register(engine);
 }

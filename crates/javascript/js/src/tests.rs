@@ -3,11 +3,10 @@
 use std::time::{Duration, Instant};
 
 use agencysh_control::RunControl;
+use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::{Limits, NativeContextBuilder, compact, to_plain};
 use rhai::{Dynamic, Engine, EvalAltResult};
 
-use crate::builtins;
-use crate::functions::function;
 use crate::objects::object::JsObject;
 
 /// The results are in JSON, in which `()` and NaN are null.
@@ -511,16 +510,8 @@ const EXPRESSIONS: &[(&str, &str)] = &[
 fn engine(context: NativeContextBuilder) -> Engine {
     let mut engine = Engine::new();
     engine.set_max_expr_depths(0, 0);
-    let context = context.build();
-    agencysh_runtime::register(&mut engine, context.clone());
-    crate::register(&mut engine, &context, |_, _| None);
-    let without_path = [
-        &builtins::natives::RHAI_MANIFEST,
-        &crate::functions::generator::natives::RHAI_MANIFEST,
-        &function::natives::RHAI_MANIFEST,
-    ];
-    let manifests = builtins::MANIFESTS.iter().copied().chain(without_path);
-    engine.register_static_module("js", super::module(manifests).into());
+    static CATALOGUE: Catalogue = Catalogue::new(&[&crate::LIBRARY], &[]);
+    agencysh_runtime::register(&mut engine, context.catalogue(&CATALOGUE).build());
     engine.register_fn("compact", |value: Dynamic| compact(&value));
     engine
 }

@@ -1,6 +1,6 @@
 //! The interface of a module: an arangosh module from the standard library, a user's Rhai module or a translated one.
 //!
-//! The modules of arangosh are read from their source, so that they are declared once. `stdlib/arangosh/README.md` has
+//! The modules of arangosh are read from their source, so that they are declared once. `js/arangosh/README.md` has
 //! the conventions for their properties and variadic functions.
 
 use std::collections::BTreeMap;
@@ -8,7 +8,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use agencysh_js::builtins::gaps::may_have_more_parameters;
 use agencysh_js::member_name;
-use agencysh_runtime::source::stdlib;
+use agencysh_runtime::library;
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
 
 /// The directory of arangosh's modules in the standard library.
@@ -85,22 +85,22 @@ impl Module {
     /// A module of the standard library, by its name below `arangosh/`.
     pub(crate) fn library(name: &str) -> Option<Self> {
         // Most scripts need only a few modules, so each is read on first use.
-        static INTERFACES: LazyLock<BTreeMap<String, OnceLock<Arc<Interface>>>> = LazyLock::new(|| {
-            let paths = stdlib::module_names().into_iter();
-            paths.map(|path| (path, OnceLock::new())).collect()
+        static INTERFACES: LazyLock<BTreeMap<&str, OnceLock<Arc<Interface>>>> = LazyLock::new(|| {
+            let modules = agencysh_js::LIBRARY.modules.iter();
+            modules.map(|module| (module.name, OnceLock::new())).collect()
         });
 
         let path = format!("{LIBRARY}{}", name.strip_prefix(LIBRARY).unwrap_or(name));
-        let text = stdlib::module_source(&path)?;
+        let text = agencysh_js::LIBRARY.module(&path)?.text;
         let read = || Arc::new(Interface::of_library(&path, text));
-        let interface = Arc::clone(INTERFACES.get(&path)?.get_or_init(read));
+        let interface = Arc::clone(INTERFACES.get(path.as_str())?.get_or_init(read));
         Some(Self { path, interface })
     }
 
     /// The path with which a script imports the module. Internal modules need a prefix.
     pub(crate) fn import_path(&self) -> String {
-        let is_internal = self.interface.is_library && stdlib::is_internal(&self.path);
-        format!("{}{}", if is_internal { stdlib::SOURCE_PREFIX } else { "" }, self.path)
+        let is_internal = self.interface.is_library && agencysh_js::LIBRARY.is_internal(&self.path);
+        format!("{}{}", if is_internal { library::SOURCE_PREFIX } else { "" }, self.path)
     }
 
     /// The last part of its path.
@@ -158,7 +158,7 @@ impl Interface {
             let tokens: Vec<&str> = constant.value.clone().map(|at| index.token(at)).collect();
             let member = match tokens[..] {
                 ["js", "::", "require", "(", path, ")"] => {
-                    ModuleMember::Module(stdlib::module_name(path.trim_matches('"')).to_owned())
+                    ModuleMember::Module(library::module_name(path.trim_matches('"')).to_owned())
                 }
                 ["js", "::", "builtin", "(", path, ")"] => ModuleMember::Builtin(path.trim_matches('"').to_owned()),
                 _ => continue,

@@ -11,7 +11,6 @@ use std::sync::Arc;
 
 use agencysh_js::loader::lookup::{Inclusion, Lookup, ResolvedModule, ShellModule, comes_with_arangosh, without_js};
 use agencysh_runtime::script::paths::{has_extension, is_file_path, normalized, relative_path};
-use agencysh_runtime::source::stdlib;
 
 use crate::interface::{Interface, Module};
 use crate::operator::BinaryOp;
@@ -236,10 +235,10 @@ fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> RequireTarget
         None
     };
     if has_extension(&file, "rhai") {
-        let import_path = import_path(&file.with_extension(""), lookup.folder, module_folder);
+        let import_path = import_path(&file.with_extension(""), lookup, module_folder);
         RequireTarget::Script { file, import_path }
     } else {
-        let import_path = import_path(&file, lookup.folder, module_folder);
+        let import_path = import_path(&file, lookup, module_folder);
         RequireTarget::File { file, import_path }
     }
 }
@@ -261,20 +260,20 @@ fn used_members<'s>(object: &Expr, scopes: &'s Scopes<'_>) -> Vec<&'s str> {
         .collect()
 }
 
-/// The path of a file in an `import`: its name below `module_folder`, or relative to the importing `folder`.
-fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBuf>) -> String {
+/// The path of a file in an `import`: its name below `module_folder`, or relative to the importing file.
+fn import_path(file: &FilePath, lookup: &Lookup<'_>, module_folder: Option<&PathBuf>) -> String {
     let file = without_js(file);
     let name = module_folder
         .and_then(|base| file.strip_prefix(base).ok())
         .map(|name| name.to_string_lossy());
     // If the standard library has a module of this name, the import would load that module instead of this file.
     if let Some(name) = name
-        && stdlib::module_source(&name).is_none()
+        && lookup.search.catalogue.module_source(&name).is_none()
     {
         return name.into_owned();
     }
 
-    relative_import_path(&file, folder)
+    relative_import_path(&file, lookup.folder)
 }
 
 /// The path of a module in an `import` of a file in `folder`.

@@ -51,6 +51,7 @@ fn translate_first(count: usize, files: &[(&str, &str)]) -> Vec<TranslatedFile> 
             .collect(),
     );
     let search = Search {
+        catalogue: Default::default(),
         has_startup_directory: false,
         module_path: vec![root.join("modules")],
         working_dir: root.to_owned(),
@@ -345,6 +346,7 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
         ..SessionNames::default()
     };
     let search = Search {
+        catalogue: Default::default(),
         has_startup_directory: false,
         module_path: Vec::new(),
         working_dir: "/tree".into(),
@@ -408,6 +410,7 @@ fn pasted_text_is_split_after_each_statement_but_a_function() {
 fn a_translation_obeys_the_deadline_and_the_memory_limit() {
     let source = "f([1, 2, 3], function (a) { return a + 1; });\n".repeat(100_000);
     let search = Search {
+        catalogue: Default::default(),
         has_startup_directory: false,
         module_path: Vec::new(),
         working_dir: "/tree".into(),

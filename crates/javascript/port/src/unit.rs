@@ -106,7 +106,8 @@ impl Unit {
     /// the tree, which an edit of the text would parse anew.
     pub(crate) fn new(source: JsSource, form: Form, file: &FilePath, cycle: Cycle) -> Result<Self, TranslateError> {
         let is_file = matches!(form, Form::Main | Form::Module);
-        let is_spec = is_file && agencysh_js::kind_of(file, &source.text).is_ok_and(|kind| kind.runs_as_spec());
+        let is_spec =
+            is_file && agencysh_js::loader::kind::kind_of(file, &source.text).is_ok_and(|kind| kind.runs_as_spec());
         let source = match &form {
             _ if is_spec => specs::complete(source)?,
             Form::Main | Form::Module => source,

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor, ServerWatch, WatchPause};
-use agencysh_natives::js::loader::PortHeader;
+use agencysh_js::loader::PortHeader;
 use agencysh_natives::test::{SuiteCounts, TestSuite};
 use agencysh_natives::{ScriptOwner, end_scripts};
 use agencysh_runtime::NativeContext;

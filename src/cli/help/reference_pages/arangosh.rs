@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use agencysh_natives::arangosh_names::{UNMAPPED_NAMES, UnmappedName, replaced_names, replacements};
-use agencysh_natives::reference::NativeDoc;
+use agencysh_runtime::reference::NativeDoc;
 
 use super::functions;
 use super::page::{MarkdownPage, escape_html};
 use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
-use crate::host::stdlib;
+use crate::parts::CATALOGUE;
 
 /// The prefix of links from this page, which is in the reference directory itself.
 const PATH_TO_ROOT: &str = "";
@@ -55,7 +55,7 @@ pub(super) fn page() -> MarkdownPage {
 
     page.block("## Modules");
     page.block(MODULES_INTRODUCTION);
-    let mut modules = stdlib::public_module_names();
+    let mut modules = CATALOGUE.public_module_names();
     modules.retain(|name| name.starts_with(ARANGOSH_PREFIX));
     page.list(modules.iter().map(|name| functions::index_item(name, PATH_TO_ROOT)));
     page

@@ -20,10 +20,7 @@ pub(super) fn page() -> MarkdownPage {
     let mut program = full_command().disable_help_subcommand(true);
     program.build();
 
-    let mut page = MarkdownPage::new(
-        "commands.md",
-        "the help of the commands, in src/cli and stdlib/commands",
-    );
+    let mut page = MarkdownPage::new("commands.md", "the help of the commands, in src/cli and src/parts");
     page.block("# Commands");
     page.block(INTRODUCTION);
     page.list(help::command_groups().map(|(heading, names)| {

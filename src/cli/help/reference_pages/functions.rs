@@ -1,13 +1,13 @@
 //! A page for each namespace and each module of the standard library, and their index.
 
-use agencysh_natives::reference::{self, NativeDoc};
 use agencysh_natives::{Permission, RequiredPermissions, required_permissions};
+use agencysh_runtime::reference::NativeDoc;
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 use super::page::{MarkdownPage, escape_html, heading_id};
 use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::cli::output::option_hints;
-use crate::host::stdlib;
+use crate::parts::CATALOGUE;
 
 pub(super) const FOLDER: &str = "functions";
 
@@ -69,13 +69,22 @@ const RESTRICTED_INTRODUCTION: &str = "\
 `agencysh doc NAME` also shows the limits that apply to a function.";
 
 pub(super) fn pages() -> Vec<MarkdownPage> {
-    let modules = stdlib::public_module_names();
+    let modules = CATALOGUE.public_module_names();
     let namespaces = doc::namespaces().iter().copied();
-    let all = namespaces.chain(modules.iter().map(String::as_str));
+    let all = namespaces.chain(modules.iter().copied());
     all.map(namespace_page).chain([index(&modules)]).collect()
 }
 
-fn index(modules: &[String]) -> MarkdownPage {
+/// Returns the file of a public module in the repository.
+fn module_file(module: &str) -> String {
+    if module.starts_with(doc::ARANGOSH_PREFIX) {
+        format!("crates/javascript/js/{module}.rhai")
+    } else {
+        format!("stdlib/{module}.rhai")
+    }
+}
+
+fn index(modules: &[&str]) -> MarkdownPage {
     let mut page = MarkdownPage::new(&format!("{FOLDER}/README.md"), "src/cli/help/reference_pages");
     page.block("# Functions");
     page.block(INDEX_INTRODUCTION);
@@ -106,7 +115,7 @@ fn index(modules: &[String]) -> MarkdownPage {
 /// Links to the functions that have a permission in the list that `select` picks.
 fn restricted_functions(permission: Permission, select: fn(RequiredPermissions) -> &'static [Permission]) -> String {
     let functions = doc::functions().iter().filter(|function| {
-        required_permissions(&function.full_name()).is_some_and(|needs| select(needs).contains(&permission))
+        required_permissions(&CATALOGUE, &function.full_name()).is_some_and(|needs| select(needs).contains(&permission))
     });
     links(functions, "../")
 }
@@ -118,12 +127,12 @@ fn namespace_page(namespace: &str) -> MarkdownPage {
         page.block(&format!("# `{namespace}`"));
         page.paragraph(summary);
     } else {
-        page = MarkdownPage::new(&path(namespace), &format!("stdlib/{namespace}.rhai"));
+        page = MarkdownPage::new(&path(namespace), &module_file(namespace));
         page.block(&format!("# `{namespace}`"));
         add_module_comment(&mut page, namespace);
     }
 
-    let constants = reference::constants(namespace).unwrap_or_default();
+    let constants = CATALOGUE.constants(namespace).unwrap_or_default();
     if namespace == "errors" {
         page.block("Constants: one for each of [ArangoDB's error numbers](../errors.md#arangodbs-error-numbers).");
     } else if !constants.is_empty() {
@@ -168,7 +177,7 @@ fn add_function(page: &mut MarkdownPage, function: &NativeDoc) {
         ("Errors", escape_html(&function.errors)),
         ("arangosh equivalent", escape_html(&function.arangosh_equivalent)),
     ];
-    if let Some(needs) = required_permissions(&function.full_name()) {
+    if let Some(needs) = required_permissions(&CATALOGUE, &function.full_name()) {
         let options =
             |permissions: &[Permission]| code_list(permissions.iter().copied().map(option_hints::restricting_option));
         facts.push(("Restricted by", options(needs.always)));
@@ -216,7 +225,7 @@ fn add_module_comment(page: &mut MarkdownPage, module: &str) {
 
 /// The text of the `//!` lines at the start of a module. It is empty for a built-in namespace, which has no script.
 fn module_comment(module: &str) -> String {
-    let source = stdlib::module_source(module).unwrap_or_default();
+    let source = CATALOGUE.module_source(module).unwrap_or_default();
     let lines = source.lines().map_while(|line| line.strip_prefix("//!"));
     let lines: Vec<&str> = lines.map(|line| line.strip_prefix(' ').unwrap_or(line)).collect();
     lines.join("\n")

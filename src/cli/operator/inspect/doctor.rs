@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use agencysh_doctor::{Finding, Severity, diagnose, fix};
 use agencysh_dump::source::Source;
 use agencysh_model::words::count;
-use agencysh_natives::{self as natives, NativeResult, source_error};
+use agencysh_natives::{NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
@@ -64,8 +64,8 @@ impl From<MinimumSeverity> for Severity {
     }
 }
 
-fn finding_id(id: &str) -> Result<String, natives::doctor::UnknownFinding> {
-    natives::doctor::check_finding_id(id).map(|()| id.to_owned())
+fn finding_id(id: &str) -> Result<String, agencysh_doctor_library::UnknownFinding> {
+    agencysh_doctor_library::check_finding_id(id).map(|()| id.to_owned())
 }
 
 fn as_strs(ids: &[String]) -> Vec<&str> {

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use agencysh_natives::js::loader::stub::STUB_ADVICE;
+use agencysh_js::loader::stub::STUB_ADVICE;
 use agencysh_natives::{NativeError, with_causes};
 use agencysh_port::TranslateError;
 

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::js::loader::lookup::script_path;
+use agencysh_js::loader::lookup::script_path;
 use agencysh_os::atomic_file;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 

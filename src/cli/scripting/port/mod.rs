@@ -17,12 +17,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use agencysh_natives::file_kind::{FileKind, classify};
-use agencysh_natives::js::loader::PortHeader;
-use agencysh_natives::js::loader::lookup::CheckedFiles;
-use agencysh_natives::js::loader::stub::is_stub;
+use agencysh_js::loader::PortHeader;
+use agencysh_js::loader::lookup::CheckedFiles;
+use agencysh_js::loader::stub::is_stub;
 use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
+use agencysh_runtime::script::file_kind::{FileKind, classify};
 use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
@@ -35,6 +35,7 @@ use crate::cli::args::options;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, output};
 use crate::host::project::{ModuleSettings, ProjectSettings};
 use crate::host::{Host, HostBuilder};
+use crate::parts::CATALOGUE;
 
 #[derive(Debug, Args)]
 pub(crate) struct PortOptions {
@@ -207,7 +208,9 @@ impl SourceFile {
 
         let contents = read_script_bytes(path).map_err(PortError::Read)?;
         let text = String::from_utf8_lossy(&contents);
-        let kind = classify(path, &text).map_err(PortError::Kind)?.kind;
+        let kind = classify(CATALOGUE.language(), path, &text)
+            .map_err(PortError::Kind)?
+            .kind;
         if let FileKind::Forwarder(_) = kind {
             return Ok(None);
         }

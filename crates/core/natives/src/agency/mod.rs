@@ -60,7 +60,7 @@ fn agent_id(ctx: &Call, agency: &AgencyClient, agent: &Dynamic) -> Result<String
 }
 
 /// Runs an operation within the option `timeout`, which may also be longer than the client's own.
-pub(crate) fn within_timeout<T>(
+pub fn within_timeout<T>(
     agency: &AgencyClient,
     options: &CallOptions,
     operation: impl FnOnce(&AgencyClient) -> Result<T>,
@@ -78,7 +78,7 @@ fn agent_and_options(agent: Option<Dynamic>, options: CallOptions) -> Result<(Op
 }
 
 /// One string, or an array of strings.
-pub(crate) fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
+pub fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
     match value.read_lock::<Array>() {
         Some(items) => items.iter().map(|item| argument::string(item, subject)).collect(),
         None => Ok(vec![argument::string(value, subject)?]),

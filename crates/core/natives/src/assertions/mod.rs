@@ -12,10 +12,11 @@ pub(crate) mod functions;
 use std::any::TypeId;
 
 use agencysh_logging::secrets::MASK;
+use agencysh_runtime::dispatch::add_function;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::has_secret_argument;
 use agencysh_runtime::source::Sources;
-use rhai::Module;
+use rhai::{FuncRegistration, Module};
 
 /// An optional message that precedes the description of the failure.
 type Message = Option<ImmutableString>;
@@ -85,10 +86,10 @@ pub(crate) fn register_assert(module: &mut Module) {
     let condition_only: &[TypeId] = &[TypeId::of::<bool>()];
     let with_message: &[TypeId] = &[TypeId::of::<bool>(), TypeId::of::<Dynamic>()];
     for types in [condition_only, with_message] {
-        crate::add_global(module, "assert", types, |ctx, values| {
-            crate::call(ctx, "assert", |run| {
-                let Some(failure) = claims::condition(ctx, run, values[0]) else {
-                    return Ok(());
+        add_function(module, FuncRegistration::new("assert"), types, |ctx, values| {
+            crate::call(&ctx, "assert", |run| {
+                let Some(failure) = claims::condition(&ctx, run, values[0]) else {
+                    return Ok(Dynamic::UNIT);
                 };
                 let message = values.get(1).map(|message| match message.as_immutable_string_ref() {
                     Ok(text) => text.to_string(),

@@ -1,9 +1,10 @@
 use std::sync::Arc;
 
 use agencysh_runtime::lock;
+use agencysh_test_support::engine::register;
 use rhai::{EvalAltResult, Scope};
 
-use crate::{NativeContextBuilder, register, to_json};
+use crate::{NativeContextBuilder, to_json};
 
 /// Returns the values, or the help text, that `env::parse` prints before it ends the run.
 fn parsed(declaration: &str, words: &[&str]) -> Result<serde_json::Value, String> {
@@ -16,7 +17,7 @@ fn parsed(declaration: &str, words: &[&str]) -> Result<serde_json::Value, String
     };
 
     let mut engine = rhai::Engine::new();
-    register(&mut engine, run.build());
+    register(&mut engine, run);
     let mut scope = Scope::new();
     scope.push("declaration", engine.parse_json(declaration, true).unwrap());
     scope.push("words", words.iter().map(|&word| word.into()).collect::<rhai::Array>());

@@ -65,7 +65,7 @@ pub(super) fn dump_now(
 
 /// Calls `dump::if_not_yet` for a cluster that is about to shut down.
 pub(crate) fn before_shutdown(run: &Run, cluster: &Cluster) -> Result<Dynamic> {
-    let defaults = CallOptions::new(None, crate::declared_options("dump::if_not_yet"))?;
+    let defaults = CallOptions::new(None, crate::LIBRARY.options("dump::if_not_yet"))?;
     dump_if_not_yet(run, &Dynamic::from(cluster.clone()), DumpReason::Shutdown, &defaults)
 }
 

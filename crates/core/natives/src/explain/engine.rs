@@ -18,14 +18,15 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
     let simple = |kind: &str, message: &str, hint: &str| ScriptError::new(kind, message).with_hint(hint.to_owned());
 
     match error {
-        EvalAltResult::ErrorRuntime(value, _) => thrown::explain(value),
+        EvalAltResult::ErrorRuntime(value, _) => thrown::explain(interpreter, value),
         EvalAltResult::ErrorTerminated(token, _) => {
             let stopped = token.clone().try_cast::<Stop>().map(stop_error);
             stopped.unwrap_or_else(|| ScriptError::new("run.ended", "the run was ended"))
         }
         EvalAltResult::ErrorParsing(ParseErrorType::ModuleUndefined(name), _)
         | EvalAltResult::ErrorModuleNotFound(name, _) => {
-            let message = crate::missing_feature(name).unwrap_or_else(|| format!("unknown module '{name}'"));
+            let missing = interpreter.context.catalogue.missing_feature(name);
+            let message = missing.unwrap_or_else(|| format!("unknown module '{name}'"));
             ScriptError::new("script.unknown_module", message)
         }
         EvalAltResult::ErrorParsing(ParseErrorType::VariableUndefined(_), _)

@@ -12,16 +12,14 @@ mod thrown;
 
 use std::sync::Arc;
 
+use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::{closure_name, written_name};
 use agencysh_runtime::rewrite::{CLOSURE_PREFIX, MAX_POSITION};
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::{Frame, Location, ScriptError};
-use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use agencysh_runtime::{EngineError, ErrorName, NativeError, missing_key};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{EvalAltResult, Position};
-
-use crate::js;
 
 pub use engine::{DATA_RACE_HINT, describe, stop_error};
 pub use thrown::hint_for;
@@ -74,7 +72,9 @@ impl Explainer<'_> {
 
         // Most errors can be explained without analyzing the script, which is slow for large ones.
         let complete = replacement.or_else(|| match error {
-            EvalAltResult::ErrorRuntime(value, _) if rethrown.is_none() => Some(thrown::explain(value)),
+            EvalAltResult::ErrorRuntime(value, _) if rethrown.is_none() => {
+                Some(thrown::explain(self.interpreter, value))
+            }
             _ => self.javascript_type_error(&message, &name),
         });
         let mut explained = match complete {
@@ -121,8 +121,9 @@ impl Explainer<'_> {
             return Some("js::construct(class, …) creates an object of a class".into());
         }
 
-        if let Some(exact) = js::exact_form(engine_message)
-            && js::type_error_message(engine_message).is_none()
+        if let Some(language) = self.interpreter.context.catalogue.language()
+            && let Some(exact) = language.exact_form(engine_message)
+            && language.type_error_message(engine_message).is_none()
             && self.is_ported(source)
         {
             return Some(match &error.hint {
@@ -139,7 +140,8 @@ impl Explainer<'_> {
 
     /// Returns the `TypeError` that corresponds to a message of the engine, if the source is translated JavaScript.
     fn javascript_type_error(&self, message: &str, source: &str) -> Option<ScriptError> {
-        let message = js::type_error_message(message)?;
+        let language = self.interpreter.context.catalogue.language()?;
+        let message = language.type_error_message(message)?;
         if !self.interpreter.sources.is_translated(source) {
             return None;
         }

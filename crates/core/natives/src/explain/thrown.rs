@@ -2,15 +2,19 @@
 
 use agencysh_logging::secrets::{MASK, mask_json};
 use agencysh_runtime::DataHandle;
+use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::{ScriptError, split_causes};
 use rhai::{Dynamic, Map as RhaiMap};
 use serde_json::{Map, Value};
 
-use crate::{ErrorName, js, to_json};
+use crate::{ErrorName, to_json};
 
 /// Converts a thrown value to a script error.
-pub(super) fn explain(value: &Dynamic) -> ScriptError {
-    let thrown = js::thrown_to_error_map(value).map(Dynamic::from);
+pub(super) fn explain(interpreter: &Interpreter, value: &Dynamic) -> ScriptError {
+    let language = interpreter.context.catalogue.language();
+    let thrown = language
+        .and_then(|language| language.error_map(value))
+        .map(Dynamic::from);
     let value = thrown.as_ref().unwrap_or(value);
     let Some(map) = value.read_lock::<RhaiMap>().map(|map| map.clone()) else {
         return ScriptError::new("script.thrown", thrown_text(value));

@@ -13,20 +13,36 @@ use std::sync::LazyLock;
 use agencysh_client::AgencyClient;
 use agencysh_cluster::Cluster;
 use agencysh_runtime::dispatch::method_arities;
+use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::script::resolver::add_library_functions;
-use agencysh_runtime::source::stdlib;
+use agencysh_runtime::reference::NativeDoc;
 use agencysh_runtime::tree::MapTree;
 use agencysh_runtime::{call, nearest};
 use rhai::Module;
 
-use crate::NAMESPACES;
+use crate::LIBRARY;
 use crate::cell::Cell;
 use crate::cluster::{ServerHandle, Shard};
 use crate::writer::SharedWriter;
 use scripted::ScriptedHandle;
 
 pub use agencysh_runtime::handle::{HandleType, key};
+
+/// The functions that return an array of handles, with the type of its elements.
+const ELEMENT_TYPES: &[(&str, &str)] = &[
+    ("agency.agents", "Server"),
+    ("cluster.servers", "Server"),
+    ("cluster.shards", "Shard"),
+    ("collection.shards", "Shard"),
+    ("jobs::all", "Job"),
+    ("log.followers", "Server"),
+    ("log.participants", "Server"),
+    ("logs::all", "Log"),
+    ("recovery::logs_of", "Log"),
+    ("servers::revive_all", "Server"),
+    ("servers::rolling_restart", "Server"),
+    ("shard.followers", "Server"),
+];
 
 /// The members of a type of handles, apart from its methods. [`HandleType`] explains the fields.
 #[derive(Clone, Copy)]
@@ -129,7 +145,7 @@ macro_rules! handle_types {
             Ok(None)
         }
 
-        /// Registers the types with their properties, operators and those methods that are written in Rhai.
+        /// Registers the types with their properties and operators.
         pub(crate) fn register(module: &mut Module) {
             HandleType::declare(types());
             $(register_type::<$handle>(module);)+
@@ -157,21 +173,30 @@ pub fn type_named(name: &str) -> Option<&'static HandleType> {
     types().iter().find(|handle| handle.name.eq_ignore_ascii_case(name))
 }
 
+/// Returns the type of the elements, such as `Server`, if a function returns an array of handles.
+pub fn element_type(function: &NativeDoc) -> Option<&'static str> {
+    let listed = ELEMENT_TYPES
+        .iter()
+        .find(|(callee, _)| *callee == function.signature.callee);
+    listed.map(|(_, element)| *element)
+}
+
 /// Returns the names of the methods of a type, sorted.
-pub fn method_names(handle: &HandleType) -> Vec<&'static str> {
-    let mut names: Vec<&str> = handle.methods.iter().map(|(name, _)| *name).collect();
-    // `methods` is sorted, and has an entry for each number of arguments that a method accepts.
+pub fn method_names(catalogue: &Catalogue, handle: &HandleType) -> Vec<&'static str> {
+    let mut names: Vec<&str> = catalogue.methods(handle).map(|(name, _)| name).collect();
+    // There is an entry for each number of arguments that a method accepts.
+    names.sort_unstable();
     names.dedup();
     names
 }
 
 /// Returns what a script probably means by a member `name` that it uses wrongly, such as `state()` for `state`.
-pub fn intended_member(handle: &HandleType, name: &str) -> Option<String> {
+pub fn intended_member(catalogue: &Catalogue, handle: &HandleType, name: &str) -> Option<String> {
     if let Some((_, alternative)) = handle.alternatives.iter().find(|(guess, _)| *guess == name) {
         return Some((*alternative).to_owned());
     }
 
-    let members = [&method_names(handle), handle.properties].concat();
+    let members = [&method_names(catalogue, handle), handle.properties].concat();
     let member = if members.contains(&name) {
         name
     } else {
@@ -179,7 +204,7 @@ pub fn intended_member(handle: &HandleType, name: &str) -> Option<String> {
     };
     Some(if handle.properties.contains(&member) {
         member.to_owned()
-    } else if handle.accepts(member, 0) {
+    } else if catalogue.has_method(handle, member, 0) {
         format!("{member}()")
     } else {
         format!("{member}(…)")
@@ -187,22 +212,24 @@ pub fn intended_member(handle: &HandleType, name: &str) -> Option<String> {
 }
 
 /// Returns the message for a property that a type does not have, with the remedy.
-pub fn unknown_property(handle: &HandleType, name: &str) -> String {
+pub fn unknown_property(catalogue: &Catalogue, handle: &HandleType, name: &str) -> String {
     let noun = handle.noun;
-    let remedy = match intended_member(handle, name) {
-        Some(call) if method_names(handle).contains(&name) => {
+    let remedy = match intended_member(catalogue, handle, name) {
+        Some(call) if method_names(catalogue, handle).contains(&name) => {
             return format!("'{name}' of {noun} is a method: write {call}");
         }
         _ if let Some(usage) = handle.usage => usage.to_owned(),
         Some(member) => format!("did you mean '{member}'?"),
-        None if handle.properties.is_empty() => format!("it has only the methods {}", method_names(handle).join(", ")),
+        None if handle.properties.is_empty() => {
+            format!("it has only the methods {}", method_names(catalogue, handle).join(", "))
+        }
         None => format!("the properties are {}", handle.properties.join(", ")),
     };
     format!("{noun} has no property '{name}': {remedy}")
 }
 
-/// Builds the description of a type from its declaration, and collects its methods: those that are written in Rhai, and
-/// the built-in functions of its namespace that take it as their receiver.
+/// Builds the description of a type from its declaration, and collects the built-in functions of its namespace that
+/// take it as their receiver.
 fn describe<T: Handle>() -> HandleType {
     let HandleDeclaration {
         name,
@@ -216,16 +243,14 @@ fn describe<T: Handle>() -> HandleType {
     } = T::DECLARATION;
     let id = TypeId::of::<T>();
 
-    let mut methods: Vec<_> = module.into_iter().flat_map(stdlib::public_functions).collect();
-    let parts = NAMESPACES
-        .iter()
-        .filter(|(namespace, _)| namespace.eq_ignore_ascii_case(name));
-    for native in parts.flat_map(|(_, manifest)| manifest.functions()) {
+    let mut built_in_methods = Vec::new();
+    let files = LIBRARY.functions.iter();
+    let files = files.filter(|functions| functions.namespace.eq_ignore_ascii_case(name));
+    for native in files.flat_map(|functions| functions.manifest.functions()) {
         for count in method_arities(native, id) {
-            methods.push((native.name(), count));
+            built_in_methods.push((native.name(), count));
         }
     }
-    methods.sort_unstable();
 
     HandleType {
         name,
@@ -236,7 +261,7 @@ fn describe<T: Handle>() -> HandleType {
         key_property,
         alternatives,
         usage,
-        methods,
+        built_in_methods,
         label: |value| Some(value.read_lock::<T>()?.label()),
         key: |value| value.read_lock::<T>()?.key(),
     }
@@ -264,14 +289,11 @@ fn register_type<T: Handle>(module: &mut Module) {
     if T::DECLARATION.key_property.is_some() {
         register_name_comparisons::<T>(module);
     }
-    if let Some(path) = T::DECLARATION.module {
-        add_library_functions(module, path, Some(TypeId::of::<T>()));
-    }
 }
 
 fn read_property<T: Handle>(ctx: Call, handle: &mut T, name: &str) -> EngineResult<Dynamic> {
-    call(&ctx, T::DECLARATION.name, |_| {
-        let unknown = || NativeError::bad_parameter(unknown_property(&describe::<T>(), name));
+    call(&ctx, T::DECLARATION.name, |run| {
+        let unknown = || NativeError::bad_parameter(unknown_property(run.catalogue, &describe::<T>(), name));
         handle.property(name)?.ok_or_else(unknown)
     })
 }
@@ -307,4 +329,36 @@ fn register_name_comparisons<T: Handle>(module: &mut Module) {
 fn is_key(ctx: &Call, map: &Map, handle: &impl Handle) -> EngineResult<bool> {
     let keys: Vec<&str> = map.keys().map(|key| key.as_str()).collect();
     call(ctx, "in", |_| handle.has_any_name(&keys))
+}
+
+#[cfg(test)]
+mod tests {
+    use agencysh_test_support::engine::CATALOGUE;
+
+    use super::*;
+
+    #[test]
+    fn a_built_in_method_is_in_the_namespace_of_its_type() {
+        for doc in CATALOGUE.built_in_reference() {
+            if let Some(handle) = doc.signature.receiver().and_then(type_named) {
+                let is_listed = CATALOGUE.method_docs(handle).any(|method| method == doc);
+                assert!(is_listed, "{}", doc.signature);
+            }
+        }
+    }
+
+    #[test]
+    fn the_listed_functions_return_arrays() {
+        let functions = CATALOGUE
+            .built_in_reference()
+            .iter()
+            .chain(CATALOGUE.modules_reference());
+        let functions: Vec<_> = functions
+            .filter(|doc| !doc.namespace.starts_with("arangosh/"))
+            .collect();
+        for (callee, _) in ELEMENT_TYPES {
+            let function = functions.iter().find(|function| function.signature.callee == *callee);
+            assert_eq!(function.expect(callee).signature.result.as_deref(), Some("array"));
+        }
+    }
 }

@@ -10,8 +10,8 @@ use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::has_secret_argument;
 
+use crate::LIBRARY;
 use crate::agency::current_client;
-use crate::declared_options;
 
 pub(crate) use attempts::{CONFLICT_KIND, Wait, WaitAttempt, condition, is_over};
 
@@ -20,7 +20,7 @@ pub(crate) use attempts::{CONFLICT_KIND, Wait, WaitAttempt, condition, is_over};
 /// # Errors
 /// `argument.invalid` or `argument.type` for an unknown key or an invalid value.
 pub fn changed_backoff(policy: Backoff, changes: Map) -> Result<Backoff> {
-    let changes = CallOptions::new(changes, declared_options("wait::set_backoff"))?;
+    let changes = CallOptions::new(changes, LIBRARY.options("wait::set_backoff"))?;
     let initial = changes.duration("initial")?;
     let max = changes.duration("max")?;
 

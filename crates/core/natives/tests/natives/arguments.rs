@@ -1,8 +1,8 @@
 //! Built-in functions with arguments of any type may return errors, but never panic or hang.
 
-use agencysh_natives::NAMESPACES;
-use agencysh_natives::reference::reference;
+use agencysh_runtime::library::NativeFunctions;
 use agencysh_runtime::{Permission, Permissions};
+use agencysh_test_support::engine::CATALOGUE;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -40,14 +40,17 @@ const BLOCKING: &[&str] = &["sleep", "pbkdf2"];
 /// The qualified name and the number of parameters of each function to test.
 fn calls() -> Vec<(String, usize)> {
     let mut calls = Vec::new();
-    let reference = reference();
+    let reference = CATALOGUE.built_in_reference();
     let is_method = |namespace: &str, name: &str| {
         reference
             .iter()
             .any(|doc| doc.namespace == namespace && doc.name == name && doc.is_method)
     };
 
-    for (namespace, manifest) in NAMESPACES {
+    for NativeFunctions {
+        namespace, manifest, ..
+    } in CATALOGUE.functions()
+    {
         for native in manifest.functions() {
             if BLOCKING.contains(&native.name()) {
                 continue;

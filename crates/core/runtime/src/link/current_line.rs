@@ -18,10 +18,10 @@ use super::FailedLocals;
 use super::call_stack::{CallStack, Site, TrackedCode};
 use crate::failures::{ErrorId, Failures};
 use crate::language::Translation;
+use crate::library::SOURCE_PREFIX;
 use crate::rewrite::node::Purpose;
 use crate::rewrite::visit::{self, Code, Part};
 use crate::rewrite::{CLOSURE_PREFIX, node};
-use crate::source::stdlib::SOURCE_PREFIX;
 use crate::{EngineResult, lock};
 
 /// The kinds of code that are tracked.

@@ -16,6 +16,7 @@ use rhai::{
 
 use super::{Imports, NOT_RUN, VisibleNames, hidden_methods, linker_of};
 use crate::language::Translation;
+use crate::library::Catalogue;
 use crate::rewrite::{CLOSURE_PREFIX, Names, node};
 use crate::source::Sources;
 use crate::{EngineResult, lock};
@@ -124,7 +125,7 @@ impl File {
     ///
     /// Each gateway exists under two names. The written one is for the exports. A unique one, such as `f__in_file_3`,
     /// is for function pointers, which are looked up among the gateways of all files.
-    pub(super) fn new(number: usize, ast: &AST, sources: &Sources) -> EngineResult<Self> {
+    pub(super) fn new(number: usize, ast: &AST, sources: &Sources, catalogue: &Catalogue) -> EngineResult<Self> {
         let name = ImmutableString::from(ast.source().unwrap_or_default());
         let mut library = Module::clone(ast.shared_lib());
         library.set_id(name.clone());
@@ -164,7 +165,7 @@ impl File {
             names: sources.names_in(&name),
             name,
             text_level: None,
-            searched_library: hidden_methods::restore(ast, Shared::clone(&library)),
+            searched_library: hidden_methods::restore(catalogue, ast, Shared::clone(&library)),
             library,
             gateways,
             bodies: vec![OnceLock::new(); functions.len()],

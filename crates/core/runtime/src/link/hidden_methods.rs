@@ -9,14 +9,18 @@ use rhai::{AST, Dynamic, EvalContext, FnAccess, ImmutableString, Module, ScriptF
 use super::file::{take_argument, with_body};
 use crate::EngineResult;
 use crate::handle::HandleType;
+use crate::library::Catalogue;
 use crate::rewrite::node;
 
 /// Returns the functions of a file that would hide a method, each with the type that has the method.
-pub(super) fn find(ast: &AST) -> impl Iterator<Item = (&'static HandleType, &Shared<ScriptFuncDef>)> {
+pub(super) fn find<'a>(
+    catalogue: &Catalogue,
+    ast: &'a AST,
+) -> impl Iterator<Item = (&'static HandleType, &'a Shared<ScriptFuncDef>)> {
     HandleType::all()
         .flat_map(|handle| ast.iter_fn_def().map(move |function| (handle, function)))
         .filter(|(handle, function)| {
-            function.this_type.is_none() && handle.accepts(&function.name, function.params.len())
+            function.this_type.is_none() && catalogue.has_method(handle, &function.name, function.params.len())
         })
         .filter(|(handle, function)| !defines_method(ast, handle, function))
 }
@@ -31,8 +35,8 @@ fn defines_method(ast: &AST, handle: &HandleType, function: &ScriptFuncDef) -> b
 }
 
 /// Returns the library of a file with a method for each one that a function of the file would hide.
-pub(super) fn restore(ast: &AST, mut library: Shared<Module>) -> Shared<Module> {
-    for (handle, function) in find(ast) {
+pub(super) fn restore(catalogue: &Catalogue, ast: &AST, mut library: Shared<Module>) -> Shared<Module> {
+    for (handle, function) in find(catalogue, ast) {
         let name = function.name.clone();
         let parameters = function.params.clone();
         let body = node::body(Span::NONE, move |context| call_built_in(context, &name, &parameters));

@@ -26,14 +26,14 @@ mod pointers;
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 
 use rhai::{
     AST, ASTFlags, Dynamic, Engine, EvalAltResult, EvalContext, FnPtr, GlobalRuntimeState, ImmutableString, Module,
     NativeCallContext, Position, Scope, Shared, Stmt,
 };
 
-use crate::language::Language;
+use crate::library::Catalogue;
 use crate::rewrite::node::{self, Purpose};
 use crate::rewrite::{Names, SyntaxTree, TextKind};
 use crate::source::Sources;
@@ -218,18 +218,18 @@ pub struct Linker {
     is_paused: AtomicBool,
     /// Set in the hosts of the test runner.
     runs_tests: AtomicBool,
-    language: OnceLock<Box<dyn Language>>,
+    catalogue: &'static Catalogue,
     current_line: Arc<CurrentLine>,
     sources: Arc<Sources>,
 }
 
 impl Linker {
-    /// Creates a linker whose files keep `current_line` up to date once line tracking is enabled.
-    /// `sources` tells which files are translations.
-    pub fn new(current_line: Arc<CurrentLine>, sources: Arc<Sources>) -> Self {
+    /// Creates the linker of a context. Its files keep the [`CurrentLine`] up to date once line tracking is enabled.
+    pub(crate) fn new(context: &NativeContext) -> Self {
         Self {
-            current_line,
-            sources,
+            catalogue: context.catalogue,
+            current_line: context.extension(),
+            sources: context.extension(),
             ..Self::default()
         }
     }
@@ -243,28 +243,26 @@ impl Linker {
         self.runs_tests.load(Ordering::Relaxed)
     }
 
-    /// Adds a language to the host. Only the first call counts.
-    pub fn set_language(&self, language: Box<dyn Language>) {
-        self.language.get_or_init(|| language);
-    }
-
-    pub(crate) fn language(&self) -> Option<&dyn Language> {
-        self.language.get().map(AsRef::as_ref)
-    }
-
     /// Returns the script and all modules.
     pub fn files(&self) -> Vec<Arc<File>> {
         lock(&self.files).all().cloned().collect()
     }
 
     /// Rewrites a syntax tree, and adds the functions that its library needs.
-    pub(crate) fn prepare(&self, engine: &Engine, mut tree: SyntaxTree, name: &str, role: SourceRole<'_>) -> Prepared {
+    pub(crate) fn prepare(
+        &self,
+        engine: &Engine,
+        run: &NativeContext,
+        mut tree: SyntaxTree,
+        name: &str,
+        role: SourceRole<'_>,
+    ) -> Prepared {
         let is_text = match role {
             SourceRole::Text => true,
             SourceRole::Script | SourceRole::Input(_) => self.is_paused(),
             SourceRole::Module | SourceRole::Library => false,
         };
-        if let Some(language) = self.language() {
+        if let Some(language) = self.catalogue.language() {
             language.apply_first_rules(&mut tree);
         }
         tree.rewrite(self.text_kind(name, role));
@@ -282,13 +280,13 @@ impl Linker {
         };
         let tracker = Tracker::new(&self.current_line, name, translation);
         tracker.apply(&mut tree.code);
-        if let Some(language) = self.language() {
-            language.apply_last_rules(engine, &mut tree, self.sources.is_translated(name));
+        if let Some(language) = self.catalogue.language() {
+            language.apply_last_rules(engine, run, &mut tree, self.sources.is_translated(name));
         }
 
         let (mut ast, analysis) = tree.into_parts();
         ast.set_source(name);
-        let hides_methods = hidden_methods::find(&ast).next().is_some();
+        let hides_methods = hidden_methods::find(self.catalogue, &ast).next().is_some();
         Prepared {
             ast,
             nesting: analysis.nesting,
@@ -325,7 +323,7 @@ impl Linker {
         let file = if self.is_paused() {
             self.add_file(ast, Some(PAUSED_TEXT_LEVEL))?
         } else {
-            Arc::new(File::new(SCRIPT, ast, &self.sources)?)
+            Arc::new(File::new(SCRIPT, ast, &self.sources, self.catalogue)?)
         };
         Ok(with_records(ast, &file, Imports::new()))
     }
@@ -337,7 +335,7 @@ impl Linker {
             return Ok(with_records(ast, &file, inherited));
         }
 
-        let mut file = File::new(SCRIPT, ast, &self.sources)?;
+        let mut file = File::new(SCRIPT, ast, &self.sources, self.catalogue)?;
         if let Some(former) = self.script() {
             file.extension = Arc::clone(&former.extension);
         }
@@ -421,7 +419,7 @@ impl Linker {
     /// Links a module or a text under the next number, and makes its gateways available to all files. `text_level` is
     /// the call depth at which a text begins, and `None` for a module.
     fn add_file(&self, ast: &AST, text_level: Option<usize>) -> EngineResult<Arc<File>> {
-        let mut file = File::new(self.next_number(), ast, &self.sources)?;
+        let mut file = File::new(self.next_number(), ast, &self.sources, self.catalogue)?;
         file.text_level = text_level;
         let file = Arc::new(file);
 
@@ -509,7 +507,7 @@ impl Linker {
         let global = context.global_runtime_state_mut();
         self.refresh(global);
         file.set_state(global);
-        match self.language() {
+        match self.catalogue.language() {
             Some(language) => language.check_imports(&node::call_at(context, "import", Position::NONE), file),
             None => Ok(()),
         }

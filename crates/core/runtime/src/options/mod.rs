@@ -18,7 +18,7 @@
 //! the notation above, which has no effect on a call; a test compares the two. The keys of another map, such as a
 //! parameter `config`, are documented as the options of a function `checked_config` in the same module.
 //!
-//! `#[natives]` and `build.rs` turn the comments into tables. A declaration that does not parse, or that refers to an
+//! `#[natives]` and `rhai_modules!` turn the comments into tables. A declaration that does not parse, or that refers to an
 //! unknown function or option, fails the build.
 
 mod call;
@@ -29,6 +29,7 @@ use std::sync::Arc;
 
 use crate::argument::{as_float, as_integer, type_with_article};
 use crate::handle::HandleType;
+use crate::library::Library;
 use crate::prelude::*;
 
 pub use call::{CallOptions, check_keys};
@@ -57,9 +58,6 @@ pub enum Entry {
     },
 }
 
-/// The functions that have options, by file.
-pub type Tables = &'static [&'static [Signature]];
-
 /// One option of a function.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Declaration {
@@ -83,10 +81,10 @@ fn convert_handles<'a>(mut types: impl Iterator<Item = &'a str>, value: &mut Dyn
 /// All options of a function.
 pub type Declarations = Arc<[Declaration]>;
 
-/// Returns the options of a function; none if it is not in `tables`.
-pub fn declared(function: &str, tables: Tables) -> Declarations {
+/// Returns the options of a function; none if it is not in `libraries`.
+pub(crate) fn declared(function: &str, libraries: &[&Library]) -> Declarations {
     let mut options = Vec::new();
-    for entry in entries_of(function, tables) {
+    for entry in entries_of(function, libraries) {
         match entry {
             Entry::Own(option) => options.push(option.clone()),
             Entry::Shared {
@@ -96,7 +94,7 @@ pub fn declared(function: &str, tables: Tables) -> Declarations {
             } => {
                 // With `only`, the listed options are taken; with `except`, those that are not listed.
                 let is_taken = |option: &&Declaration| names.contains(&option.name) == *is_only;
-                options.extend(declared(function, tables).iter().filter(is_taken).cloned());
+                options.extend(declared(function, libraries).iter().filter(is_taken).cloned());
             }
         }
     }
@@ -105,31 +103,50 @@ pub fn declared(function: &str, tables: Tables) -> Declarations {
 
 /// Fails the evaluation of a constant, with the name of the function, if one refers to options that do not exist.
 ///
+/// A built-in function reads its options without a catalogue, so it may only refer to those in its own library.
+///
 /// This and the functions below are written as they are because constants have neither iterators nor `==` on strings.
-pub const fn check_references(tables: Tables) {
-    let mut files = tables;
-    while let [signatures, other_files @ ..] = files {
-        let mut signatures = *signatures;
-        while let [signature, others @ ..] = signatures {
-            check_references_of(signature, tables);
-            signatures = others;
+pub(crate) const fn check_references(libraries: &[&Library]) {
+    let mut unchecked = libraries;
+    while let [library, other_libraries @ ..] = unchecked {
+        let mut file = 0;
+        while let Some(mut signatures) = signatures_in(library, file) {
+            let is_built_in = file < library.functions.len();
+            let visible = if is_built_in { &[*library] } else { libraries };
+            while let [signature, others @ ..] = signatures {
+                check_references_of(signature, visible);
+                signatures = others;
+            }
+            file += 1;
         }
-        files = other_files;
+        unchecked = other_libraries;
+    }
+}
+
+/// Returns the functions with options in one file of a library; `None` after the last. The Rust files come first.
+const fn signatures_in(library: &Library, file: usize) -> Option<&'static [Signature]> {
+    let rust_files = library.functions.len();
+    if file < rust_files {
+        Some(library.functions[file].options)
+    } else if file - rust_files < library.modules.len() {
+        Some(library.modules[file - rust_files].options)
+    } else {
+        None
     }
 }
 
 /// Asserts that each `Options of` line names a function that has options, and only options of that function.
-const fn check_references_of(signature: &Signature, tables: Tables) {
+const fn check_references_of(signature: &Signature, libraries: &[&Library]) {
     let mut entries = signature.entries;
     while let [entry, rest @ ..] = entries {
         if let Entry::Shared {
             function, mut names, ..
         } = *entry
         {
-            let shared = entries_of(function, tables);
+            let shared = entries_of(function, libraries);
             assert!(!shared.is_empty(), "{}", signature.function);
             while let [name, further @ ..] = names {
-                assert!(mentions(shared, name, tables), "{}", signature.function);
+                assert!(mentions(shared, name, libraries), "{}", signature.function);
                 names = further;
             }
         }
@@ -137,27 +154,32 @@ const fn check_references_of(signature: &Signature, tables: Tables) {
     }
 }
 
-/// Returns the declarations of a function without following their references; none if it is not in `tables`.
-const fn entries_of(function: &str, mut tables: Tables) -> &'static [Entry] {
-    while let [signatures, other_files @ ..] = tables {
-        let mut signatures = *signatures;
-        while let [signature, others @ ..] = signatures {
-            if is_same(signature.function, function) {
-                return signature.entries;
+/// Returns the declarations of a function without following their references; none if it is not in `libraries`.
+const fn entries_of(function: &str, mut libraries: &[&Library]) -> &'static [Entry] {
+    while let [library, other_libraries @ ..] = libraries {
+        let mut file = 0;
+        while let Some(mut signatures) = signatures_in(library, file) {
+            while let [signature, others @ ..] = signatures {
+                if is_same(signature.function, function) {
+                    return signature.entries;
+                }
+                signatures = others;
             }
-            signatures = others;
+            file += 1;
         }
-        tables = other_files;
+        libraries = other_libraries;
     }
     &[]
 }
 
 /// Returns whether an option is among `entries`, or among those of a function that they refer to.
-const fn mentions(mut entries: &[Entry], name: &str, tables: Tables) -> bool {
+const fn mentions(mut entries: &[Entry], name: &str, libraries: &[&Library]) -> bool {
     while let [entry, rest @ ..] = entries {
         match entry {
             Entry::Own(option) if is_same(option.name, name) => return true,
-            Entry::Shared { function, .. } if mentions(entries_of(function, tables), name, tables) => return true,
+            Entry::Shared { function, .. } if mentions(entries_of(function, libraries), name, libraries) => {
+                return true;
+            }
             _ => entries = rest,
         }
     }
@@ -258,6 +280,7 @@ impl fmt::Display for Declaration {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::library::RhaiModule;
 
     const fn own(name: &'static str, types: &'static [&'static str], default: Option<&'static str>) -> Entry {
         Entry::Own(Declaration {
@@ -291,12 +314,26 @@ mod tests {
         "b::some",
         &[shared("a::all", false, &["wait"]), shared("a::all", true, &["wait"])],
     );
-    const TABLES: Tables = &[&[ALL], &[SOME]];
+
+    fn library(options: &'static [Signature]) -> Library {
+        let module = RhaiModule {
+            name: "a",
+            text: "",
+            functions: &[],
+            options,
+        };
+        Library {
+            modules: Vec::leak(vec![module]),
+            ..Library::EMPTY
+        }
+    }
 
     #[test]
     fn a_function_can_have_the_options_of_another_one() {
-        check_references(TABLES);
-        let lines: Vec<String> = declared("b::some", TABLES).iter().map(ToString::to_string).collect();
+        let libraries = [&library(&[ALL]), &library(&[SOME])];
+        check_references(&libraries);
+        let options = declared("b::some", &libraries);
+        let lines: Vec<String> = options.iter().map(ToString::to_string).collect();
         assert_eq!(lines, ["`to: string | map`", "`wait: boolean = true`"]);
 
         let comment = "/// Text.\n/// Option `wait: boolean`: one\n///   two.\n/// End.\n";
@@ -306,15 +343,16 @@ mod tests {
     #[test]
     fn a_reference_to_an_unknown_function_or_option_is_refused() {
         const MISSPELT: Signature = signature("b::some", &[shared("a::all", true, &["weit"])]);
-        const WRONG: [Tables; 2] = [&[&[SOME]], &[&[ALL, MISSPELT]]];
-        for tables in WRONG {
-            assert!(std::panic::catch_unwind(|| check_references(tables)).is_err());
+        const WRONG: [&[Signature]; 2] = [&[SOME], &[ALL, MISSPELT]];
+        for options in WRONG {
+            assert!(std::panic::catch_unwind(|| check_references(&[&library(options)])).is_err());
         }
     }
 
     #[test]
     fn a_call_gets_the_defaults_and_only_values_of_the_declared_types() {
-        let call = |key: &str, value| CallOptions::new(Map::from([(key.into(), value)]), declared("a::all", TABLES));
+        let declared = library(&[ALL]).options("a::all");
+        let call = |key: &str, value| CallOptions::new(Map::from([(key.into(), value)]), declared.clone());
 
         let options = call("wait", Dynamic::UNIT).unwrap();
         assert!(options.is_set("wait").unwrap());

@@ -9,7 +9,7 @@ use rhai::{Expr, FnCallExpr, ImmutableString, Module, Namespace, ScriptFuncDef, 
 
 use super::CLOSURE_PREFIX;
 use super::visit::{self, Code, Part};
-use crate::source::stdlib;
+use crate::library::Catalogue;
 
 /// A name, and a number of parameters without the receiver.
 pub type NameAndArity = (ImmutableString, usize);
@@ -34,13 +34,15 @@ pub struct Names {
 /// The constructs that occur in a source.
 #[derive(Default)]
 pub struct Analysis {
+    /// The libraries that it can use.
+    pub(super) catalogue: &'static Catalogue,
     /// The aliases of its imports.
     pub(crate) aliases: Vec<ImmutableString>,
     /// Whether `f!(…)` or `eval` may give it names that it does not declare.
     pub(crate) has_dynamic_names: bool,
     /// The paths of its imports, as far as they are literals.
     pub imported_paths: Vec<ImmutableString>,
-    /// Whether it uses a namespace whose functions load modules, such as those of [`stdlib::PRELUDE`].
+    /// Whether it uses a namespace whose functions load modules, such as those of the prelude.
     pub loads_modules: bool,
     /// Whether it is an input of a session, and so shares its variables and functions with other inputs.
     pub is_session_input: bool,
@@ -66,11 +68,12 @@ pub struct Analysis {
 }
 
 impl Analysis {
-    pub(super) fn of(Code { statements, functions }: &mut Code) -> Self {
+    pub(super) fn of(Code { statements, functions }: &mut Code, catalogue: &'static Catalogue) -> Self {
         let signatures = functions
             .iter()
             .map(|function| (function.name.clone(), function.params.len()));
         let mut analysis = Self {
+            catalogue,
             functions: signatures.collect(),
             ..Self::default()
         };
@@ -192,7 +195,7 @@ impl Analysis {
     fn add_path(&mut self, namespace: &Namespace, member: &ImmutableString) {
         let Some(root) = namespace.path.first() else { return };
         self.names.qualified.insert((root.name.clone(), member.clone()));
-        self.loads_modules |= stdlib::prelude_module(&root.name).is_some();
+        self.loads_modules |= self.catalogue.prelude_module(&root.name).is_some();
         // The first segment is the alias of the import. Only the others are sub-modules.
         self.nesting = self.nesting.max(namespace.path.len() - 1);
     }

@@ -41,6 +41,8 @@ use std::collections::HashMap;
 
 use rhai::{AST, Expr, ImmutableString, Module, ParseError, Shared, Stmt};
 
+use crate::library::Catalogue;
+
 use visit::{Code, Part};
 
 pub(crate) use analysis::BREAKPOINT;
@@ -82,7 +84,7 @@ pub(crate) enum TextKind {
 }
 
 impl SyntaxTree {
-    pub(crate) fn new(ast: AST, literals: MapLiterals) -> Result<Self, ParseError> {
+    pub(crate) fn new(ast: AST, literals: MapLiterals, catalogue: &'static Catalogue) -> Result<Self, ParseError> {
         let statements = ast.statements().to_vec();
         let functions: Vec<_> = ast.iter_fn_def().cloned().collect();
         // Without the other references, the functions need not be copied.
@@ -91,7 +93,7 @@ impl SyntaxTree {
 
         let mut code = Code { statements, functions };
         literals.remove_numbers(&mut code)?;
-        let analysis = Analysis::of(&mut code);
+        let analysis = Analysis::of(&mut code, catalogue);
         Ok(Self {
             code,
             analysis,

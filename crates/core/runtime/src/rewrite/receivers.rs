@@ -100,7 +100,10 @@ fn reading_method(chain: &mut Expr, root: &str, analysis: &Analysis, changes: &C
         Some((closure, _)) => changes_variable(&closure, "this"),
         None => !argument.is_constant() && changes.keys().any(|closure| changes_variable(closure, "this")),
     };
-    if analysis.defines(first) || !tree::is_reader(&first.name) || first.args.iter().any(may_change_this) {
+    if analysis.defines(first)
+        || !tree::is_reader(analysis.catalogue, &first.name)
+        || first.args.iter().any(may_change_this)
+    {
         return None;
     }
 

@@ -9,7 +9,7 @@ use rhai::{Engine, LexError, Module, Position, Shared, Token};
 use super::breakpoints;
 use super::debugger::Debugger;
 use super::exit::register_exit;
-use super::resolver::{Resolver, ResolverHandle, register_prelude};
+use super::resolver::{Resolver, ResolverHandle};
 use super::runtime_checks::RuntimeChecks;
 use crate::link::Linker;
 use crate::log::{LogLevels, log_queued_lines};
@@ -104,12 +104,12 @@ pub(super) fn for_parsing(
     engine
 }
 
-/// Builds an engine that enforces the limits and the deadline of `context`.
+/// Builds an engine with the libraries of `context`, which enforces its limits and its deadline.
 pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> Engine {
     let mut engine = for_parsing(context, |token, _| token);
     engine.register_global_module(standard_package());
     engine.set_module_resolver(ResolverHandle(Arc::clone(resolver)));
-    register_prelude(&mut engine);
+    context.catalogue.register_prelude(&mut engine);
     register_exit(&mut engine);
     node::register(&mut engine);
     engine.set_fail_on_invalid_map_property(!context.allows_missing_keys);
@@ -135,6 +135,9 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
         let line = position.line().unwrap_or_default();
         output.write(&format!("[{source}{line}] {text}\n"));
     });
+
+    crate::register_print(&mut engine, Arc::clone(context));
+    crate::register(&mut engine, Arc::clone(context));
     engine
 }
 

@@ -33,7 +33,7 @@ pub struct Interpreter {
 struct ContextOwner(OnceLock<Weak<Interpreter>>);
 
 impl Interpreter {
-    /// Creates the engine for the runs of `context`. The caller registers the built-in functions with it.
+    /// Creates the engine for the runs of `context`.
     pub fn new(context: Arc<NativeContext>, search: ModuleSearch) -> Self {
         let repl_input = ReplInput::default();
         let resolver = Arc::new(Resolver::new(search, Arc::clone(&context), repl_input.clone()));

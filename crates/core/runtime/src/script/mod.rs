@@ -6,6 +6,7 @@
 //! | [`engine`], `runtime_checks`, `exit` | settings of that engine; deadlines, limits and `exit` during a run |
 //! | `timeout_trace` | the place at which the deadline has ended a test |
 //! | [`resolver`], [`paths`], `script_text` | imports; the paths of their files; script files |
+//! | [`file_kind`] | whether a file is a script, a module or a test |
 //! | `call_state` | calls into a script that waits in a built-in function |
 //! | [`debugger`], `breakpoints` | pauses at failures and at `breakpoint()` |
 
@@ -14,6 +15,7 @@ mod call_state;
 pub mod debugger;
 pub mod engine;
 mod exit;
+pub mod file_kind;
 pub mod interpreter;
 pub mod parser;
 pub mod paths;

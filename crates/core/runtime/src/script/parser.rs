@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use rhai::{Engine, Module, ParseError, ParseErrorType, Scope};
 
 use super::engine::{self, ReplInput};
+use crate::library::Catalogue;
 use crate::rewrite::{MapLiterals, SyntaxTree};
 use crate::{NativeContext, lock};
 
@@ -13,6 +14,7 @@ use crate::{NativeContext, lock};
 /// The engine that runs scripts cannot have that option: the text of `eval` would see no variables.
 pub struct Parser {
     engine: Mutex<Engine>,
+    catalogue: &'static Catalogue,
     /// The map literals of the text that is being parsed.
     literals: Arc<Mutex<MapLiterals>>,
 }
@@ -34,6 +36,7 @@ impl Parser {
 
         Self {
             engine: Mutex::new(engine),
+            catalogue: context.catalogue,
             literals,
         }
     }
@@ -78,6 +81,6 @@ impl Parser {
         let ast = engine.set_strict_variables(is_strict).compile_with_scope(scope, text);
         // This comes before the check for an error, so that a failed attempt leaves nothing behind for the next one.
         let literals = std::mem::take(&mut *lock(&self.literals));
-        SyntaxTree::new(ast?, literals)
+        SyntaxTree::new(ast?, literals, self.catalogue)
     }
 }

@@ -4,9 +4,13 @@ use std::path::{Component, Path, PathBuf};
 
 use agencysh_os::atomic_file::parent_folder;
 
+use crate::library::Catalogue;
+
 /// Where modules are found, besides the directory of the file that imports them. All paths are absolute.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Search {
+    /// The libraries, whose modules come before all files.
+    pub catalogue: &'static Catalogue,
     /// The directories for names that are not paths.
     pub module_path: Vec<PathBuf>,
     /// The working directory.
@@ -23,6 +27,13 @@ pub fn is_file_path(name: &str) -> bool {
 /// Returns whether the name of a file ends in a dot and `extension`.
 pub fn has_extension(file: &Path, extension: &str) -> bool {
     file.extension().is_some_and(|own| own == extension)
+}
+
+/// Returns whether a file is JavaScript by its name. ArangoDB's tests load parts that are called `*.inc`.
+///
+/// A build without JavaScript needs this, too, so that it refuses such a file instead of reading it as Rhai.
+pub fn is_javascript(file: &Path) -> bool {
+    has_extension(file, "js") || has_extension(file, "inc")
 }
 
 /// Appends a suffix such as `.rhai` to a path, which may have an extension already.

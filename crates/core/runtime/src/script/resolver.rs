@@ -8,9 +8,9 @@ mod instances;
 mod lazy;
 mod reloading;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 
 use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
@@ -19,14 +19,13 @@ use super::engine::ReplInput;
 use super::parser::Parser;
 use super::paths::{Search, has_extension, is_file_path, normalized, shortest_path, suffixed};
 use super::{breakpoints, script_text};
+use crate::library::{self, Catalogue};
 use crate::link::{File, Linker, Prepared, SourceRole};
 use crate::prelude::Call;
 use crate::source::Sources;
-use crate::source::stdlib;
 use crate::{EngineResult, NativeContext, NativeError, lock, with_causes};
 
-pub use lazy::add_library_functions;
-pub(super) use lazy::register_prelude;
+pub(crate) use lazy::add_library_functions;
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
@@ -38,17 +37,11 @@ pub struct ModuleSearch {
     pub host_modules: HashMap<String, Arc<str>>,
     /// The module directories, which are searched after all other places.
     pub folders: Vec<PathBuf>,
-    /// Namespaces of built-in functions, which need no import.
-    pub namespaces: Vec<&'static str>,
     /// Called for each candidate file of a module, before the file is read.
     pub on_import: Option<ImportHook>,
     /// The working directory for the paths of modules; by default that of the process.
     pub working_dir: Option<PathBuf>,
 }
-
-/// The built-in namespaces with their names, for the imports that [`stdlib::imported_namespace`] allows.
-#[derive(Default)]
-pub struct BuiltInModules(pub OnceLock<&'static [(&'static str, Shared<Module>)]>);
 
 /// The lookups of the current run. Failures are not kept, because a script may create a file that was missing.
 #[derive(Default)]
@@ -118,9 +111,9 @@ pub struct Resolver {
 
 impl Resolver {
     pub(super) fn new(search: ModuleSearch, context: Arc<NativeContext>, repl_input: ReplInput) -> Self {
-        let linker = Arc::new(Linker::new(context.extension(), context.extension()));
+        let linker = Arc::new(Linker::new(&context));
         let parser = Parser::new(&context, repl_input);
-        for name in search.namespaces.iter().chain(&stdlib::PRELUDE.map(|(name, _)| name)) {
+        for name in context.catalogue.namespaces() {
             parser.declare_module(name);
         }
 
@@ -160,10 +153,10 @@ impl Resolver {
                 tree.analysis.add_session(functions);
             }
             breakpoints::apply(&mut tree);
-            Ok(self.linker.prepare(engine, tree, name, role))
+            Ok(self.linker.prepare(engine, &self.context, tree, name, role))
         };
         let prepared = if matches!(role, SourceRole::Library) {
-            prepared_once(name, prepare)?
+            self.context.catalogue.prepared_once(name, prepare)?
         } else {
             prepare()?
         };
@@ -175,10 +168,8 @@ impl Resolver {
 
     /// Returns the namespace of built-in functions that an import of `path` gives, if any.
     fn built_in_module(&self, path: &str) -> Option<Shared<Module>> {
-        let namespace = stdlib::imported_namespace(path)?;
-        let modules = *self.context.extension::<BuiltInModules>().0.get()?;
-        let (_, module) = modules.iter().find(|(name, _)| *name == namespace)?;
-        Some(Shared::clone(module))
+        let namespace = library::imported_namespace(path)?;
+        self.context.catalogue.namespace_module(namespace).cloned()
     }
 
     /// Starts a run. The script counts as being loaded, so that importing it is a cycle.
@@ -250,6 +241,17 @@ impl Resolver {
         Ok((module.name, text))
     }
 
+    /// As [`Self::read_module`], for `js::require`. `None` if the module has no code, or the host no such function.
+    ///
+    /// # Errors
+    /// It is not found, or cannot be read.
+    pub fn read_required(&self, importer: &str, path: &str) -> Result<Option<(String, String)>, NativeError> {
+        match self.context.catalogue.language() {
+            Some(language) => language.read_required(self, importer, path),
+            None => Ok(None),
+        }
+    }
+
     /// Recursively checks one of `importer`'s imports for cycles.
     /// `imports` returns the top-level imports in the text of a module.
     ///
@@ -267,7 +269,7 @@ impl Resolver {
 
         self.check_not_loading(&module)?;
         // Modules of the standard library import only each other, without cycles.
-        if module.name.starts_with(stdlib::SOURCE_PREFIX) || !seen.insert(module.id.clone()) {
+        if module.name.starts_with(library::SOURCE_PREFIX) || !seen.insert(module.id.clone()) {
             return Ok(());
         }
         let Ok(text) = self.read(&module) else {
@@ -317,13 +319,14 @@ impl Resolver {
             return self.permitted_source(&file);
         }
 
-        let name = stdlib::module_name(path);
-        if self.search.namespaces.contains(&name) || stdlib::prelude_module(name).is_some() {
+        let name = library::module_name(path);
+        let catalogue = self.context.catalogue;
+        if catalogue.namespaces().any(|namespace| namespace == name) {
             let message = format!("'{name}' needs no import: {name}::… can be called directly");
             return Err(NativeError::plain("import.not_needed", message).with_context("module", path.to_owned()));
         }
 
-        Err(not_found(path, &candidates))
+        Err(not_found(catalogue, path, &candidates))
     }
 
     /// Returns the module path and the working directory as canonical paths.
@@ -333,6 +336,7 @@ impl Resolver {
         Search {
             module_path: folders.filter_map(|folder| self.canonical_path(folder)).collect(),
             working_dir: self.canonical_path(working_dir).unwrap_or_else(|| "/".into()),
+            catalogue: self.context.catalogue,
             has_startup_directory: self.context.has_startup_directory,
         }
     }
@@ -388,7 +392,7 @@ impl Resolver {
             let file = normalized(&base.join(path));
             if has_extension(&file, "rhai") {
                 candidates.push(file);
-            } else if let Some(language) = self.linker.language() {
+            } else if let Some(language) = self.context.catalogue.language() {
                 candidates.extend(language.module_files(&file, self.sources.is_translated(importer)));
             } else {
                 candidates.push(suffixed(&file, ".rhai"));
@@ -436,24 +440,23 @@ impl Resolver {
             return Ok(Some(ModuleSource::text(format!("<{name}>"), text)));
         }
 
-        let name = stdlib::module_name(path);
+        let name = library::module_name(path);
         if is_file_path(name) {
             return Ok(None);
         }
-        let Some(text) = stdlib::module_source(name) else {
+        let Some(text) = self.context.catalogue.module_source(name) else {
             return Ok(None);
         };
-        let has_library_prefix = path.starts_with(stdlib::SOURCE_PREFIX);
-        if stdlib::is_internal(name) && !has_library_prefix {
+        let has_library_prefix = path.starts_with(library::SOURCE_PREFIX);
+        if self.context.catalogue.is_internal(name) && !has_library_prefix {
             return Ok(None);
         }
 
-        let may_mean_file = !has_library_prefix && !importer.starts_with(stdlib::SOURCE_PREFIX);
+        let may_mean_file = !has_library_prefix && !importer.starts_with(library::SOURCE_PREFIX);
         if may_mean_file && let Some(hidden) = self.hidden_file(importer, path, text) {
             return Err(ambiguous_import(path, name, &hidden));
         }
-        let full_name = format!("{}{name}.rhai", stdlib::SOURCE_PREFIX);
-        Ok(Some(ModuleSource::text(full_name, text)))
+        Ok(Some(ModuleSource::text(library::source_name(name), text)))
     }
 
     /// Returns the file that an import would find if the standard library had no module of that name. Neither the
@@ -479,7 +482,8 @@ impl Resolver {
         let module_folders = self.search.folders.iter().map(PathBuf::as_path);
         let folders = script.map(parent_folder).into_iter().chain(module_folders);
         let pinned = folders.map(|folder| self.context.permissions.pin(folder));
-        self.context.check_module_path(file, pinned, self.linker.language())
+        self.context
+            .check_module_path(file, pinned, self.context.catalogue.language())
     }
 
     /// Returns the Rhai code of a module, which is translated first if necessary.
@@ -490,7 +494,7 @@ impl Resolver {
         if let Some(text) = &module.text {
             return Ok(text.to_string());
         }
-        match self.linker.language() {
+        match self.context.catalogue.language() {
             Some(language) if !has_extension(&module.path, "rhai") => language.translate_module(self, &module.path),
             _ => read_file(module),
         }
@@ -515,7 +519,7 @@ impl Resolver {
             .read(module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
         // A file can be named like a module of the standard library, but only the real module has an embedded text.
-        let is_library = module.name.starts_with(stdlib::SOURCE_PREFIX) && module.text.is_some();
+        let is_library = module.name.starts_with(library::SOURCE_PREFIX) && module.text.is_some();
         let role = if is_library {
             SourceRole::Library
         } else {
@@ -634,13 +638,13 @@ fn ambiguous_import(path: &str, name: &str, file: &ModuleSource) -> NativeError 
         "'{path}' is both a module of the standard library and the file '{}'; \
          write \"{}{name}\" for the module, or a path that begins with ./ for the file",
         file.name,
-        stdlib::SOURCE_PREFIX
+        library::SOURCE_PREFIX
     );
     NativeError::plain("import.ambiguous", message).with_context("module", path.to_owned())
 }
 
 /// The error for a module that is in none of the files that were tried.
-fn not_found(path: &str, tried: &[PathBuf]) -> NativeError {
+fn not_found(catalogue: &Catalogue, path: &str, tried: &[PathBuf]) -> NativeError {
     let scripts = tried.iter().filter(|file| has_extension(file, "rhai"));
     let mut tried: Vec<String> = scripts
         .map(|file| format!("'{}'", shortest_path(file).display()))
@@ -650,7 +654,9 @@ fn not_found(path: &str, tried: &[PathBuf]) -> NativeError {
     let files = tried.join(" or ");
     let message = if is_file_path(path) {
         format!("module '{path}' not found: there is no file {files}")
-    } else if let Some(similar) = stdlib::similar_module(path) {
+    } else if let Some(missing) = catalogue.missing_feature(library::module_name(path)) {
+        missing
+    } else if let Some(similar) = catalogue.similar_module(path) {
         format!("module '{path}' not found: there is no file {files}; did you mean '{similar}'?")
     } else {
         format!("module '{path}' not found: it is not in the standard library, and there is no file {files}")
@@ -664,18 +670,6 @@ fn without_comment_lines(text: &str) -> String {
     lines
         .map(|line| if line.starts_with("//") { "\n" } else { line })
         .collect()
-}
-
-/// Prepares a module of the standard library once for all hosts of the process.
-fn prepared_once(name: &str, prepare: impl FnOnce() -> Result<Prepared, ParseError>) -> Result<Prepared, ParseError> {
-    static PREPARED: Mutex<BTreeMap<String, Prepared>> = Mutex::new(BTreeMap::new());
-
-    if let Some(prepared) = lock(&PREPARED).get(name) {
-        return Ok(prepared.clone());
-    }
-    let prepared = prepare()?;
-    lock(&PREPARED).insert(name.to_owned(), prepared.clone());
-    Ok(prepared)
 }
 
 /// The resolver as the engine owns it.

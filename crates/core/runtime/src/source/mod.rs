@@ -3,14 +3,13 @@
 //! Rhai's errors have only the name of a source and a position. Reports look up the rest here: the text of the line,
 //! the original line of a translated source, and the REPL input in which a function was defined.
 
-pub mod stdlib;
-
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
 use rhai::{AST, Position};
 
 use crate::language::Translation;
+use crate::library::SOURCE_PREFIX;
 use crate::lock;
 use crate::rewrite::{CLOSURE_PREFIX, Names};
 use crate::script_error::{Location, ScriptError};
@@ -60,7 +59,7 @@ impl Sources {
 
     /// Returns whether the source called `name` is neither translated nor a part of the standard library.
     pub fn is_users_rhai(&self, name: &str) -> bool {
-        !name.starts_with(stdlib::SOURCE_PREFIX) && !self.is_translated(name)
+        !name.starts_with(SOURCE_PREFIX) && !self.is_translated(name)
     }
 
     /// Maps a location to the user's file: for a translated script, to the corresponding line of its source.

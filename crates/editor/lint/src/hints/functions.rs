@@ -7,12 +7,13 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use agencysh_natives::MAX_PRINT_ARGUMENTS;
 use agencysh_natives::handle::{method_names, type_named};
-use agencysh_natives::language_reference::language_reference;
-use agencysh_natives::reference::{Signature, functions_of, reference};
+use agencysh_runtime::MAX_PRINT_ARGUMENTS;
+use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::link::written_name;
 use agencysh_runtime::nearest;
+use agencysh_runtime::reference::Signature;
+use agencysh_runtime::reference::language_reference;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
 
@@ -95,7 +96,8 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
 /// in place of a key.
 fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     if let Some((module, name)) = call.name.split_once("::") {
-        return handles::current_hint(module, name).or_else(|| method_as_function_hint(call, module, name, names));
+        return handles::current_hint(names.linter.catalogue(), module, name)
+            .or_else(|| method_as_function_hint(call, module, name, names));
     }
 
     match call.types {
@@ -103,12 +105,13 @@ fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
         // `item in handle` calls `contains`
         [receiver, ..] if call.is_method || call.name == "contains" => {
             let handle = type_named(receiver)?;
-            let means_script = !names.scripted(call.name).is_empty() && !method_names(handle).contains(&call.name);
+            let means_script = !names.scripted(call.name).is_empty()
+                && !method_names(names.linter.catalogue(), handle).contains(&call.name);
             if means_script {
                 None
             } else {
                 let range = names.source.range_at(call.offset);
-                Some(handles::method_hint(handle, call.name, range))
+                Some(handles::method_hint(names.linter.catalogue(), handle, call.name, range))
             }
         }
         _ => None,
@@ -121,10 +124,15 @@ fn method_as_function_hint(call: &FailedCall<'_>, module: &str, name: &str, name
     let handle = type_named(module.strip_suffix('s').unwrap_or(module))?;
     let is_method_call = false;
     let is_function = !names.arities(call.name, is_method_call)?.is_empty();
-    if is_function || !method_names(handle).contains(&name) {
+    if is_function || !method_names(names.linter.catalogue(), handle).contains(&name) {
         return None;
     }
-    Some(handles::method_hint(handle, name, names.source.range_at(call.offset)))
+    Some(handles::method_hint(
+        names.linter.catalogue(),
+        handle,
+        name,
+        names.source.range_at(call.offset),
+    ))
 }
 
 /// Returns the hint for a call of something that a module exports other than as a function, such as a ported class.
@@ -307,17 +315,21 @@ fn built_in_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> 
     names.host_function(name)?;
 
     if let Some((namespace, function)) = name.split_once("::")
-        && let Some(doc) = functions_of(namespace).find(|doc| doc.name == function)
+        && let Some(doc) = names
+            .linter
+            .catalogue()
+            .function_docs(namespace)
+            .find(|doc| doc.name == function)
     {
         return signature_hint(vec![doc.signature.to_string()]);
     }
 
-    signature_hint(documented_signatures(name, receiver))
+    signature_hint(documented_signatures(names.linter.catalogue(), name, receiver))
 }
 
 /// Returns the signatures of `name` for the type `receiver`, or all of them if that type has none.
-fn documented_signatures(name: &str, receiver: Option<&str>) -> Vec<String> {
-    let docs = reference().iter().chain(language_reference());
+fn documented_signatures(catalogue: &Catalogue, name: &str, receiver: Option<&str>) -> Vec<String> {
+    let docs = catalogue.built_in_reference().iter().chain(language_reference());
     let docs = docs.filter(|doc| {
         if name.contains("::") {
             doc.full_name() == name

@@ -3,15 +3,15 @@
 use std::ops::Range;
 
 use agencysh_natives::handle::{HandleType, intended_member, method_names};
-use agencysh_natives::reference::methods_of;
+use agencysh_runtime::library::Catalogue;
 
 use super::javascript;
 use crate::diagnostic::{Fix, Hint};
 
 /// Returns the hint for a method of the run's agency or cluster that is called on the namespace of that name.
-pub(crate) fn current_hint(namespace: &str, method: &str) -> Option<Hint> {
+pub(crate) fn current_hint(catalogue: &Catalogue, namespace: &str, method: &str) -> Option<Hint> {
     let handle = agencysh_natives::handle::type_named(namespace)?;
-    if !matches!(namespace, "agency" | "cluster") || !method_names(handle).contains(&method) {
+    if !matches!(namespace, "agency" | "cluster") || !method_names(catalogue, handle).contains(&method) {
         return None;
     }
     Some(Hint::new(format!(
@@ -20,11 +20,11 @@ pub(crate) fn current_hint(namespace: &str, method: &str) -> Option<Hint> {
 }
 
 /// Returns the hint for a call that matches no method of a handle. `range` is the location of the name.
-pub(crate) fn method_hint(handle: &HandleType, name: &str, range: Range<usize>) -> Hint {
+pub(crate) fn method_hint(catalogue: &Catalogue, handle: &HandleType, name: &str, range: Range<usize>) -> Hint {
     if let Some(usage) = handle.usage {
         return Hint::new(usage);
     }
-    if let Some(method) = methods_of(handle).find(|method| method.name == name) {
+    if let Some(method) = catalogue.method_docs(handle).find(|method| method.name == name) {
         return Hint::new(format!("it is {}", method.signature));
     }
     if handle.properties.contains(&name) {
@@ -34,8 +34,9 @@ pub(crate) fn method_hint(handle: &HandleType, name: &str, range: Range<usize>) 
         ));
     }
 
-    let methods = method_names(handle);
-    let intended = intended_member(handle, name).or_else(|| intended_member(handle, &javascript::member_name(name)));
+    let methods = method_names(catalogue, handle);
+    let intended = intended_member(catalogue, handle, name)
+        .or_else(|| intended_member(catalogue, handle, &javascript::member_name(name)));
     let Some(intended) = intended else {
         return Hint::new(format!("the methods of {} are {}", handle.noun, methods.join(", ")));
     };
@@ -50,14 +51,14 @@ pub(crate) fn method_hint(handle: &HandleType, name: &str, range: Range<usize>) 
 }
 
 /// Returns the hint for an assignment to a member of a handle.
-pub(crate) fn assignment_hint(handle: &HandleType, name: &str) -> Hint {
+pub(crate) fn assignment_hint(catalogue: &Catalogue, handle: &HandleType, name: &str) -> Hint {
     if let Some(usage) = handle.usage {
         return Hint::new(usage);
     }
 
     let receiver = handle.name.to_lowercase();
     let setter = format!("set_{name}");
-    Hint::new(if handle.accepts(&setter, 1) {
+    Hint::new(if catalogue.has_method(handle, &setter, 1) {
         format!("write {receiver}.{setter}(…)")
     } else {
         format!(

@@ -55,7 +55,7 @@ fn is_only_read(root: Node<'_>, variable: Variable<'_>) -> bool {
 /// Returns whether this calls a built-in method that only reads its receiver, with no closure that changes `this`.
 fn is_read_only_call(call: Node<'_>) -> bool {
     let Some(name) = call.method() else { return false };
-    if !tree::is_reader(name) || call.script.functions_named(name).next().is_some() {
+    if !tree::is_reader(call.script.catalogue, name) || call.script.functions_named(name).next().is_some() {
         return false;
     }
 
@@ -71,7 +71,7 @@ fn may_be_handle(root: Node<'_>, variable: Variable<'_>) -> bool {
     let is_member_of_handle = root.parent().is_some_and(|step| match step.kind() {
         NodeKind::Method(name) => handle::types()
             .iter()
-            .any(|handle| handle.accepts(name, step.arguments().len())),
+            .any(|handle| step.script.catalogue.has_method(handle, name, step.arguments().len())),
         NodeKind::Member(name) => handle::types()
             .iter()
             .any(|handle| handle.properties.contains(&name.as_str())),

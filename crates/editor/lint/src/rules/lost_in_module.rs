@@ -34,7 +34,7 @@ pub(super) fn check(script: &AnalyzedScript<'_>, linter: &Linter<'_>) -> Vec<Dia
             && let Ok(ast) = linter.parse(&text)
         {
             let source = IndexedSource::new(&file.name, &text);
-            let module = AnalyzedScript::new(&source, &ast);
+            let module = AnalyzedScript::new(linter.catalogue(), &source, &ast);
             diagnostics.extend(
                 calls
                     .into_iter()

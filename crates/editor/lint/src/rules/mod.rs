@@ -68,7 +68,7 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
 /// Returns the warnings of a script.
 pub(crate) fn warnings(script: &AnalyzedScript<'_>, linter: &Linter<'_>) -> Vec<Diagnostic> {
     let mut diagnostics = escape::check(script);
-    diagnostics.extend(test_function::check(script.source));
+    diagnostics.extend(test_function::check(script.catalogue, script.source));
     diagnostics.extend(lost_in_module::check(script, linter));
     for node in script.nodes() {
         diagnostics.extend(WARNINGS.iter().filter_map(|rule| rule(node)));

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use agencysh_natives::file_kind::{FileKind, Uncertainty, classify};
+use agencysh_runtime::library::Catalogue;
+use agencysh_runtime::script::file_kind::{FileKind, Uncertainty, classify};
 use agencysh_syntax::index::NameTarget;
 
 use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
@@ -16,8 +17,8 @@ const HOOKS: &[(&[&str], &str)] = &[
     (&["before_each", "set_up", "setup"], "set_up"),
 ];
 
-pub(super) fn check(source: &IndexedSource) -> Vec<Diagnostic> {
-    let kind = classify(Path::new(&source.name), &source.index.text).map(|file| file.kind);
+pub(super) fn check(catalogue: &Catalogue, source: &IndexedSource) -> Vec<Diagnostic> {
+    let kind = classify(catalogue.language(), Path::new(&source.name), &source.index.text).map(|file| file.kind);
     if !matches!(
         kind,
         Ok(FileKind::Test | FileKind::Suite | FileKind::Uncertain(Uncertainty::NoTestName))
@@ -50,10 +51,12 @@ pub(super) fn check(source: &IndexedSource) -> Vec<Diagnostic> {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_test_support::engine::CATALOGUE;
+
     use super::*;
 
     fn hints(file: &str, text: &str) -> Vec<String> {
-        check(&IndexedSource::new(file, text))
+        check(&CATALOGUE, &IndexedSource::new(file, text))
             .into_iter()
             .filter_map(|diagnostic| diagnostic.error.hint)
             .collect()

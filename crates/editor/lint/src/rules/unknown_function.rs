@@ -65,15 +65,19 @@ fn check_method(call: Node<'_>, handle: &HandleType, names: &KnownNames<'_>) -> 
         .scripted(name)
         .iter()
         .any(|parameters| parameters.len() == arguments);
-    if handle.accepts(name, arguments) || is_scripted || names.linter.has_method(handle.id, name, arguments) {
+    let catalogue = names.linter.catalogue();
+    if catalogue.has_method(handle, name, arguments)
+        || is_scripted
+        || names.linter.has_method(handle.id, name, arguments)
+    {
         return None;
     }
     if names.imports_method(handle.name, name) {
         return None;
     }
 
-    let overloads = handle.methods.iter().filter(|(method, _)| *method == name);
-    let accepted: BTreeSet<usize> = overloads.map(|(_, count)| *count).collect();
+    let overloads = catalogue.methods(handle).filter(|(method, _)| *method == name);
+    let accepted: BTreeSet<usize> = overloads.map(|(_, count)| count).collect();
     let message = if accepted.is_empty() {
         format!("{} has no method '{name}'", handle.noun)
     } else {

@@ -21,11 +21,8 @@ pub(super) fn check(map: Node<'_>, names: &KnownNames<'_>) -> Vec<Diagnostic> {
     let Some(doc) = call.documented_callee() else {
         return Vec::new();
     };
-    let known: Vec<&str> = doc
-        .options_at(argument_index)
-        .iter()
-        .map(|option| option.name)
-        .collect();
+    let options = call.script.catalogue.options_at(doc, argument_index);
+    let known: Vec<&str> = options.iter().map(|option| option.name).collect();
     if known.is_empty() || is_imported_method(call, names) {
         return Vec::new();
     }

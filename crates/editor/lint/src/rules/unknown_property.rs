@@ -16,18 +16,19 @@ pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
 
     if member.is_first_child() && matches!(member.parent()?.kind(), NodeKind::Assignment { .. }) {
         let message = format!("'{name}' of {} cannot be assigned", handle.noun);
-        return Some(
-            member
-                .diagnostic(KIND, message)
-                .with_hint(assignment_hint(handle, name)),
-        );
+        return Some(member.diagnostic(KIND, message).with_hint(assignment_hint(
+            member.script.catalogue,
+            handle,
+            name,
+        )));
     }
     if handle.properties.contains(&name.as_str()) {
         return None;
     }
 
-    let mut diagnostic = member.diagnostic(KIND, unknown_property(handle, name));
-    if handle.accepts(name, 0) {
+    let catalogue = member.script.catalogue;
+    let mut diagnostic = member.diagnostic(KIND, unknown_property(catalogue, handle, name));
+    if catalogue.has_method(handle, name, 0) {
         diagnostic.fix = Some(Fix::replace(member.range(), format!("{name}()")));
     }
     Some(diagnostic)

@@ -2,8 +2,8 @@
 //!
 //! Unlike the types of Rhai, these are inferred on demand, because the reference takes some time to read.
 
-use agencysh_natives::handle::{HandleType, type_named};
-use agencysh_natives::reference::{NativeDoc, element_type, functions_of, methods_of, module_reference};
+use agencysh_natives::handle::{HandleType, element_type, type_named};
+use agencysh_runtime::reference::NativeDoc;
 
 use super::origin::{ITERATING_METHODS, MAX_STEPS};
 use super::{Node, NodeKind, RhaiType, Variable};
@@ -55,7 +55,11 @@ impl Node<'_> {
                 name,
             } => documented_function(self, module, name),
             NodeKind::Method(name) => {
-                methods_of(self.child(0).handle_type()?).find(|method| method.name == name.as_str())
+                let handle = self.child(0).handle_type()?;
+                self.script
+                    .catalogue
+                    .method_docs(handle)
+                    .find(|method| method.name == name.as_str())
             }
             _ => None,
         }
@@ -114,7 +118,8 @@ impl HandleInference {
     fn of_method(&mut self, call: Node<'_>, name: &str) -> Option<HandleShape> {
         match (self.shape(call.child(0))?, name) {
             (HandleShape::Handle(handle), _) => {
-                HandleShape::of_result(methods_of(handle).find(|method| method.name == name)?)
+                let mut methods = call.script.catalogue.method_docs(handle);
+                HandleShape::of_result(methods.find(|method| method.name == name)?)
             }
             // The script has its own function of this name, which may return anything.
             _ if call.callee().is_some() => None,
@@ -171,9 +176,13 @@ impl HandleInference {
 
 /// Finds `module::name` in the reference. arangosh's modules return objects of `js`, and no handles.
 fn documented_function(call: Node<'_>, module: &str, name: &str) -> Option<&'static NativeDoc> {
+    let catalogue = call.script.catalogue;
     match call.script.source.index.import_path(module) {
         Some(path) if path.starts_with("arangosh/") => None,
-        Some(path) => module_reference(path).iter().find(|function| function.name == name),
-        None => functions_of(module).find(|function| function.name == name),
+        Some(path) => catalogue
+            .module_reference(path)
+            .iter()
+            .find(|function| function.name == name),
+        None => catalogue.function_docs(module).find(|function| function.name == name),
     }
 }

@@ -6,6 +6,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use rhai::{
     AST, ASTFlags, BinaryExpr, Expr, FlowControl, FnCallExpr, FnPtr, Ident, OpAssignment, Position, ScriptFuncDef,
@@ -16,7 +17,7 @@ use super::{AnalyzedScript, Name, NodeEntry, NodeId, NodeKind, RhaiType, Variabl
 use crate::diagnostic::IndexedSource;
 
 /// Lowers the top level and then each named function. Callers and types are left for `AnalyzedScript::new` to fill in.
-pub(super) fn lower<'a>(source: &'a IndexedSource, ast: &AST) -> AnalyzedScript<'a> {
+pub(super) fn lower<'a>(catalogue: &'static Catalogue, source: &'a IndexedSource, ast: &AST) -> AnalyzedScript<'a> {
     let (closures, mut functions): (Vec<_>, Vec<_>) = ast
         .iter_fn_def()
         .partition(|function| function.name.starts_with(CLOSURE_PREFIX));
@@ -24,6 +25,7 @@ pub(super) fn lower<'a>(source: &'a IndexedSource, ast: &AST) -> AnalyzedScript<
 
     let mut lowering = Lowering {
         script: AnalyzedScript {
+            catalogue,
             source,
             is_entry: false,
             nodes: Vec::new(),

@@ -18,6 +18,7 @@ mod values;
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
+use agencysh_runtime::library::Catalogue;
 use rhai::{AST, INT, ImmutableString, Position};
 
 use crate::diagnostic::{Diagnostic, IndexedSource};
@@ -117,6 +118,8 @@ struct VariableEntry {
 
 /// Owns all nodes and variables of a script. Their ids are indexes into its vectors.
 pub(crate) struct AnalyzedScript<'a> {
+    /// The libraries that it can use.
+    pub(crate) catalogue: &'static Catalogue,
     pub(crate) source: &'a IndexedSource,
     /// True for an entry of the REPL, whose variables later entries may read.
     pub(crate) is_entry: bool,
@@ -131,8 +134,8 @@ pub(crate) struct AnalyzedScript<'a> {
 
 impl<'a> AnalyzedScript<'a> {
     /// Analyzes a script. `ast` must have been compiled without optimization.
-    pub(crate) fn new(source: &'a IndexedSource, ast: &AST) -> Self {
-        let mut script = lowering::lower(source, ast);
+    pub(crate) fn new(catalogue: &'static Catalogue, source: &'a IndexedSource, ast: &AST) -> Self {
+        let mut script = lowering::lower(catalogue, source, ast);
 
         let calls = script.nodes().filter_map(|call| Some((call.callee()?.id, call.id)));
         for (function, call) in calls.collect::<Vec<_>>() {

@@ -2,8 +2,6 @@
 //!
 //! The types of variables are computed once and stored. The type of an expression is derived from them on demand.
 
-use agencysh_natives::NAMESPACES;
-
 use super::{AnalyzedScript, Node, NodeKind, Variable};
 
 /// A type of Rhai.
@@ -169,7 +167,7 @@ impl<'a> Node<'a> {
                 module: Some(module),
                 name,
             } => {
-                let is_namespace = NAMESPACES.iter().any(|(known, _)| module == known);
+                let is_namespace = self.script.catalogue.is_built_in(module);
                 let is_built_in = is_namespace && !self.script.source.aliases.contains(module.as_str());
                 if is_built_in { Some((Some(module), name)) } else { None }
             }

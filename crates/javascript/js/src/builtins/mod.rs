@@ -24,7 +24,6 @@ use agencysh_macros::natives;
 use agencysh_runtime::lock;
 use agencysh_store::ErrorCode;
 use rhai::Dynamic;
-use rhai::plugin::ModuleManifest;
 
 use crate::builtins::replacement::ObjectOwner;
 use crate::functions::function::{Function, get_property};
@@ -71,33 +70,6 @@ pub fn lodash_name(name: &str) -> &str {
     let renamed = table::UNDERSCORE.iter().find(|(own, _)| *own == name);
     renamed.map_or(name, |(_, in_lodash)| in_lodash)
 }
-
-/// The modules with functions that have a path.
-pub(crate) static MANIFESTS: &[&ModuleManifest] = &[
-    &crate::assertions::natives::RHAI_MANIFEST,
-    &crate::operators::bitwise::natives::RHAI_MANIFEST,
-    &crate::builtins::buffer::natives::RHAI_MANIFEST,
-    &crate::objects::class::natives::RHAI_MANIFEST,
-    &crate::output::console::natives::RHAI_MANIFEST,
-    &crate::objects::constructors::natives::RHAI_MANIFEST,
-    &crate::builtins::date::natives::RHAI_MANIFEST,
-    &crate::error::natives::RHAI_MANIFEST,
-    &crate::loader::globals::natives::RHAI_MANIFEST,
-    &crate::builtins::json::natives::RHAI_MANIFEST,
-    &crate::lodash::aggregation::natives::RHAI_MANIFEST,
-    &crate::lodash::arrays::natives::RHAI_MANIFEST,
-    &crate::lodash::iteration::natives::RHAI_MANIFEST,
-    &crate::lodash::objects::natives::RHAI_MANIFEST,
-    &crate::lodash::random::natives::RHAI_MANIFEST,
-    &crate::lodash::slices::natives::RHAI_MANIFEST,
-    &crate::builtins::math::natives::RHAI_MANIFEST,
-    &crate::objects::members::natives::RHAI_MANIFEST,
-    &crate::values::null::natives::RHAI_MANIFEST,
-    &crate::values::number::natives::RHAI_MANIFEST,
-    &crate::operators::natives::RHAI_MANIFEST,
-    &crate::values::predicates::natives::RHAI_MANIFEST,
-    &crate::text::strings::natives::RHAI_MANIFEST,
-];
 
 #[derive(Clone, Copy)]
 enum Definition {
@@ -159,10 +131,10 @@ fn definitions() -> Vec<(String, Definition)> {
 
 /// Defines the functions of the table, and underscore's names for lodash's functions.
 fn define_functions(add: &mut impl FnMut(&str, Definition)) {
-    let entries = MANIFESTS.iter().flat_map(|manifest| manifest.functions());
-    let entries: HashMap<&str, _> = entries.map(|entry| (entry.name(), entry)).collect();
     for (path, name) in table::FUNCTIONS {
-        let Some(entry) = entries.get(name) else { continue };
+        let Some(entry) = crate::function_named(name) else {
+            continue;
+        };
         let function = Definition::Function(Native::new(entry));
         add(path, function);
 

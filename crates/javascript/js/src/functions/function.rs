@@ -3,9 +3,9 @@
 use std::sync::{Arc, OnceLock};
 
 use agencysh_macros::natives;
+use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::{LinkedFunction, calling_file, function_name};
 use agencysh_runtime::script::ExitRequest;
-use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Map, Module};
 
 use crate::collections::array_like;

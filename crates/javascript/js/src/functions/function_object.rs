@@ -12,8 +12,8 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_os::lock;
+use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::{LinkedFunction, function_name, written_name};
-use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, FnPtr, ImmutableString, Map};
 
 use crate::functions::function::{Function, function_length, get_property};

@@ -22,8 +22,9 @@ use crate::{Call, Optional, Rest, Result, add_function};
 /// Maximum number of arguments that a direct call can pass to a [`Rest`] parameter.
 const MAX_REST_ARGUMENTS: usize = 12;
 
-/// Returns a function of the namespace for calls with `count` arguments; `None` if it takes another number.
-pub fn bind(entry: &'static FnManifestEntry, count: usize) -> Option<BoundFunction> {
+/// Returns the function `js::name` for calls with `count` arguments; `None` if there is no such function.
+pub(crate) fn bind(name: &str, count: usize) -> Option<BoundFunction> {
+    let entry = crate::function_named(name)?;
     let native = Native::new(entry);
     if !native.arguments().contains(&count) || entry.func().is_method_call() {
         return None;

@@ -1,4 +1,4 @@
-//! Makes a Rhai module below `stdlib/arangosh` behave like the JavaScript object that it replaces.
+//! Makes a Rhai module below `arangosh/` behave like the JavaScript object that it replaces.
 //!
 //! Rhai has no syntax for getters, variadic functions or properties with arbitrary names, so these modules declare them
 //! by naming conventions, which are the constants at the top of this file. In addition, a function with the name of its
@@ -11,8 +11,8 @@
 
 use std::sync::Arc;
 
+use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::{Export, File, LinkedFunction};
-use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::builtins::gaps::may_have_member;
@@ -138,7 +138,7 @@ impl ArangoshModule {
     }
 }
 
-/// Returns the path as in `import` of a file below `stdlib/arangosh`; `None` for other files.
+/// Returns the path as in `import` of a file below `arangosh/`; `None` for other files.
 fn module_path(file: &File) -> Option<&str> {
     let path = file.name().strip_prefix(SOURCE_PREFIX)?.strip_suffix(".rhai")?;
     if path.starts_with("arangosh/") {
@@ -148,12 +148,12 @@ fn module_path(file: &File) -> Option<&str> {
     }
 }
 
-/// Returns whether a file is below `stdlib/arangosh`.
+/// Returns whether a file is below `arangosh/`.
 pub(super) fn follows_conventions(file: &File) -> bool {
     module_path(file).is_some()
 }
 
-/// Creates the object of a file below `stdlib/arangosh`, still without properties; `None` for other files.
+/// Creates the object of a file below `arangosh/`, still without properties; `None` for other files.
 pub(super) fn new_object(file: &File) -> Option<JsObject> {
     let path = module_path(file)?;
     let name = path.rsplit('/').next()?;

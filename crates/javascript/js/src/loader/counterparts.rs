@@ -1,4 +1,4 @@
-//! Completes a module that exists twice: in `stdlib/arangosh` ("ours"), and in an installation of ArangoDB.
+//! Completes a module that exists twice: in `arangosh/` ("ours"), and in an installation of ArangoDB.
 //!
 //! There is one rule: `require` returns one of the two versions, and the other, its *counterpart*, supplies the members
 //! that the first lacks. It never overrides a member. The module's name decides which version `require` returns:

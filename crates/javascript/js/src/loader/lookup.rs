@@ -9,14 +9,11 @@
 //!
 //! A `load` only looks for files.
 
-use std::collections::HashSet;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 
 use agencysh_runtime::script::paths::{Search, has_extension, is_file_path, normalized, suffixed};
 use agencysh_runtime::script::{ScriptFileError, read_script_bytes, strip_bom_and_shebang};
-use agencysh_runtime::source::stdlib;
 use agencysh_runtime::{NativeError, lock, with_causes};
 use agencysh_syntax::file_kind::FileKind;
 
@@ -169,9 +166,6 @@ impl ShellModule {
     /// Maps a name of arangosh to our module, even if that is only a fallback. For example, `@arangodb/test-helper`
     /// becomes `arangosh/test_helper`.
     fn with_fallbacks(name: &str) -> Option<Self> {
-        // The translator asks for each use of a module, and a search in the embedded directory is slow.
-        static LIBRARY: LazyLock<HashSet<String>> = LazyLock::new(|| stdlib::module_names().into_iter().collect());
-
         let name = current_name(name);
         let module = match name.as_str() {
             "console" | "lodash" | "underscore" => return Some(Self::Builtin(name)),
@@ -183,9 +177,7 @@ impl ShellModule {
         };
 
         let path = format!("arangosh/{}", module.replace('-', "_"));
-        if !LIBRARY.contains(&path) {
-            return None;
-        }
+        crate::LIBRARY.module(&path)?;
         Some(Self::Library(path))
     }
 }

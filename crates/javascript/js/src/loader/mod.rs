@@ -3,7 +3,7 @@
 //! * this file: calls the translator, and runs code that is not a module
 //! * [`globals`]: the global object, and `executeScript`, `load` and `eval`
 //! * [`modules`]: modules as CommonJS objects
-//! * `arangosh_module`: the conventions of `stdlib/arangosh`
+//! * `arangosh_module`: the conventions of the modules in `arangosh/`
 //! * `counterparts`: completes our version of a module from ArangoDB's, and the reverse
 //! * `require`, [`lookup`]: load modules, and search for their files
 //! * `cache`: the modules that a run has found
@@ -33,6 +33,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use agencysh_logging::LogLevel;
+use agencysh_runtime::language::missing_translator;
 use agencysh_runtime::link::{self, File};
 use agencysh_runtime::log::log;
 use agencysh_runtime::prelude::*;
@@ -44,8 +45,7 @@ use translation::{Form, TranslatedScript};
 
 pub use cache::FoundModules;
 pub use port_header::PortHeader;
-pub use require::read_required;
-pub(crate) use require::{INSTALLED_PREFIX, RequiredModule, is_installed, require};
+pub(crate) use require::{INSTALLED_PREFIX, RequiredModule, is_installed, read_required, require};
 
 /// Translates a script, given its name and its source. It reads no other code, but checks which modules exist.
 pub type Translator = fn(&str, &str, &Form, &Lookup<'_>, &Run) -> Result<TranslatedScript>;
@@ -176,22 +176,7 @@ fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -
     })
 }
 
-/// Returns the Rhai code for the script of a run, which the caller has found to be permitted.
-///
-/// # Errors
-/// The file cannot be read or is not JavaScript, or the host has no translator.
-pub fn translate_script(resolver: &Resolver, file: &Path) -> Result<String> {
-    translate_file(resolver, file, &Form::Main)
-}
-
-/// Returns the Rhai code for JavaScript that is typed or given on the command line. Errors call it `name`.
-///
-/// # Errors
-/// The text is not JavaScript, or the host has no translator.
-pub fn translate_entry(resolver: &Resolver, name: &str, text: &str) -> Result<String> {
-    translate(resolver, name, text, &Form::Entry)
-}
-
+/// Returns the Rhai code for a file that the run is permitted to read.
 pub(crate) fn translate_file(resolver: &Resolver, file: &Path, form: &Form) -> Result<String> {
     let text = read_permitted(file)?;
     // A forwarder only gets here if its port is missing, or if it is checked or included.
@@ -200,7 +185,7 @@ pub(crate) fn translate_file(resolver: &Resolver, file: &Path, form: &Form) -> R
 }
 
 /// Translates the text that errors call `name`. An unchanged module or loaded file is translated only once.
-fn translate(resolver: &Resolver, name: &str, text: &str, form: &Form) -> Result<String> {
+pub(crate) fn translate(resolver: &Resolver, name: &str, text: &str, form: &Form) -> Result<String> {
     // The script of a run is always translated anew: a module that was missing last time may have been added.
     if !matches!(form, Form::Main | Form::Entry)
         && let Some(known) = resolver.sources.translation(name)
@@ -213,10 +198,7 @@ fn translate(resolver: &Resolver, name: &str, text: &str, form: &Form) -> Result
 
     let run = &resolver.context;
     let Some(translator) = run.extension::<HostTranslator>().0.get().copied() else {
-        let message = format!(
-            "cannot run '{name}': agencysh was built without JavaScript; enable its Cargo feature `javascript`"
-        );
-        return Err(NativeError::plain("port.not_translated", message));
+        return Err(missing_translator(name));
     };
     log(run, LogLevel::Debug, "v8", &format!("translating {name}").into())?;
 

@@ -15,9 +15,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, OnceLock};
 
 use agencysh_macros::natives;
+use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::{self, Export, File};
 use agencysh_runtime::lock;
-use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::builtins::json::parse_text;
@@ -46,7 +46,7 @@ pub(crate) struct FileObjects {
 /// Caches the results of `require`.
 #[derive(Default)]
 struct LoadedValues {
-    /// The modules below `stdlib/arangosh`, by their paths.
+    /// The modules below `arangosh/`, by their paths.
     library: Mutex<HashMap<String, JsObject>>,
     json: Mutex<HashMap<JsonSource, Dynamic>>,
 }

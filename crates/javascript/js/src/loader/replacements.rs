@@ -8,9 +8,9 @@
 use std::collections::HashMap;
 use std::sync::Mutex;
 
+use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::File;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 
 use crate::loader::arangosh_module::GETTER_PREFIX;
 use crate::values::equality::same_value_zero;

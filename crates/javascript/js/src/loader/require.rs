@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use agencysh_runtime::library;
 use agencysh_runtime::link::File;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::abort;
 use agencysh_runtime::script::paths::{has_extension, is_file_path};
 use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
-use agencysh_runtime::source::stdlib;
 
 use super::kind::{MISSING_PORT_KIND, kind_of};
 use super::lookup::{Inclusion, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice};
@@ -128,7 +128,7 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
     match found.ok_or_else(|| not_found(resolver, path))? {
         ResolvedModule::Shell(ShellModule::Builtin(name)) => Ok(ModuleLocation::Builtin(name)),
         ResolvedModule::Shell(ShellModule::Library(path)) => {
-            let name = format!("{}{path}", stdlib::SOURCE_PREFIX);
+            let name = format!("{}{path}", library::SOURCE_PREFIX);
             resolver.locate(importer, &name).map(ModuleLocation::Source)
         }
         ResolvedModule::File(file) if has_extension(&file, "json") => {
@@ -151,7 +151,7 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
 /// only for scripts written in Rhai, since JavaScript must not get a module such as `options` in place of its own.
 /// Even in Rhai, the name of a `ShellModule` keeps the meaning that it has in arangosh.
 fn may_require_embedded(resolver: &Resolver, importer: &str, path: &str) -> bool {
-    if stdlib::module_name(path).starts_with("arangosh/") || resolver.search.host_modules.contains_key(path) {
+    if library::module_name(path).starts_with("arangosh/") || resolver.search.host_modules.contains_key(path) {
         return true;
     }
     let is_written_in_rhai = !resolver.sources.is_translated(importer);

@@ -40,7 +40,7 @@ pub(crate) struct ObjectContent {
     pub(crate) prototype: Option<JsObject>,
     /// Set for the prototype of a class. A script may overwrite its property `constructor`.
     pub(crate) class: Option<JsObject>,
-    /// Set for the object of a module below `stdlib/arangosh`.
+    /// Set for the object of a module below `arangosh/`.
     pub(crate) module: Option<Arc<ArangoshModule>>,
     /// Set if a change of its properties has to be checked.
     pub(crate) owner: Option<ObjectOwner>,

@@ -15,14 +15,14 @@ use agencysh_runtime::rewrite::visit::{self, ChainStep};
 use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
 
 use super::members;
-use crate::FunctionLookup;
 use crate::error::type_error;
+use crate::functions::native::bind;
 
 /// Replaces a call of `js` or a read of a member with a *node*, an expression that runs a Rust closure.
-pub(super) fn bind_expression(expression: &mut Expr, find_function: FunctionLookup) {
+pub(super) fn bind_expression(expression: &mut Expr) {
     let position = expression.position();
     let bound = match expression {
-        Expr::FnCall(call, _) => bind_call(call, position, find_function),
+        Expr::FnCall(call, _) => bind_call(call, position),
         Expr::Dot(..) | Expr::Index(..) => bind_read(expression),
         _ => None,
     };
@@ -31,18 +31,18 @@ pub(super) fn bind_expression(expression: &mut Expr, find_function: FunctionLook
     }
 }
 
-pub(super) fn bind_statement(statement: &mut Stmt, find_function: FunctionLookup) {
-    if let Some(bound) = bind_assignment(statement, find_function) {
+pub(super) fn bind_statement(statement: &mut Stmt) {
+    if let Some(bound) = bind_assignment(statement) {
         *statement = Stmt::Expr(Box::new(bound));
     }
 }
 
 /// Binds `js::f(…)`, and moves the arguments out of `call`. Returns `None` for any other call, which stays as it is.
-fn bind_call(call: &mut FnCallExpr, position: Position, find_function: FunctionLookup) -> Option<Expr> {
+fn bind_call(call: &mut FnCallExpr, position: Position) -> Option<Expr> {
     if !matches!(&call.namespace.path[..], [root] if root.name == "js") {
         return None;
     }
-    let function = find_function(&call.name, call.args.len())?;
+    let function = bind(&call.name, call.args.len())?;
     let name = call.name.clone();
     let arguments = Vec::from_iter(call.args.drain(..).map(Operand::new));
 
@@ -122,7 +122,7 @@ fn bind_read(expression: &mut Expr) -> Option<Expr> {
 }
 
 /// Binds `a.b[c] = value`, after which Rhai would also write `a.b` back to `a`. As in Rhai, the value comes first.
-fn bind_assignment(statement: &mut Stmt, find_function: FunctionLookup) -> Option<Expr> {
+fn bind_assignment(statement: &mut Stmt) -> Option<Expr> {
     let Stmt::Assignment(parts) = statement else {
         return None;
     };
@@ -134,7 +134,7 @@ fn bind_assignment(statement: &mut Stmt, find_function: FunctionLookup) -> Optio
     let last = chain.steps.pop()?;
     let value = sides.rhs.clone();
     // The three arguments are the object, the key and the value.
-    let set_member = find_function("set_member", 3)?;
+    let set_member = bind("set_member", 3)?;
 
     let position = last.start_position();
     let original = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], position, position)));

@@ -16,64 +16,50 @@ mod key_order;
 mod members;
 mod templates;
 
+use agencysh_runtime::library;
+use agencysh_runtime::prelude::Run;
 use agencysh_runtime::rewrite::visit::Part;
 use agencysh_runtime::rewrite::{Analysis, SyntaxTree, missing_keys};
-use agencysh_runtime::source::stdlib;
 use rhai::Engine;
 
-use crate::FunctionLookup;
 use members::MemberFunctions;
 
 pub(crate) use key_order::written_key;
 
-/// The rules for the scripts of one engine.
-pub(crate) struct Rules {
-    find_function: FunctionLookup,
-    members: MemberFunctions,
+/// Applies the rules that look for literals.
+pub(crate) fn apply_first(tree: &mut SyntaxTree) {
+    // Any function of `js` may reach `require`, through a getter for example.
+    tree.analysis.loads_modules |= tree.analysis.uses_namespace("js");
+
+    if uses_objects(&tree.analysis) {
+        key_order::apply(&mut tree.code, &tree.literals);
+        tree.code.walk_up(&mut templates::apply);
+        tree.name_closures(closure_names::unwrap);
+    }
 }
 
-impl Rules {
-    pub(crate) fn new(find_function: FunctionLookup) -> Self {
-        Self {
-            find_function,
-            members: MemberFunctions::default(),
-        }
+/// Applies the other rules. Early binding has to be last, because its nodes hide their operands.
+pub(crate) fn apply_last(engine: &Engine, run: &Run, tree: &mut SyntaxTree, is_translated: bool) {
+    // The inputs of a session share their functions, so each of them has to be ordinary Rhai.
+    let is_javascript = is_translated && !tree.analysis.is_session_input;
+    if is_javascript || uses_objects(&tree.analysis) {
+        let members = run.extension::<MemberFunctions>();
+        tree.native_functions = members.functions(engine, &tree.analysis, is_javascript);
+    }
+    if !is_translated {
+        return;
     }
 
-    /// Applies the rules that look for literals.
-    pub(crate) fn apply_first(tree: &mut SyntaxTree) {
-        // Any function of `js` may reach `require`, through a getter for example.
-        tree.analysis.loads_modules |= tree.analysis.uses_namespace("js");
-
-        if uses_objects(&tree.analysis) {
-            key_order::apply(&mut tree.code, &tree.literals);
-            tree.code.walk_up(&mut templates::apply);
-            tree.name_closures(closure_names::unwrap);
-        }
-    }
-
-    /// Applies the other rules. Early binding has to be last, because its nodes hide their operands.
-    pub(crate) fn apply_last(&self, engine: &Engine, tree: &mut SyntaxTree, is_translated: bool) {
-        // The inputs of a session share their functions, so each of them has to be ordinary Rhai.
-        let is_javascript = is_translated && !tree.analysis.is_session_input;
-        if is_javascript || uses_objects(&tree.analysis) {
-            tree.native_functions = self.members.functions(engine, &tree.analysis, is_javascript);
-        }
-        if !is_translated {
-            return;
-        }
-
-        tree.code.walk_up(&mut |part| match part {
-            Part::Statement(statement) if is_javascript => early_binding::bind_statement(statement, self.find_function),
-            Part::Expression(expression) => {
-                if is_javascript {
-                    early_binding::bind_expression(expression, self.find_function);
-                }
-                missing_keys::allow_all_keys(expression);
+    tree.code.walk_up(&mut |part| match part {
+        Part::Statement(statement) if is_javascript => early_binding::bind_statement(statement),
+        Part::Expression(expression) => {
+            if is_javascript {
+                early_binding::bind_expression(expression);
             }
-            _ => {}
-        });
-    }
+            missing_keys::allow_all_keys(expression);
+        }
+        _ => {}
+    });
 }
 
 /// Returns whether a script may get hold of the objects of `js`.
@@ -81,5 +67,5 @@ fn uses_objects(analysis: &Analysis) -> bool {
     let mut imports = analysis.imported_paths.iter();
     analysis.is_session_input
         || analysis.uses_namespace("js")
-        || imports.any(|path| stdlib::module_name(path).starts_with("arangosh/"))
+        || imports.any(|path| library::module_name(path).starts_with("arangosh/"))
 }

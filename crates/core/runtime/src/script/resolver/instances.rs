@@ -43,7 +43,7 @@ impl Resolver {
         if wanted.text.is_some() {
             return Ok(wanted);
         }
-        let Some(language) = self.linker.language() else {
+        let Some(language) = self.context.catalogue.language() else {
             return Ok(wanted);
         };
 

@@ -1,35 +1,23 @@
 //! Registers functions of the standard library as built-in functions, which load their module on the first call.
 
 use std::any::TypeId;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
-use rhai::{Engine, FuncRegistration, Module, Shared};
+use rhai::{FuncRegistration, Module};
 
 use crate::dispatch::add_function;
+use crate::library;
 use crate::link::{File, LinkedFunction};
 use crate::prelude::*;
-use crate::source::stdlib;
 
-/// Makes the modules of [`stdlib::PRELUDE`] namespaces of an engine. An import with the same alias hides one.
-pub(crate) fn register_prelude(engine: &mut Engine) {
-    static MODULES: LazyLock<Vec<(&str, Shared<Module>)>> = LazyLock::new(|| {
-        let modules = stdlib::PRELUDE.map(|(name, path)| {
-            let mut module = Module::new();
-            add_library_functions(&mut module, path, None);
-            module.build_index();
-            (name, module.into())
-        });
-        modules.into()
-    });
-
-    for (name, module) in MODULES.iter() {
-        engine.register_static_module(name, Shared::clone(module));
-    }
-}
-
-/// Adds the public functions of the library module `path`. With a `receiver`, they become methods of that type.
-pub fn add_library_functions(module: &mut Module, path: &'static str, receiver: Option<TypeId>) {
-    for (name, parameters) in stdlib::public_functions(path) {
+/// Adds the public `functions` of the library module `path`. With a `receiver`, they become methods of that type.
+pub(crate) fn add_library_functions(
+    module: &mut Module,
+    path: &'static str,
+    functions: &[(&'static str, usize)],
+    receiver: Option<TypeId>,
+) {
+    for &(name, parameters) in functions {
         let any = std::iter::repeat_n(TypeId::of::<Dynamic>(), parameters);
         let types: Vec<TypeId> = receiver.into_iter().chain(any).collect();
 
@@ -55,7 +43,7 @@ pub fn add_library_functions(module: &mut Module, path: &'static str, receiver: 
 fn load(call: &Call, path: &str) -> EngineResult<Option<Arc<File>>> {
     let position = call.call_position();
     let resolver = Run::resolver_of(call).ok_or_else(|| Run::missing().into_engine_error(position))?;
-    let name = format!("{}{path}.rhai", stdlib::SOURCE_PREFIX);
+    let name = library::source_name(path);
     if !lock(&resolver.loaded).contains_key(&name) {
         resolver.exports(call.engine(), &name, &name, position)?;
     }

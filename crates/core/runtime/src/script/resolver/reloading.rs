@@ -8,9 +8,9 @@ use std::hash::{DefaultHasher, Hasher};
 use std::path::{Path, PathBuf};
 
 use super::{ModuleSource, Resolver};
+use crate::library;
 use crate::lock;
 use crate::script::script_text;
-use crate::source::stdlib;
 
 /// The modules that scripts have asked for. Those that failed to load are among them, so that a fix is noticed.
 #[derive(Default)]
@@ -36,7 +36,7 @@ impl Resolver {
     ///
     /// This has to come before the file is read, so that a change in between is noticed by the next run.
     pub fn record_use(&self, importer: &str, source: &ModuleSource) {
-        if source.id.starts_with(stdlib::SOURCE_PREFIX) {
+        if source.id.starts_with(library::SOURCE_PREFIX) {
             return;
         }
 

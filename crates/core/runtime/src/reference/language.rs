@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use agencysh_runtime::overrides::standard_functions;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{Engine, FnNamespace, FuncInfo};
 
 use super::native_doc::NativeDoc;
 use super::signature::Signature;
+use crate::overrides::standard_functions;
 
 /// Namespace of these functions in the reference; scripts call them without a namespace.
 pub const LANGUAGE_NAMESPACE: &str = "language";
@@ -149,13 +149,18 @@ fn read_language_reference() -> Vec<NativeDoc> {
 }
 
 /// Returns the names of the methods of each type, keyed by the type's name in signatures.
-pub fn methods_by_type() -> BTreeMap<String, BTreeSet<String>> {
-    let mut methods: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let include_standard_packages = true;
-    for (receiver, name) in standard_engine().collect_fn_metadata(None, receiver_and_name, include_standard_packages) {
-        methods.entry(receiver).or_default().insert(name);
-    }
-    methods
+pub fn methods_by_type() -> &'static BTreeMap<String, BTreeSet<String>> {
+    static METHODS: LazyLock<BTreeMap<String, BTreeSet<String>>> = LazyLock::new(|| {
+        let include_standard_packages = true;
+        let functions = standard_engine().collect_fn_metadata(None, receiver_and_name, include_standard_packages);
+
+        let mut methods: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        for (receiver, name) in functions {
+            methods.entry(receiver).or_default().insert(name);
+        }
+        methods
+    });
+    &METHODS
 }
 
 /// The type of the first parameter, and the function's name; `None` if the function cannot be called as a method.

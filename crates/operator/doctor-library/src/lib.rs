@@ -1,15 +1,25 @@
 //! `doctor`: the findings of `agencysh doctor` and the events of `agencysh events`, for scripts.
+//!
+//! This is a crate of its own so that the checks of `agencysh-doctor` know nothing of Rhai.
+
+#![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
 use agencysh_client::AgencyClient;
 use agencysh_doctor::{EventRecorder, diagnose, finding_ids};
 use agencysh_dump::Dump;
 use agencysh_dump::source::Source;
+use agencysh_natives::agency::{strings, within_timeout};
+use agencysh_natives::{Model, source_error};
 use agencysh_runtime::did_you_mean;
+use agencysh_runtime::library::Library;
 use agencysh_runtime::prelude::*;
 use serde_json::json;
 
-use crate::model::Model;
-use crate::source_error;
+/// The namespace `doctor`.
+pub static LIBRARY: Library = Library {
+    functions: &[natives::FUNCTIONS],
+    ..Library::EMPTY
+};
 
 /// An id that no finding has.
 #[derive(Debug, thiserror::Error)]
@@ -49,7 +59,7 @@ fn events_of(source: &Source) -> Result<Dynamic> {
 }
 
 #[natives("doctor")]
-pub mod natives {
+mod natives {
     /// Finds the problems of a cluster, the worst first, as `agencysh doctor --format json` prints them.
     ///
     /// `doctor::findings(model: Model, ids?: array) -> array`
@@ -69,7 +79,7 @@ pub mod natives {
     /// assert(agency.write(finding.transaction).applied);
     /// ```
     fn findings(model: Model, ids: Option<Array>) -> Result<Dynamic> {
-        let ids = crate::agency::strings(&ids.unwrap_or_default().into(), "an id")?;
+        let ids = strings(&ids.unwrap_or_default().into(), "an id")?;
         let ids: Vec<&str> = ids.iter().map(ImmutableString::as_str).collect();
         for id in &ids {
             check_finding_id(id).map_err(|error| NativeError::bad_parameter(error.to_string()))?;
@@ -97,7 +107,7 @@ pub mod natives {
     /// ```
     fn events(run: &Run, source: Dynamic, options: CallOptions) -> Result<Dynamic> {
         if let Some(agency) = source.read_lock::<AgencyClient>() {
-            crate::agency::within_timeout(&agency, &options, |agency| events_of(&Source::Live(agency.clone())))
+            within_timeout(&agency, &options, |agency| events_of(&Source::Live(agency.clone())))
         } else if let Some(dump) = source.read_lock::<Dump>() {
             events_of(&Source::of_dump(dump.clone(), None, run.control.clone()))
         } else {

@@ -1,44 +1,45 @@
-//! Lists the public functions of the standard library and their documented options.
-//!
-//! Every start of a host needs those lists, and parsing the modules would take longer than all the rest of it.
+//! Reads the Rhai modules of a library, for `rhai_modules!`.
 
-#![allow(
-    clippy::disallowed_methods,
-    reason = "permissions apply to scripts, not to the build"
-)]
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
-mod option_notation;
+use crate::option_notation;
 
-use std::path::Path;
-use std::{env, fs, io};
-
-fn main() -> io::Result<()> {
-    println!("cargo::rerun-if-changed=stdlib");
+/// Returns the Rust code of a slice with a `RhaiModule` for each script below `directory`, sorted by name.
+pub(crate) fn embed(directory: &Path) -> Result<String, String> {
+    let mut files = Vec::new();
+    collect(directory, "", &mut files).map_err(|error| format!("cannot read '{}': {error}", directory.display()))?;
+    if files.is_empty() {
+        return Err(format!("there is no Rhai module in '{}'", directory.display()));
+    }
+    files.sort();
 
     let mut modules = Vec::new();
-    let mut signatures = Vec::new();
-    for folder in ["", "agency/", "agency/handles/", "agency/support/", "db/"] {
-        for entry in fs::read_dir(format!("stdlib/{folder}"))? {
-            let entry = entry?;
-            if let Some(name) = entry.file_name().to_string_lossy().strip_suffix(".rhai") {
-                let module = format!("{folder}{name}");
-                let source = fs::read_to_string(entry.path())?;
-                let functions = public_functions(&source);
-                signatures.extend(documented_options(&module, &source).map_err(io::Error::other)?);
-                modules.push(format!("({module:?}, &{functions:?})"));
-            }
-        }
+    for (name, file) in files {
+        let source = fs::read_to_string(&file).map_err(|error| format!("cannot read '{}': {error}", file.display()))?;
+        let functions = public_functions(&source);
+        let options = documented_options(&name, &source)?.join(", ");
+        // With `include_str!`, the compiler tells Cargo that the crate depends on the file.
+        modules.push(format!(
+            "::agencysh_runtime::library::RhaiModule {{ \
+             name: {name:?}, text: include_str!({file:?}), functions: &{functions:?}, options: &[{options}] }}"
+        ));
     }
-
-    let output = env::var("OUT_DIR").map_err(io::Error::other)?;
-    write_sorted_slice(&Path::new(&output).join("public_functions.rs"), modules)?;
-    write_sorted_slice(&Path::new(&output).join("options.rs"), signatures)
+    Ok(format!("&[{}]", modules.join(", ")))
 }
 
-/// Writes Rust expressions as a slice literal, for `include!`.
-fn write_sorted_slice(file: &Path, mut elements: Vec<String>) -> io::Result<()> {
-    elements.sort();
-    fs::write(file, format!("&[{}]", elements.join(",\n")))
+/// Appends the name and the file of each script in a directory, at any depth. The names begin with `prefix`.
+fn collect(directory: &Path, prefix: &str, files: &mut Vec<(String, PathBuf)>) -> io::Result<()> {
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
+        if entry.file_type()?.is_dir() {
+            collect(&entry.path(), &format!("{name}/"), files)?;
+        } else if let Some(module) = name.strip_suffix(".rhai") {
+            files.push((module.to_owned(), entry.path()));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the name and the parameters of the function that a line begins, if it begins with `fn`.

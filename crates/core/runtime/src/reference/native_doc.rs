@@ -1,9 +1,8 @@
 //! The documentation of one function, and the format of the doc comment that it is read from.
 
-use agencysh_runtime::options::Declaration;
-
-use crate::example;
-use crate::signature::Signature;
+use super::example;
+use super::signature::Signature;
+use crate::options::Declaration;
 
 /// The documentation of one built-in or library function, read from its doc comment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -36,26 +35,6 @@ impl NativeDoc {
     /// Returns the full name, such as `fs::read`.
     pub fn full_name(&self) -> String {
         format!("{}::{}", self.namespace, self.name)
-    }
-
-    /// Returns the keys that a map can have as the argument at `position`, which counts from 0.
-    ///
-    /// Options may also take the place of an optional argument that is never a map.
-    ///
-    /// The keys of a parameter with another name, such as `config`, are declared on the module's function
-    /// `checked_config`.
-    pub fn options_at(&self, position: usize) -> Vec<Declaration> {
-        let parameters = self.signature.parameters.get(position..).unwrap_or_default();
-        let first = parameters.iter().find(|parameter| {
-            let types = parameter.types.as_deref().unwrap_or("any");
-            let is_required = !parameter.label.contains("?:");
-            is_required || types.contains("map") || types.contains("any")
-        });
-        match first.map(|parameter| parameter.name.as_str()) {
-            Some("options") => self.options.clone(),
-            Some(other) => crate::declared_options(&format!("{}::checked_{other}", self.namespace)).to_vec(),
-            None => Vec::new(),
-        }
     }
 
     /// Returns the options as a list in Markdown, after a line of its own; empty if there are none.

@@ -1,1 +1,0 @@
-../macros/src/option_notation.rs
