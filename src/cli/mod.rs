@@ -33,7 +33,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use exit::ExitCode;
 use help::examples;
 use help::{completions, doc, reference_pages};
-use operator::{command_context, dump, inspect, replay, ui};
+use operator::{command_context, dump, replay, ui};
 use output::OutputFormat;
 use output::report::Reporter;
 use scripting::{check, fmt, init, lsp, port, run, test};
@@ -110,7 +110,7 @@ enum Command {
         #[arg(long)]
         exit_code: bool,
         #[command(flatten)]
-        source: inspect::SourceOptions,
+        source: args::source::SourceOptions,
         /// Rhai code
         code: String,
         /// Arguments of the script

@@ -463,10 +463,7 @@ impl ConnectionArgs {
             dbservers: size.dbservers,
             coordinators: size.coordinators,
             arangod: self.arangod.clone(),
-            jwt_secret_file: self
-                .jwt_secret_file
-                .as_deref()
-                .map(crate::cli::servers::cluster::absolute_path),
+            jwt_secret_file: self.jwt_secret_file.as_deref().map(super::absolute_path),
             ..LaunchOptions::default()
         };
 

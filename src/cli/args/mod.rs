@@ -17,5 +17,11 @@ pub(super) mod restrictions;
 pub(super) mod seconds;
 pub(super) mod secrets;
 pub(super) mod shared_options;
+pub(super) mod source;
 pub(super) mod tokens;
 pub(super) mod usage;
+
+/// Makes a path on the command line absolute, for a process that has another working directory.
+pub(crate) fn absolute_path(path: &std::path::Path) -> std::path::PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+}

@@ -18,9 +18,6 @@ use crate::cli::agency_command;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output};
 use crate::host::{Host, HostError};
 
-/// Width of text on wide terminals, and in pipes.
-const MAX_COLUMNS: usize = 100;
-
 /// The commands that run in a [`CommandContext`], on the command line and in the REPL.
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum AgencyCommand {
@@ -115,7 +112,7 @@ impl CommandContext<'_> {
         if text.contains("agencysh ") && text.contains('\'') {
             return self.say(text);
         }
-        for line in wrap(&escape_control_characters(text), indent, columns()) {
+        for line in wrap(&escape_control_characters(text), indent, output::columns()) {
             self.say(&line);
         }
     }
@@ -140,12 +137,6 @@ impl CommandContext<'_> {
 fn is_numbered(name: &str, role: Role) -> bool {
     let number = name.strip_prefix(&role.to_string());
     number.is_some_and(|number| !number.starts_with('0') && number.parse::<u16>().is_ok())
-}
-
-/// The width at which text is wrapped.
-pub(crate) fn columns() -> usize {
-    let terminal = terminal_size::terminal_size_of(std::io::stdout());
-    terminal.map_or(MAX_COLUMNS, |(width, _)| usize::from(width.0).min(MAX_COLUMNS))
 }
 
 /// Breaks text at spaces. The first line keeps its own indentation; a word that is too long has a line of its own.

@@ -11,7 +11,7 @@ use agencysh_store::TreeChange;
 use clap::Args;
 use serde_json::json;
 
-use super::dump::{print, short_json};
+use super::dump::short_json;
 use crate::cli::{ExitCode, GlobalOptions, output};
 
 #[derive(Debug, Args)]
@@ -57,7 +57,7 @@ fn verify_follower(
     index: u64,
 ) -> Result<ExitCode, ReplayError> {
     if index == 0 {
-        let code = print(options, json!([]), || {
+        let code = output::print_data(options, json!([]), || {
             vec![format!("nothing to compare: {}", summary(whole))]
         });
         output::note("the recorded tree is empty, as that of a follower that started without a snapshot");
@@ -80,7 +80,7 @@ fn verify(options: &GlobalOptions, dump: &RecordedLog, replayed: &ReplayResult) 
     };
 
     let lines = || differences.iter().map(line).chain([verdict]).collect();
-    let code = print(options, json!(differences), lines);
+    let code = output::print_data(options, json!(differences), lines);
     if code == ExitCode::OK && !differences.is_empty() {
         return Ok(ExitCode::FINDINGS);
     }

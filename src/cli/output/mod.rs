@@ -389,3 +389,27 @@ pub(crate) fn is_colored(color: ColorChoice, stream: &impl IsTerminal) -> bool {
         }
     }
 }
+
+/// Width of text on wide terminals, and in pipes.
+const MAX_COLUMNS: usize = 100;
+
+/// Prints `value` in the format that `--format` selects, or prints `lines` if that is readable text.
+pub(crate) fn print_data(
+    options: &super::GlobalOptions,
+    value: serde_json::Value,
+    lines: impl FnOnce() -> Vec<String>,
+) -> ExitCode {
+    if options.format != OutputFormat::Text {
+        return options.print(&agencysh_natives::from_json(value));
+    }
+    for line in lines() {
+        write_line(&line);
+    }
+    ExitCode::OK
+}
+
+/// The width at which text is wrapped.
+pub(crate) fn columns() -> usize {
+    let terminal = terminal_size::terminal_size_of(std::io::stdout());
+    terminal.map_or(MAX_COLUMNS, |(width, _)| usize::from(width.0).min(MAX_COLUMNS))
+}

@@ -11,7 +11,6 @@ use rhai::{Array, Dynamic};
 use serde::Deserialize;
 
 use super::tokens::{Token, TokenKind, colorize};
-use crate::cli::operator::command_context;
 use crate::cli::output;
 use crate::host::{HostError, ReplSession, RunResult, ScriptOutcome};
 
@@ -183,7 +182,7 @@ fn cursor_text(cursor: CursorRows) -> ShownValue {
 /// Returns a row of a cursor, on one line if it fits.
 fn row_text(row: &Dynamic) -> String {
     let line = natives::compact(row);
-    if line.chars().count() <= command_context::columns() {
+    if line.chars().count() <= output::columns() {
         line
     } else {
         natives::pretty(row)

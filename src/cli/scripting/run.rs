@@ -22,7 +22,7 @@ use agencysh_testing::ClusterRequirements;
 use super::watch::FileWatch;
 use crate::cli::args::argv::ScriptAction;
 use crate::cli::args::options;
-use crate::cli::operator::inspect::SourceOptions;
+use crate::cli::args::source::SourceOptions;
 use crate::cli::output::{self, option_hints};
 use crate::cli::repl::show::print_handles;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt};

@@ -18,9 +18,9 @@ use agencysh_natives::with_causes;
 use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
+use crate::cli::args::absolute_path;
 use crate::cli::args::shared_options::{CLUSTER_STATUS, CLUSTER_UP};
 use crate::cli::help::examples;
-use crate::cli::operator::dump;
 use crate::cli::output::{self, option_hints};
 use crate::cli::{CommandFailure, ExitCode, GlobalOptions, parse_seconds};
 
@@ -158,10 +158,6 @@ pub(crate) fn run(options: &GlobalOptions, command: &ClusterCommand) -> ExitCode
 
 fn usage(problem: String) -> CommandFailure {
     (problem, ExitCode::USAGE)
-}
-
-pub(crate) fn absolute_path(path: &Path) -> PathBuf {
-    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
 }
 
 /// The checked options of the cluster to start.
@@ -343,7 +339,7 @@ fn status(options: &GlobalOptions) -> Result<ExitCode, CommandFailure> {
         .iter()
         .map(|(server, label)| status_row(server, label))
         .collect();
-    let code = dump::print(options, rows, || {
+    let code = output::print_data(options, rows, || {
         labelled
             .iter()
             .map(|(server, label)| status_line(server, label))

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use agencysh_client::truncated;
 use agencysh_control::Stop;
 use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
-use agencysh_natives::{escape_control_characters, from_json, with_causes};
+use agencysh_natives::{escape_control_characters, with_causes};
 use agencysh_store::{TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
@@ -141,22 +141,11 @@ fn tree(file: &Path, source: &AgentOption) -> Result<Tree, DumpError> {
     open(file)?.tree(source.agent.as_deref(), &never_stop)
 }
 
-/// Prints `value` in the format that `--format` selects, or prints `lines` if that is readable text.
-pub(crate) fn print(options: &GlobalOptions, value: Value, lines: impl FnOnce() -> Vec<String>) -> ExitCode {
-    if options.format != OutputFormat::Text {
-        return options.print(&from_json(value));
-    }
-    for line in lines() {
-        output::write_line(&line);
-    }
-    ExitCode::OK
-}
-
 fn diff(options: &GlobalOptions, before: &Tree, after: &Tree) -> ExitCode {
     // An error is impossible, as nothing stops the comparison.
     let changes = diff_trees(before, after, &never_stop).unwrap_or_default();
     let rows = serde_json::to_value(&changes).unwrap_or_default();
-    let code = print(options, rows, || changes.iter().map(change_line).collect());
+    let code = output::print_data(options, rows, || changes.iter().map(change_line).collect());
     if code == ExitCode::OK && !changes.is_empty() {
         ExitCode::FINDINGS
     } else {
@@ -186,7 +175,7 @@ fn show_log(options: &GlobalOptions, entries: &[DumpLogEntry]) -> ExitCode {
         OutputFormat::Json => entries.iter().map(entry_json).collect(),
         _ => entries.iter().flat_map(operation_rows).collect(),
     };
-    print(options, value, || entries.iter().flat_map(entry_lines).collect())
+    output::print_data(options, value, || entries.iter().flat_map(entry_lines).collect())
 }
 
 fn entry_json(entry: &DumpLogEntry) -> Value {
@@ -235,7 +224,7 @@ fn show_agents(options: &GlobalOptions, dump: &Dump) -> ExitCode {
         Some(manifest) => serde_json::to_value(manifest).unwrap_or_default(),
         None => serde_json::to_value(dump.agents()).unwrap_or_default(),
     };
-    print(options, value, || agent_lines(dump))
+    output::print_data(options, value, || agent_lines(dump))
 }
 
 fn agent_lines(dump: &Dump) -> Vec<String> {

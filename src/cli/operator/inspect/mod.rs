@@ -16,7 +16,9 @@ mod status;
 use agencysh_natives::NativeResult;
 use clap::Subcommand;
 
-pub(crate) use source::{SourceArgs, SourceOptions};
+pub(crate) use source::SourceArgs;
+
+use crate::cli::args::source::SourceOptions;
 
 use super::command_context::{CommandContext, usage_error};
 use crate::cli::ExitCode;

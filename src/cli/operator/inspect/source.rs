@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use agencysh_dump::source::{Moment, Source};
+use agencysh_dump::source::Source;
 use agencysh_model::Gap;
 use agencysh_natives::{self as natives, NativeResult};
 use clap::Args;
 
 use crate::cli::ExitCode;
+use crate::cli::args::source::SourceOptions;
 use crate::cli::operator::command_context::CommandContext;
 
 /// For commands without other positional arguments.
@@ -18,17 +19,6 @@ pub(crate) struct SourceArgs {
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) options: SourceOptions,
-}
-
-/// For commands with other positional arguments, among which [`SourceOptions::split`] finds a dump.
-#[derive(Clone, Debug, Default, Args)]
-pub(crate) struct SourceOptions {
-    /// Read this dump instead of a running cluster
-    #[arg(short, long, value_name = "FILE")]
-    pub(crate) dump: Option<PathBuf>,
-    /// Read the dump as of this log index or time in UTC: 15:09:23, 2026-11-28T15:09:23Z, or 10m before its end
-    #[arg(long, value_name = "TIME|INDEX")]
-    pub(crate) at: Option<Moment>,
 }
 
 impl SourceArgs {
