@@ -29,14 +29,7 @@ pub use crate::parts::CATALOGUE;
 
 #[cfg(feature = "testing")]
 #[doc(no_inline)]
-pub use {
-    crate::host::testing::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests},
-    agencysh_runtime::script::file_kind::classify_file,
-    agencysh_testing::{
-        FileResult, FileTags, FoundFiles, Glob, Observer, Selection, TestEvent, TestRun, TestSettings, TestShard,
-        check_found_file, validate_isolation_check,
-    },
-};
+pub use crate::parts::testing::unstable::*;
 
 /// Implements the conversions in both directions between a public type and the type that it wraps.
 macro_rules! convert {

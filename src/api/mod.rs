@@ -7,8 +7,6 @@ mod cluster;
 mod function;
 mod permissions;
 mod target;
-#[cfg(feature = "testing")]
-pub(crate) mod testing;
 
 pub use client::AgencyClient;
 pub use cluster::{Cluster, LaunchOptions, Server};

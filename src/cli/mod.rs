@@ -1,49 +1,51 @@
 //! The command line of agencysh: options, commands and their output.
 //!
-//! This file lists the commands and calls them.
+//! This file lists the commands of the host and calls them. Those of the optional parts are in `crate::parts`.
 //!
 //! * `args` reads the arguments and configures the host.
-//! * `scripting`, `operator`, `servers` and `help` contain the commands, and `repl` is the interactive shell.
+//! * `scripting`, `keys`, `cluster` and `help` contain the commands, and `repl` is the interactive shell.
+//! * `agency_command` runs a command that works on an agency.
 //! * `output` prints results and errors, `exit` defines the exit codes, and `interrupt` handles Ctrl-C.
 
-mod agency_command;
-mod args;
-mod exit;
-mod help;
-mod interrupt;
+pub(crate) mod agency_command;
+pub(crate) mod args;
+mod cluster;
+pub(crate) mod exit;
+pub(crate) mod help;
+pub(crate) mod interrupt;
 pub(crate) mod keys;
-mod operator;
-mod output;
+pub(crate) mod output;
 pub(crate) mod repl;
-mod scripting;
-mod servers;
+pub(crate) mod scripting;
 
 use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-use crate::host::debugging::PausedFailures;
-use args::argv::{RewrittenArgs, ScriptAction};
-use args::options::GlobalOptions;
-use args::seconds::parse_seconds;
-use args::shared_options::SelectedCommand;
-use args::usage::UsageError;
-use args::{argv, option_checks, profile, secrets, shared_options, tokens};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use exit::ExitCode;
-use help::examples;
-use help::{completions, doc, reference_pages};
-use operator::{command_context, dump, replay, ui};
-use output::OutputFormat;
-use output::report::Reporter;
-use scripting::{check, fmt, init, lsp, port, run, test};
-use servers::{arangod, cluster};
+
+use crate::host::debugging::PausedFailures;
+use crate::parts;
+use crate::parts::emulation::arangod;
+use crate::parts::javascript::commands::arangosh;
+use args::argv::RewrittenArgs;
+use args::shared_options::SelectedCommand;
+use args::{argv, option_checks, profile, secrets, shared_options, tokens};
+use help::{completions, doc, examples, reference_pages};
+use scripting::{fmt, run};
+
+pub(crate) use args::options::GlobalOptions;
+pub(crate) use args::seconds::parse_seconds;
+pub(crate) use args::usage::UsageError;
+pub(crate) use exit::ExitCode;
+pub(crate) use output::OutputFormat;
+pub(crate) use output::report::Reporter;
 
 /// Result of a command, or the error in its options.
-type CommandResult<T = ExitCode> = Result<T, UsageError>;
+pub(crate) type CommandResult<T = ExitCode> = Result<T, UsageError>;
 
 /// The message and exit code of a failed command.
-type CommandFailure = (String, ExitCode);
+pub(crate) type CommandFailure = (String, ExitCode);
 
 /// The version. Package builds add the commit through this variable. Other builds leave it unset to avoid rebuilds.
 const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
@@ -117,74 +119,14 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Run the tests in Rhai scripts and in jsunity suites
-    ///
-    /// The exit code is 0 if all passed, 1 if something failed, 7 if there was no test.
-    #[command(after_help = examples(&[
-        "test --report junit=out/junit.xml         # all tests below this directory",
-        "test failover_test.rhai::test_leader      # one test, named as in the report",
-        "test --filter leader --seeds 100          # tests with this word, with 100 seeds each",
-    ]))]
-    #[command(add = shared_options::TEST)]
-    Test(Box<test::TestArgs>),
-    /// Find mistakes in scripts without running them
-    ///
-    /// It does not report on imported modules that stay JavaScript, so check those by their own names.
-    #[command(after_help = examples(&["check", "check first.rhai", "check --json tests"]))]
-    #[command(add = shared_options::CHECK)]
-    Check {
-        /// Scripts, or directories of scripts [default: the working directory]
-        paths: Vec<PathBuf>,
-    },
     /// Format the indentation and spacing of scripts, keeping line breaks and comments
     ///
     /// Without files, formats stdin to stdout.
     #[command(after_help = examples(&["fmt first.rhai", "fmt --check scripts tests", "fmt --diff ."]))]
     #[command(add = shared_options::WRITES_FILES)]
     Fmt(fmt::FmtArgs),
-    /// Create a test project with a first test, agencysh.toml and a CI file
-    ///
-    /// Existing files are not changed.
-    #[command(after_help = examples(&["init", "init cluster-tests"]))]
-    #[command(add = shared_options::WRITES_FILES)]
-    Init(init::InitArgs),
-    /// Run the language server (LSP) for an editor, over stdin and stdout
-    #[command(after_help = examples(&["lsp --module-path lib"]))]
-    #[command(add = shared_options::LSP)]
-    Lsp,
-    /// Write the state of all agents into one archive, or inspect such a dump
-    ///
-    /// Secrets are masked. The exit code is 0 if any agent returned data, 3 if none did, 4 if authentication failed,
-    /// 124 after the deadline.
-    #[command(after_help = examples(&[
-        "dump --endpoint http://127.0.0.1:8531 --output before.zip",
-        "dump log before.zip Plan/Version",
-        "dump diff before.zip after.zip",
-    ]))]
-    #[command(add = shared_options::TAKES_DUMP)]
-    Dump(dump::DumpArgs),
-    /// Apply the log in a dump again, and compare the result with the recorded tree
-    ///
-    /// The exit code is 0 if they are equal, 5 if they differ, 2 if the dump cannot be read.
-    #[command(after_help = examples(&[
-        "replay dump.zip",
-        "replay dump.zip --agent agent2",
-    ]))]
-    #[command(add = shared_options::READS_DUMP)]
-    Replay(replay::ReplayArgs),
-    /// Show a cluster or a dump as a web page
-    ///
-    /// The page shows problems, events, shards, jobs, the tree and its history. The command prints the address of the
-    /// page and serves it until Ctrl-C.
-    #[command(after_help = examples(&[
-        "ui --endpoint http://127.0.0.1:8531",
-        "ui dump.zip --html report.html",
-        "ui before.zip after.zip",
-    ]))]
-    #[command(add = shared_options::UI)]
-    Ui(ui::UiArgs),
     #[command(flatten)]
-    Agency(command_context::AgencyCommand),
+    Part(parts::commands::Command),
     /// Start a cluster of processes; kill, suspend and restart its servers
     #[command(subcommand)]
     #[command(after_help = examples(&[
@@ -194,21 +136,6 @@ enum Command {
     ]))]
     #[command(add = shared_options::SIGNALS_SERVERS)]
     Cluster(cluster::ClusterCommand),
-    /// Run one emulated server, with arangod's options
-    ///
-    /// `agencysh arangod --help` lists them.
-    #[command(disable_help_flag = true, after_help = examples(arangod::EXAMPLES))]
-    Arangod,
-    /// Translate arangosh JavaScript into Rhai
-    ///
-    /// Writes `FILE.rhai` beside each file, and lists what could not be translated. Other modules stay JavaScript. Run
-    /// it again to update the translations that you have not edited.
-    ///
-    /// A file that is ported without the `.js` file that it passes to `load` keeps loading the JavaScript, even if you
-    /// have edited the translation. Port the two together.
-    #[command(after_help = examples(&["port tests/", "port --stdout failover.js"]))]
-    #[command(add = shared_options::PORT)]
-    Port(port::PortOptions),
     /// Show the reference: built-in functions, the standard library, doctor's findings
     #[command(after_help = examples(&[
         "doc                   # the namespaces and modules",
@@ -328,7 +255,7 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -
     let code = if rewritten.steps.is_empty() {
         dispatch(cli, name, selected.transpose()?)
     } else {
-        run_steps(&repl::pause::enable(cli.options, PausedFailures::None), rewritten)
+        arangosh::run_steps(&repl::pause::enable(cli.options, PausedFailures::None), rewritten)
     };
     // `test` reports the seed of each file itself.
     if let Some(seed) = *agencysh_runtime::lock(&used_seed)
@@ -394,59 +321,6 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
     })
 }
 
-/// Runs scripts in order, until one fails. Test files run last and together, because they have one result.
-fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
-    let steps = &rewritten.steps;
-    let arguments = &rewritten.script_args;
-
-    pin_scripts(options, steps);
-
-    let is_javascript = |step: &ScriptAction| match step {
-        ScriptAction::RunFile(file) => options.is_javascript(file),
-        other => matches!(other, ScriptAction::RunCode(_)),
-    };
-    if options.profile.is_arangosh() && steps.len() > 1 && steps.iter().all(is_javascript) {
-        return code_or_report(options, run::run_together(options, steps, arguments));
-    }
-
-    let mut test_files = Vec::new();
-    for step in steps {
-        if output::failure().is_some() {
-            break;
-        }
-        let result = match step {
-            ScriptAction::RunFile(file) => run::run_file(options, file, arguments),
-            ScriptAction::RunCode(code) => run::run_javascript(options, code, arguments),
-            ScriptAction::CheckFile(file) => check::run(options, std::slice::from_ref(file)),
-            ScriptAction::RunTests(file) => {
-                test_files.push(file.as_str());
-                continue;
-            }
-        };
-        let code = code_or_report(options, result);
-        if code != ExitCode::OK {
-            return code;
-        }
-    }
-
-    code_or_report(
-        options,
-        run::run_unit_tests(options, &test_files, rewritten.test_filters(), arguments),
-    )
-}
-
-/// Pins the scripts, so that one cannot replace a later one with a link. Invalid permissions are ignored here, because
-/// the first step reports them.
-fn pin_scripts(options: &GlobalOptions, steps: &[ScriptAction]) {
-    for step in steps {
-        if let Some(file) = step.file()
-            && let Ok(permissions) = options.permissions()
-        {
-            permissions.pin_script(file);
-        }
-    }
-}
-
 /// Runs a command, which is `repl` by default.
 fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     let Cli { options, repl } = cli;
@@ -467,7 +341,7 @@ fn run_input(options: &GlobalOptions, args: &repl::ReplArgs) -> CommandResult {
     } else if options.profile.is_arangosh() {
         repl::run_piped(options, args)
     } else if options.connection.arangosh.decisive_option().is_some() {
-        run::run_javascript_from_stdin(options)
+        arangosh::run_javascript_from_stdin(options)
     } else {
         run::run_stdin(options, &[])
     }
@@ -497,21 +371,9 @@ fn run_command(options: &GlobalOptions, repl: &repl::ReplArgs, name: &str, comma
             run::eval(options, &source, &code, &arguments, of_outcome)
         }
         Command::Repl => run_input(options, repl),
-        Command::Test(test) => test::run(options, &test),
-        Command::Check { paths } => check::run(options, &paths),
         Command::Fmt(fmt) => Ok(fmt::run(options, &fmt)),
-        Command::Init(init) => Ok(init::run(options, &init)),
-        Command::Lsp => lsp::run(options),
-        Command::Port(port) => port::run(options, &port),
-        Command::Dump(dump) => dump::run(options, &dump),
-        Command::Replay(replay) => Ok(replay::run(options, &replay)),
-        Command::Ui(ui) => ui::run(options, &ui),
-        Command::Agency(command) => command_context::run(options, name, &command),
+        Command::Part(command) => command.run(options, name),
         Command::Cluster(command) => Ok(cluster::run(options, &command)),
-        Command::Arangod => {
-            let message = "`arangod` must come first on the command line, before all options";
-            Ok(options.fail(message, ExitCode::USAGE))
-        }
         Command::Doc {
             markdown: Some(folder), ..
         } => Ok(reference_pages::write(options, &folder)),
@@ -531,15 +393,14 @@ fn run_command(options: &GlobalOptions, repl: &repl::ReplArgs, name: &str, comma
 fn paused_failures(command: &Command) -> Option<PausedFailures> {
     match command {
         Command::Run { debug: true, .. } => Some(PausedFailures::OfScripts),
-        Command::Test(test) if test.debug => Some(PausedFailures::OfTests),
-        Command::Test(test) if test.list => None,
-        Command::Run { .. } | Command::Eval { .. } | Command::Test(_) => Some(PausedFailures::None),
+        Command::Run { .. } | Command::Eval { .. } => Some(PausedFailures::None),
+        Command::Part(command) => command.paused_failures(),
         _ => None,
     }
 }
 
 /// Returns the exit code of a command. If its options were invalid, reports that first.
-fn code_or_report(options: &GlobalOptions, result: CommandResult) -> ExitCode {
+pub(crate) fn code_or_report(options: &GlobalOptions, result: CommandResult) -> ExitCode {
     result.unwrap_or_else(|error| {
         options.reporter().usage_error(&error.to_string());
         options.profile.exit_code(ExitCode::USAGE)

@@ -21,19 +21,26 @@ use rhai::{Module, Shared};
 use super::interrupt::TestRunCancelHandle;
 use super::target_settings::SharedTargetSettings;
 use super::{Host, HostError, InterruptHandle, Limits, Target};
-use crate::parts::CATALOGUE;
+use crate::parts::{self, CATALOGUE};
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
-pub(super) struct WarningSink {
-    pub(super) report: Arc<dyn Fn(&HostError) + Send + Sync>,
+pub(crate) struct WarningSink {
+    pub(crate) report: Arc<dyn Fn(&HostError) + Send + Sync>,
     /// The source texts whose warnings were reported, by name. Without this, each test of a file would repeat them.
     reported: Arc<Mutex<HashMap<String, String>>>,
 }
 
 impl WarningSink {
+    pub(crate) fn new(report: impl Fn(&HostError) + Send + Sync + 'static) -> Self {
+        Self {
+            report: Arc::new(report),
+            reported: Arc::default(),
+        }
+    }
+
     /// Records that the warnings for a script are being reported. Returns false if they already were for this text.
-    pub(super) fn mark_reported(&self, name: &str, text: &str) -> bool {
+    pub(crate) fn mark_reported(&self, name: &str, text: &str) -> bool {
         lock(&self.reported).insert(name.to_owned(), text.to_owned()).as_deref() != Some(text)
     }
 }
@@ -45,21 +52,21 @@ impl WarningSink {
 #[derive(Clone, Default)]
 #[must_use]
 pub struct HostBuilder {
-    pub(super) target: Target,
+    pub(crate) target: Target,
     pub(super) timeout: Option<Duration>,
     pub(super) backoff: Backoff,
     pub(super) target_settings: SharedTargetSettings,
     pub(crate) context: NativeContextBuilder,
-    pub(super) warnings: Option<WarningSink>,
+    pub(crate) warnings: Option<WarningSink>,
     pub(super) log: Option<LogFunction>,
     pub(super) log_levels: LogLevels,
-    pub(super) module_folders: Vec<PathBuf>,
+    pub(crate) module_folders: Vec<PathBuf>,
     pub(super) javascript_working_dir: Option<PathBuf>,
     pub(super) on_import: Option<ImportHook>,
     pub(super) temp_dir: Option<PathBuf>,
     pub(super) options: serde_json::Map<String, serde_json::Value>,
     pub(super) arguments: Vec<String>,
-    pub(super) modules: Vec<(String, Shared<Module>)>,
+    pub(crate) modules: Vec<(String, Shared<Module>)>,
     pub(super) module_sources: HashMap<String, Arc<str>>,
     pub(super) while_waiting: Option<Arc<dyn Fn() + Send + Sync>>,
     pub(super) cancel: TestRunCancelHandle,
@@ -70,8 +77,7 @@ pub struct HostBuilder {
     /// Whether the value of a script keeps its `js` objects, which are valid only as long as the host.
     pub(crate) keeps_objects: bool,
     /// Whether the host runs a test file for a script that has assigned an instance manager of its own.
-    #[cfg(feature = "testing")]
-    pub(super) withholds_manager: bool,
+    pub(crate) withholds_manager: bool,
     /// Scripts that are JavaScript whatever their names are.
     pub(crate) javascript_files: Vec<PathBuf>,
     /// Takes effect with [`Host::enable_pauses`].
@@ -162,7 +168,7 @@ impl HostBuilder {
     }
 
     /// Returns the permissions of scripts, after pinning this builder's directories in them.
-    pub(super) fn pinned_permissions(&self) -> Permissions {
+    pub(crate) fn pinned_permissions(&self) -> Permissions {
         let permissions = self.context.permissions.clone().unwrap_or_else(Permissions::none);
         for folder in self.module_folders.iter().chain(&self.temp_dir) {
             permissions.pin(folder);
@@ -199,17 +205,6 @@ impl HostBuilder {
         self
     }
 
-    /// Called with the warnings for each script that is run and for the files that it imports, as [`Host::check_file`]
-    /// returns them. Each source text is reported only once.
-    #[cfg(feature = "lint")]
-    pub fn warnings(mut self, sink: impl Fn(&HostError) + Send + Sync + 'static) -> Self {
-        self.warnings = Some(WarningSink {
-            report: Arc::new(sink),
-            reported: Arc::default(),
-        });
-        self
-    }
-
     /// Called with log messages.
     pub fn log_sink(mut self, sink: impl Fn(&LogRecord) + Send + Sync + 'static) -> Self {
         self.log = Some(Arc::new(sink));
@@ -239,7 +234,6 @@ impl HostBuilder {
     }
 
     /// The working directory that the translator assumes for JavaScript files; by default the process's own.
-    #[cfg(feature = "testing")]
     pub(crate) fn javascript_working_dir(mut self, folder: impl Into<PathBuf>) -> Self {
         self.javascript_working_dir = Some(folder.into());
         self
@@ -387,8 +381,7 @@ impl HostBuilder {
         let context = self.into_context(control, &permissions, &exit)?;
 
         let interpreter = new_interpreter(&context, search, modules).into_shared();
-        #[cfg(feature = "testing")]
-        super::testing::services::register(&builder, &interpreter);
+        parts::connect(&builder, &interpreter);
 
         let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {
@@ -457,24 +450,31 @@ impl HostBuilder {
             log_queue,
             ..self.target_settings
         };
-        let context = self.target.register(context, settings)?.build();
-
-        #[cfg(feature = "javascript")]
-        agencysh_js::loader::set_translator(&context, super::javascript::translate);
-
-        Ok(context)
+        Ok(self.target.register(context, settings)?.build())
     }
 
     /// Passes a line to the callback for notes, before there is a host.
-    #[cfg(feature = "testing")]
     pub(crate) fn write_note(&self, line: &str) {
         if let Some(sink) = &self.context.notes {
             sink(line);
         }
     }
 
+    /// Returns the settings for hosts that a script starts: all but the target, and those that only suit the main
+    /// script of a process.
+    pub(crate) fn for_nested_runs(&self) -> Self {
+        Self {
+            target: Target::None,
+            leaks_data: false,
+            keeps_objects: false,
+            #[cfg(feature = "cli")]
+            debugging: None,
+            ..self.clone()
+        }
+    }
+
     /// Interrupts the runs of the host when the test run is cancelled.
-    pub(super) fn cancel(mut self, cancel: &TestRunCancelHandle) -> Self {
+    pub(crate) fn cancel(mut self, cancel: &TestRunCancelHandle) -> Self {
         self.cancel = cancel.clone();
         self
     }

@@ -177,7 +177,7 @@ fn permitted_urls(run: &NativeContext, attachment: &Attachment) -> NativeResult<
 
 /// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
 /// The backend needs no permission if the user has chosen it.
-pub(super) fn restrict_launch(
+pub(crate) fn restrict_launch(
     run: &NativeContext,
     options: &mut LaunchOptions,
     has_chosen_backend: bool,

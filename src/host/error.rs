@@ -33,18 +33,18 @@ pub struct HostError {
     pub(crate) error: Box<ScriptError>,
     /// Whether a script has failed, rather than a call of the library outside of any script.
     is_from_script: bool,
-    ending: Option<RunEnding>,
+    pub(crate) ending: Option<RunEnding>,
 }
 
 /// How a run has failed without a thrown error. This is kept apart from the kind, which a script can choose freely.
 #[derive(Debug, Clone)]
-pub(super) enum RunEnding {
+pub(crate) enum RunEnding {
     /// The script has called `exit` with this code, which is not 0.
     Exit(i64),
     /// One of the script's suites failed, but the script continued and returned this value.
     FailedSuite(rhai::Dynamic),
-    #[cfg(feature = "testing")]
-    FailedTests(Box<crate::TestRun>),
+    /// A test run has failed, with these results.
+    FailedTests(Box<crate::parts::TestResults>),
 }
 
 impl HostError {
@@ -128,15 +128,6 @@ impl HostError {
         }
     }
 
-    /// The results of [`Host::tests`](crate::Host::tests), for the kind `test.run_failed`.
-    #[cfg(feature = "testing")]
-    pub fn test_run(&self) -> Option<&crate::TestRun> {
-        match &self.ending {
-            Some(RunEnding::FailedTests(run)) => Some(run),
-            _ => None,
-        }
-    }
-
     /// Returns whether this is a warning of a check, so that the script can be run.
     pub fn is_warning(&self) -> bool {
         self.error.is_warning()
@@ -166,7 +157,7 @@ impl HostError {
         self.error.report()
     }
 
-    pub(super) fn with_ending(mut self, ending: RunEnding) -> Self {
+    pub(crate) fn with_ending(mut self, ending: RunEnding) -> Self {
         self.ending = Some(ending);
         self
     }
@@ -207,12 +198,12 @@ impl HostError {
         Self::new(NO_TARGET_KIND, "this host has no agency: give it a target")
     }
 
-    pub(super) fn busy() -> Self {
+    pub(crate) fn busy() -> Self {
         let message = "this host is running the script that made this call: use another host here";
         Self::new("host.busy", message)
     }
 
-    pub(super) fn no_thread(source: std::io::Error) -> Self {
+    pub(crate) fn no_thread(source: std::io::Error) -> Self {
         Self::new("host.thread", "cannot start a thread for the run").caused_by(&source)
     }
 
@@ -230,7 +221,7 @@ impl HostError {
     }
 
     /// Keeps the message and the causes of an error, but not its type, which users of the library cannot name.
-    pub(super) fn describing(kind: &str, source: &(dyn std::error::Error + 'static)) -> Self {
+    pub(crate) fn describing(kind: &str, source: &(dyn std::error::Error + 'static)) -> Self {
         let mut error = ScriptError::new(kind, source.to_string());
         error.cause = Cause::chain(causes(source).collect::<Vec<_>>());
         Self::outside_scripts(error)

@@ -39,19 +39,18 @@ impl InterruptHandle {
         self.control.stop_run(Stop::Interrupted);
     }
 
-    #[cfg(feature = "testing")]
-    pub(super) fn interrupt_running_tests(&self) {
+    pub(crate) fn interrupt_running_tests(&self) {
         lock(&self.test_runs)
             .iter()
             .for_each(TestRunCancelHandle::interrupt_test);
     }
 
     /// Lets [`Self::interrupt`] cancel a test run, too.
-    pub(super) fn add_test_run(&self, run: &TestRunCancelHandle) {
+    pub(crate) fn add_test_run(&self, run: &TestRunCancelHandle) {
         lock(&self.test_runs).push(run.clone());
     }
 
-    pub(super) fn remove_test_run(&self, run: &TestRunCancelHandle) {
+    pub(crate) fn remove_test_run(&self, run: &TestRunCancelHandle) {
         lock(&self.test_runs).retain(|known| !Arc::ptr_eq(&known.0, &run.0));
     }
 
@@ -95,7 +94,6 @@ impl TestRunCancelHandle {
     }
 
     /// Ends the call of a test or hook that is running, or else the next one.
-    #[cfg(feature = "testing")]
     fn interrupt_test(&self) {
         self.0.interrupts_test.store(true, Ordering::SeqCst);
         lock(&self.0.hosts)
@@ -110,8 +108,7 @@ impl TestRunCancelHandle {
     }
 
     /// Withdraws [`Self::interrupt_test`], because it has had its effect or the test is over.
-    #[cfg(feature = "testing")]
-    pub(super) fn end_test_interrupt(&self) {
+    pub(crate) fn end_test_interrupt(&self) {
         self.0.interrupts_test.store(false, Ordering::SeqCst);
     }
 

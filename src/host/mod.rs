@@ -10,42 +10,35 @@
 //! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
 //! * `clusters`: creates the clusters of a run, within its permissions; `backends`: chooses where their servers run
 //! * `script`: the description of a run; `run`: runs of scripts; `script_stack`: their stack
-//! * `javascript`: JavaScript, translated in memory; `checks`: the linter
+//! * `script_file`: the file that runs in place of a forwarder or a link
 //! * `variables`: the variables that a program shares with its scripts
 //! * `future`: runs for async programs
 //! * `handles`: the agency and the cluster of a host; `interrupt`: ends runs from other threads
 //! * `session`: a REPL session; `probe`: quick requests to its target; `debugging`: sessions in paused runs
 //! * `error`: errors of all of these
-//! * `testing`: the test runner
+//!
+//! The optional parts add methods of their own, in `crate::parts`.
 
 pub(crate) mod backends;
 mod builder;
-#[cfg(feature = "lint")]
-mod checks;
-mod clusters;
+pub(crate) mod clusters;
 #[cfg(feature = "cli")]
 pub(crate) mod debugging;
 mod error;
 mod future;
 mod handles;
-mod interrupt;
-#[cfg(feature = "javascript")]
-mod javascript;
+pub(crate) mod interrupt;
 mod probe;
-#[cfg(feature = "testing")]
-pub(crate) mod project;
-mod run;
+pub(crate) mod run;
 mod script;
-mod script_stack;
+pub(crate) mod script_file;
+pub(crate) mod script_stack;
 #[cfg(feature = "cli")]
 mod session;
 mod settings;
 mod target;
 pub mod target_choice;
 mod target_settings;
-pub(crate) mod test_files;
-#[cfg(feature = "testing")]
-pub(crate) mod testing;
 mod variables;
 
 use std::collections::HashMap;
@@ -70,13 +63,12 @@ pub(crate) use agencysh_natives::{ErrorName, Permission, PermissionError, Permis
 pub(crate) use agencysh_runtime::script::{ScriptError, ScriptFileError, read_script, read_script_from};
 pub(crate) use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
-pub(crate) use error::SettingsError;
+pub(crate) use builder::WarningSink;
 pub use error::{HostError, script_error};
+pub(crate) use error::{RunEnding, SettingsError};
 pub use handles::{cluster_of_scripts, rebind_handle, share_cluster, spare_builder};
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
-#[cfg(feature = "cli")]
-pub(crate) use javascript::TranslatedEntry;
 pub(crate) use probe::TargetProbe;
 pub(crate) use run::RunResult;
 pub use run::{ScriptOutcome, call_function, eval_with};
@@ -131,22 +123,22 @@ pub use variables::{set_variable, variable};
 #[derive(derive_more::Debug)]
 #[debug("Host")]
 pub struct Host {
-    builder: HostBuilder,
+    pub(crate) builder: HostBuilder,
     stack: Arc<script_stack::ScriptStack>,
-    interpreter: Arc<Interpreter>,
-    context: Arc<NativeContext>,
-    timeout: Option<Duration>,
+    pub(crate) interpreter: Arc<Interpreter>,
+    pub(crate) context: Arc<NativeContext>,
+    pub(crate) timeout: Option<Duration>,
     exit: Arc<ExitRequest>,
-    run_lock: RunLock,
+    pub(crate) run_lock: RunLock,
     variables: Mutex<variables::Variables>,
     /// For the name and the number of parameters of each function, the last script that has defined it.
     functions: Mutex<HashMap<(String, usize), run::CallableScript>>,
     /// The functions and closures of the last script.
     last_script: Mutex<Option<Arc<rhai::AST>>>,
-    interrupt_handle: Arc<InterruptHandle>,
+    pub(crate) interrupt_handle: Arc<InterruptHandle>,
     /// Cancels the test run that this host belongs to.
-    cancel: TestRunCancelHandle,
-    owner: OwnerProcess,
+    pub(crate) cancel: TestRunCancelHandle,
+    pub(crate) owner: OwnerProcess,
     /// As the last field, this stops the servers after all that uses them.
     servers: Arc<OwnedServers>,
 }
@@ -216,7 +208,7 @@ impl Host {
     }
 
     /// Resets the state of the last run, and starts the deadline.
-    fn start_run(&self, script: Option<&Path>, timeout: Option<Duration>) {
+    pub(crate) fn start_run(&self, script: Option<&Path>, timeout: Option<Duration>) {
         if self.is_paused() {
             self.context.extension::<Debugger>().begin_input();
         } else {
@@ -231,7 +223,7 @@ impl Host {
     }
 
     /// Clears the reason why the last code was stopped, and starts the deadline.
-    fn reset_limits(&self, timeout: Option<Duration>) {
+    pub(crate) fn reset_limits(&self, timeout: Option<Duration>) {
         self.exit.clear();
         self.context.reset_output_count();
         self.context.control.start_run(timeout);
@@ -245,7 +237,7 @@ impl Host {
     ///
     /// # Errors
     /// This thread runs one, its work has been cancelled, or the host belongs to another process.
-    fn lock_run(&self) -> Result<(RunGuard<'_>, EnteredCredentials), HostError> {
+    pub(crate) fn lock_run(&self) -> Result<(RunGuard<'_>, EnteredCredentials), HostError> {
         self.owner.check()?;
         if self.run_lock.is_held_by_this_thread() {
             return Err(HostError::busy());
@@ -269,7 +261,10 @@ impl Host {
     }
 
     /// Runs `work` on the large stack.
-    fn run_on_script_stack<T: 'static>(&self, work: impl FnOnce(&Interpreter) -> T + 'static) -> Result<T, HostError> {
+    pub(crate) fn run_on_script_stack<T: 'static>(
+        &self,
+        work: impl FnOnce(&Interpreter) -> T + 'static,
+    ) -> Result<T, HostError> {
         self.run_with_pauses(work, || ())
     }
 

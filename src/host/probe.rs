@@ -24,7 +24,7 @@ pub(crate) struct TargetProbe {
 }
 
 impl TargetProbe {
-    pub(super) fn new(context: &NativeContext, may_connect: bool) -> Self {
+    pub(crate) fn new(context: &NativeContext, may_connect: bool) -> Self {
         Self {
             agency: context.extension(),
             arango: context.extension(),

@@ -28,6 +28,7 @@ use serde_json::Value;
 
 use super::error::RunEnding;
 use super::{Host, HostError, Script, ScriptError, ScriptKind, script_error};
+use crate::parts;
 
 /// The result of a script that has succeeded. Every other ending is a [`HostError`].
 #[derive(Debug, Clone)]
@@ -64,7 +65,7 @@ pub(super) struct CallableScript {
 }
 
 /// A function of an earlier script, or a closure of the last one.
-pub(super) enum Callee<'a> {
+pub(crate) enum Callee<'a> {
     Name(&'a str),
     Closure(FnPtr),
 }
@@ -120,13 +121,10 @@ fn without_location(mut error: HostError) -> HostError {
 }
 
 /// Errors have their kind, location and trace in every build. The linter adds advice.
-pub(super) fn explainer(interpreter: &Interpreter) -> Explainer<'_> {
+pub(crate) fn explainer(interpreter: &Interpreter) -> Explainer<'_> {
     Explainer {
         interpreter,
-        #[cfg(feature = "lint")]
-        adviser: Some(agencysh_lint::advise),
-        #[cfg(not(feature = "lint"))]
-        adviser: None,
+        adviser: parts::ADVISER,
     }
 }
 
@@ -352,7 +350,7 @@ impl Host {
     }
 
     /// Calls a function or a closure.
-    pub(super) fn call_in_script(
+    pub(crate) fn call_in_script(
         &self,
         callee: Callee<'_>,
         arguments: Vec<Dynamic>,
@@ -393,7 +391,7 @@ impl Host {
     }
 
     /// Calls a function in the state of the script that has paused. That run holds the lock of this host.
-    pub(super) fn call_during_pause(
+    pub(crate) fn call_during_pause(
         &self,
         function: FnPtr,
         arguments: Vec<Dynamic>,
@@ -409,7 +407,7 @@ impl Host {
     }
 
     /// As [`Self::run`]; `on_pause` runs whenever the script waits for the test runner.
-    pub(super) fn run_pausing(&self, script: Script, on_pause: impl FnMut()) -> RunResult {
+    pub(crate) fn run_pausing(&self, script: Script, on_pause: impl FnMut()) -> RunResult {
         let kind = script.kind;
         let file = match kind {
             ScriptKind::File => Some(script.name.as_path()),
@@ -444,7 +442,6 @@ impl Host {
             Ok(ast) => ast,
             Err(error) => return self.to_outcome(name, Err(error)),
         };
-        #[cfg(feature = "lint")]
         self.check_before_run(kind, name, text)?;
 
         // Store the functions now, so that `call` finds them even after a panic.

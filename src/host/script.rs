@@ -26,13 +26,13 @@ use agencysh_runtime::script::strip_bom_and_shebang;
 #[must_use]
 pub struct Script {
     /// The path of a file, or the name that errors use for a source string.
-    pub(super) name: PathBuf,
+    pub(crate) name: PathBuf,
     /// The code, unless a file has yet to be read.
-    pub(super) text: Option<String>,
-    pub(super) kind: ScriptKind,
+    pub(crate) text: Option<String>,
+    pub(crate) kind: ScriptKind,
     /// If set, this and `timeout` override the host's settings.
-    pub(super) arguments: Option<Vec<String>>,
-    pub(super) timeout: Option<Duration>,
+    pub(crate) arguments: Option<Vec<String>>,
+    pub(crate) timeout: Option<Duration>,
 }
 
 /// The kind of a script, which selects the checks before it starts.

@@ -77,7 +77,7 @@ impl ScriptStack {
 }
 
 /// Passes control to the caller of [`ScriptStack::run`], and returns after its `on_pause`.
-pub(super) fn pause() {
+pub(crate) fn pause() {
     if IS_ON_SCRIPT_STACK.get() {
         let _left = StackSwitch::to_caller_stack();
         CALLER.with(|caller| caller.suspend(()));

@@ -8,8 +8,6 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::{AgencyClient, ClientOptions};
-use agencysh_js::loader::globals;
-use agencysh_lint::Linter;
 use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
@@ -28,6 +26,8 @@ use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt
 use super::run::is_data;
 use super::target::first_connection;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
+use crate::parts::assigned_globals;
+use crate::parts::javascript::SessionNames;
 
 /// A variable that inputs can use without a declaration. It is declared on first use, which may start servers.
 #[derive(Debug, Clone, Copy)]
@@ -302,7 +302,8 @@ impl ReplSession {
     /// Loads the module of an alias unless it is loaded, and reports its new warnings.
     fn load_module(&self, SessionImport { importer, path }: SessionImport) -> RunResult {
         self.host.start_run(None, self.host.timeout);
-        self.report_imported_warnings(&importer, &format!("import {path:?} as reloaded;"))?;
+        self.host
+            .report_imported_warnings(&importer, &format!("import {path:?} as reloaded;"))?;
 
         let name = importer.clone();
         let loaded = self
@@ -332,24 +333,11 @@ impl ReplSession {
             return Ok(());
         }
         self.host.start_run(None, self.host.timeout);
-        self.report_imported_warnings(name, text)?;
+        self.host.report_imported_warnings(name, text)?;
 
         let declarations = self.declarations_for(text);
-        let name = name.to_owned();
-        let text = text.to_owned();
-        let scope = Arc::clone(&self.scope);
-        let warnings = self.host.run_on_script_stack(move |interpreter| {
-            Linter::new(interpreter).entry_warnings(&name, &text, &lock(&scope), &declarations)
-        })?;
-        self.host.send_warnings(warnings);
-        Ok(())
-    }
-
-    fn report_imported_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
-        for (name, text) in self.host.linter().imported_files(name, text) {
-            self.host.report_warnings(&name, &text)?;
-        }
-        Ok(())
+        self.host
+            .report_entry_warnings(name, text, Arc::clone(&self.scope), declarations)
     }
 
     /// Returns code that tells the linter what the modules and variables in an input are. It is never run.
@@ -477,7 +465,7 @@ impl ReplSession {
     /// The variables of the session's language and their values, by name.
     pub(crate) fn variables(&self) -> Vec<(String, Dynamic)> {
         if self.uses_javascript {
-            return globals::assigned(&self.host.context).into_iter().collect();
+            return assigned_globals(&self.host.context).into_iter().collect();
         }
 
         // A later variable shadows an earlier one.
@@ -492,7 +480,7 @@ impl ReplSession {
     /// Value of a variable.
     pub(crate) fn variable(&self, name: &str) -> Option<Dynamic> {
         if self.uses_javascript && name != LAST_VALUE_VARIABLE {
-            return globals::assigned(&self.host.context).remove(name);
+            return assigned_globals(&self.host.context).remove(name);
         }
         self.rhai_variable(name)
     }
@@ -542,7 +530,7 @@ impl ReplSession {
     }
 
     /// The names that the translation of an entry can use.
-    pub(crate) fn names(&self) -> agencysh_port::SessionNames {
+    pub(crate) fn names(&self) -> SessionNames {
         let scope = lock(&self.scope);
         let mut variables: Vec<String> = scope.iter_raw().map(|(name, ..)| name.to_owned()).collect();
         variables.extend(Self::predefined_variables().map(|variable| variable.name.to_owned()));
@@ -558,9 +546,9 @@ impl ReplSession {
             .map(String::as_str)
             .chain(namespaces.map(|name| name as &str));
 
-        agencysh_port::SessionNames {
+        SessionNames {
             variables,
-            globals: globals::assigned(&self.host.context).into_keys().collect(),
+            globals: assigned_globals(&self.host.context).into_keys().collect(),
             functions: self
                 .functions
                 .iter_functions()

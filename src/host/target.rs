@@ -16,7 +16,8 @@ use agencysh_natives::{NativeContextBuilder, NativeError, cluster_error};
 use agencysh_store::ErrorCode;
 
 use super::target_settings::SharedTargetSettings;
-use super::{HostError, backends, clusters};
+use super::{HostError, clusters};
+use crate::parts;
 
 /// The agency that `agency::current()` returns in scripts.
 #[derive(Debug, Clone, Default)]
@@ -109,7 +110,7 @@ impl Target {
                     seed: options.seed.or(seed),
                     ..(**options).clone()
                 };
-                Ok(backends::environment(&seeded)?)
+                Ok(parts::environment(&seeded)?)
             }
             Self::Shared(cluster) => Ok(cluster.control().environment().clone()),
             _ => Ok(Environment::default()),

@@ -50,8 +50,7 @@ impl Variables {
         }
 
         let result = run();
-        #[cfg(feature = "javascript")]
-        for (name, changed) in agencysh_js::loader::globals::assigned(&interpreter.context) {
+        for (name, changed) in crate::parts::assigned_globals(&interpreter.context) {
             if let Some(value) = self.0.get_mut(&name) {
                 *value = without_objects(changed);
             }

@@ -1,9 +1,30 @@
-//! The libraries of this build.
+//! The five optional parts. Each has a module here with all that connects it: its commands, and its side of `Host` and
+//! of the public API. The rest of `src` calls these modules, and never a part's crates.
+//!
+//! This file has the switches: which feature adds what, and what a build without it does instead. Code of the program
+//! needs no switches, because the feature `cli` includes every part.
 
-use agencysh_runtime::library::Catalogue;
-
+#[cfg(feature = "cli")]
+pub(crate) mod commands;
+#[cfg(feature = "lint")]
+pub(crate) mod editor;
+#[cfg(feature = "emulator")]
+pub(crate) mod emulation;
+#[cfg(feature = "javascript")]
+pub(crate) mod javascript;
+#[cfg(feature = "cli")]
+#[expect(clippy::disallowed_methods, reason = "a program opens what its user names")]
+pub(crate) mod operator;
 #[cfg(feature = "testing")]
-pub(crate) use agencysh_js::ObjectRegistry;
+pub(crate) mod testing;
+
+use std::sync::Arc;
+
+use agencysh_natives::explain::Adviser;
+use agencysh_runtime::library::Catalogue;
+use agencysh_runtime::script::interpreter::Interpreter;
+
+use crate::host::HostBuilder;
 
 /// Everything that scripts can call or import.
 pub static CATALOGUE: Catalogue = Catalogue::new(
@@ -33,16 +54,91 @@ pub static CATALOGUE: Catalogue = Catalogue::new(
     ],
 );
 
-/// The objects that a host frees at its end, of which there are none.
-#[cfg(not(feature = "testing"))]
-#[derive(Default)]
-pub(crate) struct ObjectRegistry;
+/// Whether servers can run inside this process.
+pub(crate) const HAS_EMULATOR: bool = cfg!(feature = "emulator");
 
-#[cfg(not(feature = "testing"))]
-impl ObjectRegistry {
-    pub(crate) fn register_during<T>(self, run: impl FnOnce() -> T) -> (Self, T) {
-        (self, run())
+/// The linter's advice for errors.
+pub(crate) const ADVISER: Option<Adviser> = cfg_select! {
+    feature = "lint" => Some(agencysh_lint::advise),
+    _ => None,
+};
+
+/// Gives a new host the translator, and lets its scripts start the test runner.
+#[cfg_attr(not(feature = "testing"), expect(unused_variables))]
+pub(crate) fn connect(builder: &HostBuilder, interpreter: &Arc<Interpreter>) {
+    #[cfg(feature = "javascript")]
+    agencysh_js::loader::set_translator(&interpreter.context, javascript::translator::translate);
+    #[cfg(feature = "testing")]
+    testing::services::register(builder, interpreter);
+}
+
+cfg_select! {
+    feature = "emulator" => {
+        pub(crate) use emulation::{environment, prepare_in_process};
     }
+    _ => {
+        use agencysh_cluster::{Cluster, ClusterError, LaunchOptions};
+        use agencysh_control::{Environment, RunControl};
 
-    pub(crate) fn merge(&mut self, _: Self) {}
+        use crate::host::backends::StartHook;
+
+        /// Only the real environment exists. A simulated cluster is rejected by [`prepare_in_process`].
+        pub(crate) fn environment(_: &LaunchOptions) -> Result<Environment, ClusterError> {
+            Ok(Environment::default())
+        }
+
+        pub(crate) fn prepare_in_process(
+            _: LaunchOptions,
+            _: Option<StartHook>,
+            _: RunControl,
+        ) -> Result<Cluster, ClusterError> {
+            Err(ClusterError::Unsupported(
+                "embedded and simulated servers need the feature `emulator` of agencysh: enable it, or use the \
+                 backend processes",
+            ))
+        }
+    }
+}
+
+// The runner calls the closures of a suite through the library `js`, so that comes with it, even without a translator.
+cfg_select! {
+    feature = "testing" => {
+        pub(crate) use agencysh_js::ObjectRegistry;
+        pub(crate) use agencysh_js::loader::globals::assigned as assigned_globals;
+        pub(crate) use testing::api::TestRun as TestResults;
+    }
+    _ => {
+        /// No test run can fail.
+        pub(crate) type TestResults = std::convert::Infallible;
+
+        /// There is no global object.
+        pub(crate) fn assigned_globals(_: &agencysh_runtime::NativeContext) -> Vec<(String, rhai::Dynamic)> {
+            Vec::new()
+        }
+
+        /// There are no objects for a host to free at its end.
+        #[derive(Default)]
+        pub(crate) struct ObjectRegistry;
+
+        impl ObjectRegistry {
+            pub(crate) fn register_during<T>(self, run: impl FnOnce() -> T) -> (Self, T) {
+                (self, run())
+            }
+
+            pub(crate) fn merge(&mut self, _: Self) {}
+        }
+    }
+}
+
+#[cfg(not(feature = "lint"))]
+impl crate::Host {
+    /// Without the linter, every script starts, and gets no warnings.
+    pub(crate) fn check_before_run(
+        &self,
+        _: crate::host::ScriptKind,
+        _: &str,
+        _: &str,
+    ) -> Result<(), crate::HostError> {
+        Ok(())
+    }
 }

@@ -4,22 +4,22 @@
 //! `connection`, `restrictions` and `project` then configure the host. `shared_options` says which of these options
 //! each command takes.
 
-pub(super) mod argv;
+pub(crate) mod argv;
 mod cluster_size;
-pub(super) mod config_file;
-pub(super) mod connection;
-pub(super) mod option_checks;
-pub(super) mod options;
+pub(crate) mod config_file;
+pub(crate) mod connection;
+pub(crate) mod option_checks;
+pub(crate) mod options;
 mod password;
-pub(super) mod profile;
-pub(super) mod project;
-pub(super) mod restrictions;
-pub(super) mod seconds;
-pub(super) mod secrets;
-pub(super) mod shared_options;
-pub(super) mod source;
-pub(super) mod tokens;
-pub(super) mod usage;
+pub(crate) mod profile;
+pub(crate) mod project;
+pub(crate) mod restrictions;
+pub(crate) mod seconds;
+pub(crate) mod secrets;
+pub(crate) mod shared_options;
+pub(crate) mod source;
+pub(crate) mod tokens;
+pub(crate) mod usage;
 
 /// Makes a path on the command line absolute, for a process that has another working directory.
 pub(crate) fn absolute_path(path: &std::path::Path) -> std::path::PathBuf {

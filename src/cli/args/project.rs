@@ -9,8 +9,8 @@ use agencysh_os::lock;
 use super::options;
 use crate::cli::output::option_hints;
 use crate::cli::{CommandResult, UsageError};
-use crate::host::project::{ModuleSettings, ProjectError, ProjectSettings};
 use crate::host::{Host, HostBuilder};
+use crate::parts::testing::project::{ModuleSettings, ProjectError, ProjectSettings};
 
 impl From<ProjectError> for UsageError {
     fn from(error: ProjectError) -> Self {

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use agencysh_doctor::{explain, finding_ids};
 use agencysh_natives::arangosh_names::{self, UnmappedName};
 use agencysh_natives::handle::{self, HandleType};
 use agencysh_natives::{Permission, required_permissions};
@@ -15,6 +14,7 @@ use crate::cli::ExitCode;
 use crate::cli::keys;
 use crate::cli::output::{self, option_hints};
 use crate::parts::CATALOGUE;
+use crate::parts::operator::{finding_ids, finding_text};
 
 /// The namespace for translated scripts.
 pub(crate) const JS: &str = "js";
@@ -217,20 +217,6 @@ pub(crate) fn common_functions(name: &str) -> Option<String> {
     Some(format!(
         "{page}\n\n`agencysh doc NAME()` shows details, and `agencysh doc language` all functions.\n"
     ))
-}
-
-/// Explains one `doctor` finding. The name `findings` returns the first paragraph of every explanation.
-fn finding_text(name: &str) -> Option<String> {
-    if name != "findings" {
-        return explain(name).map(|text| format!("{name}\n\n{text}\n"));
-    }
-    Some(finding_ids().into_iter().filter_map(finding_summary).collect())
-}
-
-fn finding_summary(id: &str) -> Option<String> {
-    let explanation = explain(id)?;
-    let first_paragraph = explanation.split("\n\n").next()?;
-    Some(format!("{id}\n    {}\n", first_paragraph.replace('\n', "\n    ")))
 }
 
 /// The names by namespace: first the core, then the others in alphabetical order, and Rhai's own functions last.

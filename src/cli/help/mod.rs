@@ -9,9 +9,9 @@
 //! * `completions` generates shell completions, the manual page, and definition files for editors.
 
 mod catalog;
-pub(super) mod completions;
-pub(super) mod doc;
-pub(super) mod reference_pages;
+pub(crate) mod completions;
+pub(crate) mod doc;
+pub(crate) mod reference_pages;
 #[cfg(test)]
 mod tests;
 

@@ -7,9 +7,9 @@
 //! * `option_hints` names the command-line options that help with an error.
 //! * `stream` does the actual writes, so that a stalled reader cannot keep the process from exiting.
 
-pub(super) mod option_hints;
-pub(super) mod report;
-pub(super) mod stream;
+pub(crate) mod option_hints;
+pub(crate) mod report;
+pub(crate) mod stream;
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};

@@ -5,8 +5,8 @@ use clap::{Arg, Command, Subcommand};
 
 use super::lookup::NameKind;
 use crate::cli::keys;
-use crate::cli::operator::command_context::AgencyCommand;
-use crate::cli::operator::inspect::InspectCommand;
+use crate::parts::operator::command_context::AgencyCommand;
+use crate::parts::operator::inspect::InspectCommand;
 
 /// The kind of argument that is expected at the cursor.
 #[derive(Debug, PartialEq, Eq)]

@@ -6,7 +6,7 @@ use agencysh_runtime::nearest;
 
 use super::in_home;
 use crate::cli::keys;
-use crate::cli::operator::command_context::AgencyCommand;
+use crate::parts::operator::command_context::AgencyCommand;
 
 /// The operation that a REPL command selects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -6,9 +6,6 @@
 //!
 //! The same lookups give the signature hint for an unfinished call, and the topics of `help`.
 
-use agencysh_js::member_name;
-use agencysh_js::output::inspection;
-use agencysh_lsp::Inference;
 use agencysh_natives::handle;
 use agencysh_natives::{escape_control_characters, open_tree};
 use agencysh_runtime::reference::methods_by_type;
@@ -23,6 +20,8 @@ use super::tokens::KEYWORDS;
 use crate::cli::help::doc;
 use crate::host::ReplSession;
 use crate::parts::CATALOGUE;
+use crate::parts::editor::Inference;
+use crate::parts::javascript::{inspection, member_name};
 
 /// The module of arangosh's `db`, whose members include the collections.
 const DB: &str = "arangosh/db";

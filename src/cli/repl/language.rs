@@ -5,7 +5,9 @@
 use rhai::ParseErrorType;
 
 use super::tokens::{KEYWORDS, TokenKind, tokenize};
-use crate::host::{HostError, ReplSession, TranslatedEntry};
+use crate::host::{HostError, ReplSession};
+use crate::parts::javascript;
+use crate::parts::javascript::TranslatedEntry;
 
 /// The lines that can complete a statement of JavaScript in which no bracket is open.
 ///
@@ -80,11 +82,11 @@ pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
         return false;
     }
 
-    let is_valid_with = |next_line: &str| agencysh_port::is_valid(&format!("{text}\n{next_line}"));
+    let is_valid_with = |next_line: &str| javascript::is_valid(&format!("{text}\n{next_line}"));
     if is_valid_with("") {
         return false;
     }
-    agencysh_port::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
+    javascript::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
 }
 
 /// Returns the first reason not to read an entry as Rhai, or `None` if there is none.

@@ -56,6 +56,7 @@ use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::cli::args::connection::TargetSummary;
 use crate::host::{ReplSession, TargetProbe};
+use crate::parts::javascript;
 
 use agencysh_runtime::library::{Library, rhai_modules};
 
@@ -332,7 +333,7 @@ enum Completeness {
 
 impl Completeness {
     fn of(entry: &str, session: &ReplSession) -> Self {
-        if session.uses_javascript && agencysh_port::has_open_end(entry) {
+        if session.uses_javascript && javascript::has_open_end(entry) {
             Self::Unclosed
         } else if language::is_incomplete(session, entry) {
             Self::Unfinished
@@ -357,7 +358,7 @@ fn read_piped_entry(session: &RefCell<ReplSession>) -> Option<String> {
         // Parsing a long list or function again after each of its lines would take quadratic time. So two kinds of
         // lines are taken not to complete the entry: one that is valid by itself, and therefore closes no bracket, and
         // one that ends in a comma or an opening bracket outside of a comment.
-        let stays_unclosed = completeness == Completeness::Unclosed && agencysh_port::is_valid(&line);
+        let stays_unclosed = completeness == Completeness::Unclosed && javascript::is_valid(&line);
         let is_continued = line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//");
         if stays_unclosed || is_continued {
             continue;

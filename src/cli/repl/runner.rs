@@ -27,11 +27,13 @@ use crate::cli::agency_command;
 use crate::cli::args::connection::TargetSummary;
 use crate::cli::help::doc;
 use crate::cli::keys;
-use crate::cli::operator::command_context;
 use crate::cli::output::{self, option_hints};
 use crate::cli::scripting::run;
 use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, interrupt};
-use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, TranslatedEntry};
+use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe};
+use crate::parts::javascript;
+use crate::parts::javascript::TranslatedEntry;
+use crate::parts::operator::command_context;
 
 const HELP: &str = "\
 Enter code; its value is printed and stored as `_last`, in Rhai also as `_`. Unfinished code continues on the next line.
@@ -406,7 +408,7 @@ impl<'o> EntryRunner<'o> {
 
         // arangosh shows the value of each pasted line. In Rhai, the end of a line does not end a statement, and
         // a `return` must skip the remaining lines.
-        let entries = agencysh_port::split_entries(code);
+        let entries = javascript::split_entries(code);
         let is_independent = |entry: &&str| entry.ends_with(';') && !entry.contains("return");
         if is_rhai && !entries.iter().rev().skip(1).all(is_independent) {
             return self.run_rhai(code, &show);
@@ -493,7 +495,7 @@ impl<'o> EntryRunner<'o> {
     /// Runs an entry of a session in JavaScript.
     fn run_javascript(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         // The translator reports a syntax error without the Rhai that wraps the entry.
-        if !agencysh_port::is_valid(code) {
+        if !javascript::is_valid(code) {
             let translated = language::translate(&self.session.borrow(), code);
             if let Err(error) = translated {
                 return self.finish(Err(error), show);
@@ -501,7 +503,7 @@ impl<'o> EntryRunner<'o> {
         }
 
         let name = self.session.borrow().next_input_name().replace("input", "JavaScript");
-        self.run_entry(&agencysh_port::global_entry(&name, code), Saved::JavaScript(code), show)
+        self.run_entry(&javascript::global_entry(&name, code), Saved::JavaScript(code), show)
     }
 
     /// Prints the Rhai for an entry in JavaScript to stderr.

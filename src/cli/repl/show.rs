@@ -3,7 +3,6 @@
 //! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor. To show a
 //! handle, `display.rhai` asks the cluster for its present state.
 
-use agencysh_js::output::inspection;
 use agencysh_model::words;
 use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
 use agencysh_runtime::handle::HandleType;
@@ -13,6 +12,7 @@ use serde::Deserialize;
 use super::tokens::{Token, TokenKind, colorize};
 use crate::cli::output;
 use crate::host::{HostError, ReplSession, RunResult, ScriptOutcome};
+use crate::parts::javascript::inspection;
 
 /// Maximum number of rows that a cursor shows, as in mongosh.
 const MAX_CURSOR_ROWS: usize = 20;

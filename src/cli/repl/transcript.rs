@@ -9,6 +9,8 @@ use agencysh_logging::secrets::mask;
 use agencysh_natives::escape_control_characters;
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
 
+use crate::parts::javascript;
+
 const FAILURE_WARNING: &str = "entries that failed are not saved, so the script lacks any effects that they had";
 
 /// The signature of a function: the code up to the parameters, such as `fn int.twice`, and their number.
@@ -76,7 +78,7 @@ impl Transcript {
         if self.javascript.len() != self.entry_count {
             return None;
         }
-        agencysh_port::join_entries(&self.javascript)
+        javascript::join_entries(&self.javascript)
     }
 
     pub(super) fn has_javascript(&self) -> bool {

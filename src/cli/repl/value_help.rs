@@ -1,6 +1,5 @@
 //! `help leader` and `help leader.suspend`: the reference of a value or of its method, found without running code.
 
-use agencysh_js::output::inspection;
 use agencysh_runtime::reference::NativeDoc;
 use agencysh_runtime::reference::language_reference;
 use agencysh_syntax::cursor::{self, CursorContext};
@@ -8,6 +7,7 @@ use agencysh_syntax::cursor::{self, CursorContext};
 use super::completion::{documented_methods, namespace_of, rhai_methods, value_of};
 use crate::cli::help::doc;
 use crate::host::ReplSession;
+use crate::parts::javascript::inspection;
 
 /// Returns the help for an expression; `None` if `topic` is a name in the reference, or has no known type.
 pub(super) fn text(session: &ReplSession, topic: &str) -> Option<String> {

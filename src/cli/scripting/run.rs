@@ -1,8 +1,8 @@
-//! `run`, `eval`, a script from stdin, and JavaScript on the command line.
+//! `run`, `eval`, and a script from stdin.
 //!
 //! Each entry point builds a host, reads the code, runs it, and turns the result into an exit code. Most of them share
 //! `read_and_run`, which handles Ctrl-C and `--debug`, and all share `report_result`. `run --watch` repeats these
-//! steps, and arangosh's `--javascript.*` options have entry points of their own.
+//! steps, and so do arangosh's `--javascript.*` options, which belong to `parts::javascript`.
 //!
 //! Dropping a host stops its servers and the processes that its scripts have started. Where the result does not need
 //! the host, it is dropped first, so that the error message follows any output of that shutdown.
@@ -11,31 +11,28 @@ use std::path::Path;
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, LaunchOptions};
-use agencysh_js::loader::lookup::script_path;
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::{open_source, source_error};
 use agencysh_runtime::script::file_kind::follow_forwarder;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
-use agencysh_testing::ClusterRequirements;
 
 use super::watch::FileWatch;
-use crate::cli::args::argv::ScriptAction;
 use crate::cli::args::options;
 use crate::cli::args::source::SourceOptions;
 use crate::cli::output::{self, option_hints};
-use crate::cli::repl::show::print_handles;
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt};
-use crate::host::project::ProjectSettings;
+use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, help, interrupt};
+use crate::host::script_file::TEST_FILE_KIND;
 use crate::host::target_choice::{RunKind, Servers};
-use crate::host::test_files::TEST_FILE_KIND;
-use crate::host::testing::LaunchOverrides;
 use crate::host::{
-    Host, HostBuilder, HostError, ReplSession, RunResult, Script, ScriptKind, ScriptOutcome, Target, read_script_from,
+    Host, HostBuilder, HostError, RunResult, Script, ScriptKind, ScriptOutcome, Target, read_script_from,
 };
 use crate::parts::CATALOGUE;
+use crate::parts::javascript::script_path;
+use crate::parts::testing::LaunchOverrides;
+use crate::parts::testing::project::ProjectSettings;
 
-const STDIN: &str = "<stdin>";
+pub(crate) const STDIN: &str = "<stdin>";
 
 /// Runs a script file, or stdin for `-`.
 pub(crate) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
@@ -88,7 +85,7 @@ fn reject_test_file(options: &GlobalOptions, file: &Path, error: &HostError) -> 
 ///
 /// A target that the user has selected takes precedence. Without one, a script gets the cluster of a test if it was
 /// written for arangosh, or if its project has a `[cluster]` table.
-fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
+pub(crate) fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
     let builder = options.script_builder()?;
     let project = ProjectSettings::of_script(file, &builder)?;
     let builder = project.modules.apply(builder);
@@ -109,8 +106,7 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     }
 
     // The script gets the cluster that `test` would start.
-    let requirements = ClusterRequirements::by_default(project.cluster, is_for_arangosh);
-    let target = LaunchOverrides::script_target(&requirements, &builder.restrictions());
+    let target = LaunchOverrides::script_target(project.cluster, is_for_arangosh, &builder.restrictions());
     let target = target.map_err(|error| {
         UsageError::option(
             "[cluster] of agencysh.toml",
@@ -244,111 +240,7 @@ pub(crate) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> Comman
     Ok(report_result(options, &result, |_| ExitCode::OK))
 }
 
-/// Runs JavaScript from stdin, and prints the value of its last statement.
-pub(crate) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResult {
-    let mut builder = options.script_builder()?.leak_data();
-    builder.keeps_objects = matches!(options.format, OutputFormat::Text);
-    let host = options::build(builder)?;
-
-    let run = |text: &str| {
-        host.run(Script::of_kind(
-            ScriptKind::JavaScript,
-            STDIN,
-            without_exit_command(text),
-        ))
-    };
-    let result = read_and_run(options, &host, read_stdin, run);
-    // The objects in a value are valid only as long as the host.
-    let mut session = ReplSession::new(host);
-    let result = result.and_then(|outcome| print_handles(&mut session, outcome));
-
-    Ok(print_result(options, &result, |_| ExitCode::OK))
-}
-
-/// Removes a last line `exit` or `quit`, which is a command of arangosh and not JavaScript.
-fn without_exit_command(text: &str) -> &str {
-    let (code, last_line) = text.trim_end().rsplit_once('\n').unwrap_or(("", text));
-    match last_line.trim().trim_end_matches(';') {
-        "exit" | "quit" => code,
-        _ => text,
-    }
-}
-
-/// Runs the code of `--javascript.execute-string`, whose value is the exit code.
-pub(crate) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[String]) -> CommandResult {
-    let host = options.script_host()?;
-    let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
-    let result = read_and_run(options, &host, || Ok(code.to_owned()), run);
-    drop(host);
-
-    Ok(report_result(options, &result, |outcome| {
-        options.profile.code_of_value(outcome)
-    }))
-}
-
-/// Runs JavaScript files and source strings in one global scope, until one of them fails or exits.
-pub(crate) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> CommandResult {
-    let host = match steps.iter().find_map(ScriptAction::file) {
-        Some(file) => options::build(file_builder(options, file)?)?,
-        None => options.script_host()?,
-    };
-    for step in steps {
-        if output::failure().is_some() {
-            break;
-        }
-        let name = step.file().map_or("<eval>".into(), Path::to_string_lossy);
-        let read = || match step {
-            ScriptAction::RunCode(code) => Ok(code.clone()),
-            _ => host.source_text(Path::new(&*name)),
-        };
-        let result = read_and_run(options, &host, read, |text| {
-            let entry = agencysh_port::global_entry(&name, text);
-            host.run(Script::of_kind(ScriptKind::Snippet, "<arangosh>", &entry).arguments(arguments))
-        });
-
-        let code = report_result(options, &result, |outcome| match step.file() {
-            Some(_) => ExitCode::OK,
-            None => options.profile.code_of_value(outcome),
-        });
-        if code != ExitCode::OK || result.is_ok_and(|outcome| outcome.has_exited) {
-            return Ok(code);
-        }
-    }
-    Ok(ExitCode::OK)
-}
-
-/// Runs the files of `--javascript.unit-tests`, if there are any.
-pub(crate) fn run_unit_tests(
-    options: &GlobalOptions,
-    files: &[&str],
-    filters: &[String],
-    arguments: &[String],
-) -> CommandResult {
-    if files.is_empty() {
-        return Ok(ExitCode::OK);
-    }
-
-    let files = serde_json::json!(files);
-    let filters = serde_json::json!(filters);
-    let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
-    let host = options.script_host()?;
-    let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
-    let result = read_and_run(options, &host, || Ok(code), run);
-    drop(host);
-
-    // Even `exit(0)` is a failure here, because it ends the run before the verdict of the tests is known.
-    let has_exited = match &result {
-        Ok(outcome) => outcome.has_exited,
-        Err(error) => error.exit_code().is_some(),
-    };
-    if has_exited {
-        output::eprintln("error: a test file has called exit; end it with \"return jsunity.done();\" instead");
-        return Ok(ExitCode::FAILED);
-    }
-    Ok(report_result(options, &result, ExitCode::of_integer))
-}
-
-fn read_stdin() -> Result<String, HostError> {
+pub(crate) fn read_stdin() -> Result<String, HostError> {
     Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?)
 }
 
@@ -356,7 +248,7 @@ fn read_stdin() -> Result<String, HostError> {
 ///
 /// These are separate steps because Ctrl-C exits the process during `read`, but only interrupts the script during
 /// `run`. With `--debug`, a failure opens the REPL before this function returns.
-fn read_and_run(
+pub(crate) fn read_and_run(
     options: &GlobalOptions,
     host: &Host,
     read: impl FnOnce() -> Result<String, HostError>,
@@ -422,7 +314,7 @@ pub(crate) fn eval(
 }
 
 /// As [`report_result`], after printing the value of a script that has not called `exit`.
-fn print_result(
+pub(crate) fn print_result(
     options: &GlobalOptions,
     result: &RunResult,
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
@@ -481,7 +373,7 @@ fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostErr
 ///
 /// `of_outcome` chooses the code for a script that has succeeded. Nothing is printed for a script that has called
 /// `exit`, or whose suite has reported its own failure.
-fn report_result(
+pub(crate) fn report_result(
     options: &GlobalOptions,
     result: &RunResult,
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,

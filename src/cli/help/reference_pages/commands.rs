@@ -4,8 +4,8 @@ use clap::{Arg, Command};
 
 use super::page::{MarkdownPage, escape_plain, heading_id};
 use crate::cli::args::shared_options::{NONE, SharedOptions};
-use crate::cli::servers::arangod;
 use crate::cli::{full_command, help};
+use crate::parts::emulation::arangod;
 
 const INTRODUCTION: &str = "\
 `agencysh FILE` runs a script, and `agencysh` alone starts the REPL. `agencysh COMMAND --help` shows the section of a

@@ -1,4 +1,0 @@
-//! The commands that run servers: `arangod` is one emulated server, and `cluster` starts several as processes.
-
-pub(super) mod arangod;
-pub(super) mod cluster;

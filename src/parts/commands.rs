@@ -1,0 +1,46 @@
+//! The commands of all parts. The program has every part, so there are no switches here.
+
+use clap::Subcommand;
+
+use super::editor::commands::EditorCommand;
+use super::emulation::commands::EmulationCommand;
+use super::javascript::commands::JavaScriptCommand;
+use super::operator::OperatorCommand;
+use super::testing::commands::TestingCommand;
+use crate::cli::{CommandResult, GlobalOptions};
+use crate::host::debugging::PausedFailures;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    #[command(flatten)]
+    Testing(TestingCommand),
+    #[command(flatten)]
+    Editor(EditorCommand),
+    #[command(flatten)]
+    Operator(OperatorCommand),
+    #[command(flatten)]
+    Emulation(EmulationCommand),
+    #[command(flatten)]
+    JavaScript(JavaScriptCommand),
+}
+
+impl Command {
+    /// Calls its implementation. `name` is its first word on the command line.
+    pub(crate) fn run(self, options: &GlobalOptions, name: &str) -> CommandResult {
+        match self {
+            Self::Testing(command) => command.run(options),
+            Self::Editor(command) => command.run(options),
+            Self::Operator(command) => command.run(options, name),
+            Self::Emulation(command) => Ok(command.run(options)),
+            Self::JavaScript(command) => command.run(options),
+        }
+    }
+
+    /// The failures at which it opens the REPL; `None` if it does not even do so at a breakpoint.
+    pub(crate) fn paused_failures(&self) -> Option<PausedFailures> {
+        match self {
+            Self::Testing(command) => command.paused_failures(),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! Connects the translator to a host.
+
+use std::path::Path;
+
+use agencysh_js::loader::lookup::Lookup;
+use agencysh_js::loader::translation::{Form, TranslatedScript};
+use agencysh_js::loader::with_lookup;
+use agencysh_natives::{NativeContext, NativeError};
+use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
+use agencysh_runtime::script::paths::Search;
+
+use crate::host::{ErrorName, Host, HostError, ScriptError};
+
+/// The translation of an input of a session.
+pub(crate) struct TranslatedEntry {
+    pub(crate) script: TranslatedScript,
+    /// The names that are not declared anywhere, not even in JavaScript.
+    pub(crate) undeclared_names: Vec<String>,
+}
+
+/// The [`Translator`](agencysh_js::loader::Translator) of all hosts.
+pub(in crate::parts) fn translate(
+    name: &str,
+    source: &str,
+    form: &Form,
+    lookup: &Lookup<'_>,
+    run: &NativeContext,
+) -> Result<TranslatedScript, NativeError> {
+    let text = Text {
+        name,
+        source,
+        form,
+        session: None,
+    };
+    Ok(convert(text, agencysh_port::translate_text(text, lookup, &run.control))?.script)
+}
+
+impl Host {
+    /// Translates the next input of a session as `port` would write it.
+    ///
+    /// # Errors
+    /// It is not valid JavaScript.
+    pub(crate) fn translate_entry(
+        &self,
+        name: &str,
+        source: &str,
+        session: &SessionNames,
+    ) -> Result<TranslatedEntry, HostError> {
+        let _running = self.lock_run()?;
+        self.reset_limits(self.timeout);
+
+        let text = Text {
+            name,
+            source,
+            form: &Form::Entry,
+            session: Some(session),
+        };
+        let resolver = &self.interpreter.resolver;
+        let result = with_lookup(resolver, name, |lookup| {
+            agencysh_port::translate_text(text, lookup, &self.context.control)
+        });
+
+        Ok(convert(text, result).map_err(ScriptError::from)?)
+    }
+
+    /// Returns JavaScript as `port` would write it; `None` unless all of it has a translation.
+    pub(crate) fn ported(&self, source: &str) -> Option<String> {
+        let entry = self
+            .translate_entry("<session>", source, &SessionNames::default())
+            .ok()?;
+        if !entry.script.findings.is_empty() {
+            return None;
+        }
+        Some(entry.script.text)
+    }
+
+    /// Where the translator finds the modules of this host's scripts.
+    pub(crate) fn javascript_search(&self) -> Search {
+        self.interpreter.resolver.directories()
+    }
+
+    /// The number of places without a translation in a file that has been read.
+    pub(crate) fn untranslated_places(&self, file: &Path) -> usize {
+        let translation = self.interpreter.sources.translation(&file.to_string_lossy());
+        translation.map_or(0, |script| script.findings().len())
+    }
+}
+
+/// Converts a result of the translator.
+fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Result<TranslatedEntry, NativeError> {
+    let translation = result.map_err(|reason| {
+        if let TranslateError::Stopped(stop) = reason {
+            return stop.into();
+        }
+        let message = format!("cannot translate '{}': {reason}", text.name);
+        NativeError::without_number("port.not_translated", ErrorName::SyntaxError, message)
+    })?;
+
+    let mut script = TranslatedScript {
+        text: translation.text,
+        source: text.source.to_owned(),
+        source_lines: translation.source_lines,
+        form: text.form.clone(),
+        functions: translation.functions,
+        findings: Vec::new(),
+    };
+    for Finding {
+        line,
+        construct,
+        advice,
+    } in translation.findings
+    {
+        let mut error =
+            ScriptError::new("port.unsupported", format!("{construct} has no translation")).with_hint(advice);
+        error.location = Some(script.source_location(text.name, line));
+        script.findings.push(error);
+    }
+    Ok(TranslatedEntry {
+        script,
+        undeclared_names: translation.undeclared_names,
+    })
+}

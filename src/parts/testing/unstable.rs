@@ -1,0 +1,10 @@
+//! What the bindings need of the runner. `crate::unstable` exports it.
+
+pub use {
+    super::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests},
+    agencysh_runtime::script::file_kind::classify_file,
+    agencysh_testing::{
+        FileResult, FileTags, FoundFiles, Glob, Observer, Selection, TestEvent, TestRun, TestSettings, TestShard,
+        check_found_file, validate_isolation_check,
+    },
+};
