@@ -51,7 +51,7 @@ pub(crate) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
             // Errors from commands written in Rust have no hint at this point. Add only the authentication hint,
             // because the other hints name script functions.
             if exit_code == ExitCode::UNAUTHORIZED && error.hint.is_none() {
-                error.hint = agencysh_natives::explain::hint_for(&error.kind).map(str::to_owned);
+                error.hint = agencysh_natives::errors::explain::hint_for(&error.kind).map(str::to_owned);
             }
             reporter.command_error(&error);
         }

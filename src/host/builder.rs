@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use agencysh_control::{Backoff, RunControl, RunLock};
 use agencysh_natives::ChildShell;
-use agencysh_natives::env::HostOptions;
-use agencysh_natives::fs::TempDirectory;
-use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
+use agencysh_natives::system::env::HostOptions;
+use agencysh_natives::system::fs::TempDirectory;
+use agencysh_natives::system::log::{LogFunction, LogLevels, LogRecord, LogSink};
 use agencysh_natives::{NativeContext, NativeContextBuilder, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;

@@ -11,9 +11,9 @@ use agencysh_client::{ClientOptions, ConnectionSettings};
 use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, LaunchOptions};
 use agencysh_control::RunControl;
+use agencysh_natives::cluster::connection_settings::{self, settings_error};
+use agencysh_natives::cluster::target::TargetAccess;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, FoundCluster};
-use agencysh_natives::connection_settings::{self, settings_error};
-use agencysh_natives::target::TargetAccess;
 use agencysh_natives::{
     FinalSymlink, NativeContext, NativeError, NativeResult, Permission, cluster_error, with_causes,
 };

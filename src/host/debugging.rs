@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::activity::Activity;
-use agencysh_natives::test::TestRegistry;
+use agencysh_natives::testing::test::TestRegistry;
 use agencysh_os::lock;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};

@@ -8,8 +8,8 @@ use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSet
 use agencysh_control::RunControl;
 use agencysh_natives::NativeContext;
 use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::cluster::arango::ArangoTarget;
 use serde_json::Value;
 
 /// Sends requests to the target of a session from any thread. It neither disturbs a running script nor starts servers.

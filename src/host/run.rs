@@ -11,8 +11,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
-use agencysh_natives::explain::{Explainer, stop_error};
-use agencysh_natives::test::TestRegistry;
+use agencysh_natives::errors::explain::{Explainer, stop_error};
+use agencysh_natives::testing::test::TestRegistry;
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
 use agencysh_runtime::failures::Failures;

@@ -9,9 +9,9 @@ use agencysh_client::{AgencyClient, ClientAuth, ClientOptions};
 use agencysh_cluster::{BackendKind, Cluster, ClusterError, LaunchOptions};
 use agencysh_control::{Environment, RunControl};
 use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::FoundCluster;
-use agencysh_natives::target::TargetSettings;
+use agencysh_natives::cluster::arango::ArangoTarget;
+use agencysh_natives::cluster::target::TargetSettings;
 use agencysh_natives::{NativeContextBuilder, NativeError, cluster_error};
 use agencysh_store::ErrorCode;
 

@@ -20,7 +20,7 @@ pub(crate) mod testing;
 
 use std::sync::Arc;
 
-use agencysh_natives::explain::Adviser;
+use agencysh_natives::errors::explain::Adviser;
 use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::script::interpreter::Interpreter;
 

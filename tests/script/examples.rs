@@ -3,7 +3,7 @@
 use agencysh::unstable::CATALOGUE;
 use agencysh::{Host, Permissions, Script};
 use agencysh_cluster::LaunchOptions;
-use agencysh_natives::arangosh_names::find;
+use agencysh_natives::reference::arangosh_names::find;
 use agencysh_natives::required_permissions;
 use agencysh_runtime::reference::NativeDoc;
 use agencysh_test_support::parallel::check_all;

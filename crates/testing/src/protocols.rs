@@ -8,7 +8,7 @@ use std::path::Path;
 
 use agencysh_cluster::{Action, Cluster, ClusterError, Role};
 use agencysh_js::loader::kind::is_test_module;
-use agencysh_natives::test::LoadPhase;
+use agencysh_natives::testing::test::LoadPhase;
 use agencysh_natives::{to_json, with_causes};
 use agencysh_runtime::script::ScriptError;
 use agencysh_syntax::index::ScriptIndex;

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use agencysh_natives::test::{LoadPhase, TEST_HOOKS};
+use agencysh_natives::testing::test::{LoadPhase, TEST_HOOKS};
 use agencysh_runtime::library::{self, Catalogue};
 use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::file_kind::classify_file;

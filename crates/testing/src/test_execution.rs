@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use agencysh_cluster::ServerWatch;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::test::sequence::{self, TestStep};
-use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
+use agencysh_natives::testing::test::sequence::{self, TestStep};
+use agencysh_natives::testing::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::{FailureNotes, ScriptOwner, with_causes};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::random::with_named_stream;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
 use agencysh_control::Stop;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestRegistry, TestSuite, failure_order};
+use agencysh_natives::testing::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestRegistry, TestSuite, failure_order};
 use agencysh_runtime::Permission;
 use agencysh_runtime::failures::{Failures, RecordedFailure};
 use agencysh_runtime::library::SOURCE_PREFIX;

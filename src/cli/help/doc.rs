@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use agencysh_natives::arangosh_names::{self, UnmappedName};
 use agencysh_natives::handle::{self, HandleType};
+use agencysh_natives::reference::arangosh_names::{self, UnmappedName};
 use agencysh_natives::{Permission, required_permissions};
 use agencysh_runtime::nearest;
 use agencysh_runtime::reference::NativeDoc;

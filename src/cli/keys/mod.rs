@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use agencysh_natives::command_line::CommandLine;
+use agencysh_natives::system::command_line::CommandLine;
 use agencysh_runtime::library::{self, Library, rhai_modules};
 use clap::{ArgMatches, Command};
 use rhai::{CallFnOptions, Dynamic, Engine, Map, Scope};

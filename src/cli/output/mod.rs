@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, OnceLock};
 
 use agencysh_logging::{LogLevelError, TopicLevels};
-use agencysh_natives::log::{LogLevel, LogRecord};
+use agencysh_natives::system::log::{LogLevel, LogRecord};
 use agencysh_natives::{self as natives, NativeResult, escape_control_characters, escape_within_lines};
 use agencysh_os::lock;
 use clap::{ColorChoice, ValueEnum};

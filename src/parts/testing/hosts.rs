@@ -10,7 +10,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_natives::agency::target_client;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::test::{SKIPPED_KIND, TestRegistry};
+use agencysh_natives::testing::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
 use agencysh_runtime::library::Catalogue;

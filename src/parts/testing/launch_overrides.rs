@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use agencysh_cluster::{BackendKind, Cluster, LaunchOptions, OnCrash, ServerOption};
-use agencysh_natives::test::SKIPPED_KIND;
+use agencysh_natives::testing::test::SKIPPED_KIND;
 use agencysh_natives::{NativeContext, NativeError, NativeResult};
 use agencysh_os::lock;
 use agencysh_testing::{ClusterRequirements, RequestedServers};

@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 
 use agencysh_cluster::Cluster;
 use agencysh_js::loader::globals;
-use agencysh_natives::test::{TestRegistry, TestServices};
+use agencysh_natives::testing::test::{TestRegistry, TestServices};
 use agencysh_natives::{NativeContext, NativeError, NativeResult, with_causes};
 use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::EvalAltResult;

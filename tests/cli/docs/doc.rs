@@ -1,8 +1,8 @@
 //! `doc`, `definitions` and `completions`.
 
 use agencysh::unstable::CATALOGUE;
-use agencysh_natives::arangosh_names;
-use agencysh_natives::arangosh_names::find;
+use agencysh_natives::reference::arangosh_names;
+use agencysh_natives::reference::arangosh_names::find;
 
 use crate::repl::Repl;
 use crate::repl::arangosh::check;

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
 use agencysh::unstable::CATALOGUE;
-use agencysh_natives::arangosh_names::replaced_names;
+use agencysh_natives::reference::arangosh_names::replaced_names;
 
 use crate::support::{Folder, agencysh};
 

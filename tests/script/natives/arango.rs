@@ -10,7 +10,7 @@ use agencysh::unstable::Target;
 use agencysh::{Host, LogRecord, Permissions};
 use agencysh_client::ClientAuth;
 use agencysh_client::http::Endpoint;
-use agencysh_natives::log::LogSink;
+use agencysh_natives::system::log::LogSink;
 use rhai::Map;
 use serde_json::json;
 

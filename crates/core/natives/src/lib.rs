@@ -1,55 +1,36 @@
 //! The built-in functions: they convert arguments, call the library, and convert the result.
 //!
-//! Each namespace is a file or directory with a module `#[natives("…")]`, listed in [`LIBRARY`]. Functions reach the
-//! [`NativeContext`] of their run through the engine's tag, so that several hosts in a process are independent.
+//! | Folder | Contents |
+//! |---|---|
+//! | [`system`] | arangosh's `SYS_*`: files, HTTP, processes, time, randomness, cryptography, the log, the terminal |
+//! | [`agency`] | the agency, the model of its tree, and dumps |
+//! | [`cluster`] | clusters with their servers and shards, and requests to a coordinator |
+//! | `data` | JSON, VelocyPack, regular expressions and cells |
+//! | [`testing`] | assertions, and the interface to a test runner |
+//! | [`errors`] | error maps, and the report of an uncaught error |
+//! | [`handle`] | what all handles share, such as servers and replicated logs |
+//! | [`reference`](mod@reference) | arangosh's names, and the permissions that functions need |
+//!
+//! In these, each namespace is a file or directory with a module `#[natives("…")]`, listed in [`LIBRARY`]. Functions
+//! reach the [`NativeContext`] of their run through the engine's tag, so that several hosts in a process are
+//! independent.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
 pub mod agency;
-pub mod arango;
-pub mod arangosh_names;
-mod assertions;
-mod caught_error;
-mod cell;
 pub mod cluster;
-pub mod command_line;
-pub mod connection_settings;
-mod crypto;
-mod digest;
-mod dump;
-pub mod env;
-mod error_conversion;
-mod errors;
-pub mod explain;
-pub mod fs;
+mod data;
+pub mod errors;
 pub mod handle;
-mod http;
-mod json;
-mod json_parsing;
-mod jwt;
-pub mod log;
-mod model;
-mod net;
-mod process;
-mod program_arguments;
-mod random;
-mod regex;
-mod required_permissions;
-mod response;
-mod table;
-pub mod target;
-mod term;
-pub mod test;
-mod time;
-mod transport;
-mod vpack;
-pub mod wait;
-mod writer;
+pub mod reference;
+pub mod system;
+pub mod testing;
 
-use env::EnvironmentVariables;
-use fs::{io_error, with_errno};
+use system::env::EnvironmentVariables;
+use system::fs::{io_error, with_errno};
 
+pub use agency::model::{Model, TargetOption, is_dump_name, open_source, refusal_error};
 pub use agencysh_runtime::printing::{escape_control_characters, escape_within_lines};
 pub use agencysh_runtime::tree::{of_tree, open_tree};
 pub use agencysh_runtime::{
@@ -57,76 +38,72 @@ pub use agencysh_runtime::{
     NativeContextBuilder, NativeError, NativeResult, OutputSink, Permission, PermissionError, Permissions, call,
     causes, check_variable, compact, from_json, into_plain, pretty, to_json, to_plain, with_causes,
 };
-pub use error_conversion::{cluster_error, dump_error, source_error};
+pub use data::json::to_yaml;
+pub use data::table::table;
 pub use errors::FailureNotes;
-pub use json::to_yaml;
-pub use model::{Model, TargetOption, is_dump_name, open_source, refusal_error};
-pub use process::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_scripts, kill_children};
-pub use required_permissions::{RequiredPermissions, required_permissions};
-pub use table::table;
-pub use term::next_line;
+pub use errors::conversion::{cluster_error, dump_error, source_error};
+pub use reference::required_permissions::{RequiredPermissions, required_permissions};
+pub use system::process::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_scripts, kill_children};
+pub use system::term::next_line;
 
 use std::any::TypeId;
 use std::sync::LazyLock;
-use std::time::Duration;
 
 use agencysh_runtime::dispatch::{add_function, build_module};
 use agencysh_runtime::library::{Library, NativeFunctions};
-use nix::errno::Errno;
-use nix::poll::{PollFd, PollTimeout, poll};
 use rhai::{Dynamic, Engine, FLOAT, FuncRegistration, INT, Module, Shared};
 
-/// The built-in functions that every host has, by namespace.
+/// The built-in functions that every host has. The files of one namespace follow each other.
 pub static LIBRARY: Library = Library {
     functions: &[
         agency::natives::FUNCTIONS,
         agency::reading::natives::FUNCTIONS,
         agency::watching::natives::FUNCTIONS,
         agency::writing::natives::FUNCTIONS,
-        arango::api::natives::FUNCTIONS,
-        arango::connections::natives::FUNCTIONS,
-        arango::requests::natives::FUNCTIONS,
-        assertions::functions::natives::FUNCTIONS,
-        cell::natives::FUNCTIONS,
+        agency::dump::natives::FUNCTIONS,
+        agency::dump::create::natives::FUNCTIONS,
+        agency::model::natives::FUNCTIONS,
         cluster::natives::FUNCTIONS,
         cluster::methods::natives::FUNCTIONS,
         cluster::tools::natives::FUNCTIONS,
-        crypto::natives::FUNCTIONS,
-        dump::natives::FUNCTIONS,
-        dump::create::natives::FUNCTIONS,
-        command_line::natives::FUNCTIONS,
-        env::natives::FUNCTIONS,
-        errors::natives::FUNCTIONS,
-        fs::archives::pack::natives::FUNCTIONS,
-        fs::archives::unpack::natives::FUNCTIONS,
-        fs::copy_move::natives::FUNCTIONS,
-        fs::metadata::natives::FUNCTIONS,
-        fs::paths::natives::FUNCTIONS,
-        fs::reading::natives::FUNCTIONS,
-        fs::records::natives::FUNCTIONS,
-        fs::temporary::natives::FUNCTIONS,
-        fs::writing::natives::FUNCTIONS,
-        http::natives::FUNCTIONS,
-        json::natives::FUNCTIONS,
-        jwt::natives::FUNCTIONS,
-        log::natives::FUNCTIONS,
-        model::natives::FUNCTIONS,
-        net::natives::FUNCTIONS,
-        process::natives::FUNCTIONS,
-        process::argv::natives::FUNCTIONS,
-        process::pipes::natives::FUNCTIONS,
-        process::signals::natives::FUNCTIONS,
-        process::start::natives::FUNCTIONS,
-        random::natives::FUNCTIONS,
-        regex::natives::FUNCTIONS,
+        cluster::arango::api::natives::FUNCTIONS,
+        cluster::arango::connections::natives::FUNCTIONS,
+        cluster::arango::requests::natives::FUNCTIONS,
         cluster::server::natives::FUNCTIONS,
         cluster::shard::natives::FUNCTIONS,
-        term::natives::FUNCTIONS,
-        test::natives::FUNCTIONS,
-        time::natives::FUNCTIONS,
-        vpack::natives::FUNCTIONS,
-        wait::natives::FUNCTIONS,
-        writer::natives::FUNCTIONS,
+        cluster::writer::natives::FUNCTIONS,
+        data::cell::natives::FUNCTIONS,
+        data::json::natives::FUNCTIONS,
+        data::regex::natives::FUNCTIONS,
+        data::vpack::natives::FUNCTIONS,
+        errors::natives::FUNCTIONS,
+        system::crypto::natives::FUNCTIONS,
+        system::command_line::natives::FUNCTIONS,
+        system::env::natives::FUNCTIONS,
+        system::fs::archives::pack::natives::FUNCTIONS,
+        system::fs::archives::unpack::natives::FUNCTIONS,
+        system::fs::copy_move::natives::FUNCTIONS,
+        system::fs::metadata::natives::FUNCTIONS,
+        system::fs::paths::natives::FUNCTIONS,
+        system::fs::reading::natives::FUNCTIONS,
+        system::fs::records::natives::FUNCTIONS,
+        system::fs::temporary::natives::FUNCTIONS,
+        system::fs::writing::natives::FUNCTIONS,
+        system::http::natives::FUNCTIONS,
+        system::jwt::natives::FUNCTIONS,
+        system::log::natives::FUNCTIONS,
+        system::net::natives::FUNCTIONS,
+        system::process::natives::FUNCTIONS,
+        system::process::argv::natives::FUNCTIONS,
+        system::process::pipes::natives::FUNCTIONS,
+        system::process::signals::natives::FUNCTIONS,
+        system::process::start::natives::FUNCTIONS,
+        system::random::natives::FUNCTIONS,
+        system::term::natives::FUNCTIONS,
+        system::time::natives::FUNCTIONS,
+        system::wait::natives::FUNCTIONS,
+        testing::assertions::functions::natives::FUNCTIONS,
+        testing::test::natives::FUNCTIONS,
     ],
     build_namespace,
     register_globals,
@@ -146,9 +123,9 @@ fn register_globals(engine: &mut Engine) {
     static GLOBALS: LazyLock<Shared<Module>> = LazyLock::new(|| {
         let mut module = Module::new();
         replace_sleep(&mut module);
-        assertions::register_assert(&mut module);
+        testing::assertions::register_assert(&mut module);
         handle::register(&mut module);
-        cell::refuse_comparisons(&mut module);
+        data::cell::refuse_comparisons(&mut module);
         module.into()
     });
     engine.register_global_module(Shared::clone(&GLOBALS));
@@ -159,17 +136,11 @@ fn replace_sleep(module: &mut Module) {
     // Rhai has an overload for each number type, and only an overload for the exact type overrides it.
     for seconds in [TypeId::of::<Dynamic>(), TypeId::of::<INT>(), TypeId::of::<FLOAT>()] {
         add_function(module, FuncRegistration::new("sleep"), [seconds], |ctx, values| {
-            call(&ctx, "sleep", |run| time::natives::sleep(run, values[0].clone())).map(Into::into)
+            call(&ctx, "sleep", |run| {
+                system::time::natives::sleep(run, values[0].clone())
+            })
+            .map(Into::into)
         });
-    }
-}
-
-/// Waits until one of `files` is ready. Returns false when the timeout passes or a signal arrives first.
-fn poll_files(files: &mut [PollFd<'_>], timeout: Duration) -> nix::Result<bool> {
-    let timeout = PollTimeout::try_from(timeout).unwrap_or(PollTimeout::ZERO);
-    match poll(files, timeout) {
-        Err(Errno::EINTR) => Ok(false),
-        polled => polled.map(|ready| ready > 0),
     }
 }
 

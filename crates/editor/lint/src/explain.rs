@@ -10,7 +10,7 @@ use crate::names::KnownNames;
 use crate::semantic::AnalyzedScript;
 use crate::{Linter, hints};
 
-/// The [`Adviser`](agencysh_natives::explain::Adviser) of hosts that have the linter.
+/// The [`Adviser`](agencysh_natives::errors::explain::Adviser) of hosts that have the linter.
 ///
 /// `name` is the source in which the error occurred. If its text is unknown, it is treated as empty, so the advice
 /// rests on the error alone.

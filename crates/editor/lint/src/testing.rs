@@ -26,7 +26,7 @@ pub(crate) fn error_of(text: &str) -> ScriptError {
     let error = compiled
         .and_then(|ast| interpreter.engine.run_ast(&ast))
         .expect_err(text);
-    let explainer = agencysh_natives::explain::Explainer {
+    let explainer = agencysh_natives::errors::explain::Explainer {
         interpreter: &interpreter,
         adviser: Some(crate::advise),
     };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor, ServerWatch, WatchPause};
 use agencysh_js::loader::PortHeader;
-use agencysh_natives::test::{SuiteCounts, TestSuite};
+use agencysh_natives::testing::test::{SuiteCounts, TestSuite};
 use agencysh_natives::{ScriptOwner, end_scripts};
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::script::ScriptError;

@@ -22,7 +22,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use agencysh_natives::kill_children;
-use agencysh_natives::test::{SuiteCounts, TestSuite};
+use agencysh_natives::testing::test::{SuiteCounts, TestSuite};
 use agencysh_runtime::script::ScriptError;
 
 use crate::protocols::{self, FileOptions};

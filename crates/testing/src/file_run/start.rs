@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 
 use agencysh_natives::cluster::activity::Activity;
-use agencysh_natives::test::{LoadPhase, SKIPPED_KIND};
+use agencysh_natives::testing::test::{LoadPhase, SKIPPED_KIND};
 use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::ScriptError;
 

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use agencysh_natives::test::{SuiteCounts, sequence};
+use agencysh_natives::testing::test::{SuiteCounts, sequence};
 use agencysh_runtime::random::with_named_stream;
 
 use super::{FileHost, FileRun, NOT_REQUESTED, SuiteId};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_natives::arangosh_names::{UNMAPPED_NAMES, UnmappedName, replaced_names, replacements};
+use agencysh_natives::reference::arangosh_names::{UNMAPPED_NAMES, UnmappedName, replaced_names, replacements};
 use agencysh_runtime::reference::NativeDoc;
 
 use super::functions;
@@ -34,7 +34,7 @@ pub(super) fn page() -> MarkdownPage {
 
     let mut page = MarkdownPage::new(
         "arangosh.md",
-        "doc comments, and crates/core/natives/src/arangosh_names.rs",
+        "doc comments, and crates/core/natives/src/reference/arangosh_names.rs",
     );
     page.block("# arangosh's names");
     page.block(INTRODUCTION);

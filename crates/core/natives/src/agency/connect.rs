@@ -7,7 +7,7 @@ use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
-use crate::connection_settings;
+use crate::cluster::connection_settings;
 
 /// Returns the client of the agency that a run was started with, with the permissions of the run; `None` if there is
 /// no such agency.

@@ -4,8 +4,12 @@
 //! Paths are relative to `/arango` unless they start with `/`.
 //!
 //! `connect` creates the client; `reading`, `writing` and `watching` have the methods.
+//!
+//! Two further namespaces read the agency's tree: `model` is the typed view of it, and `dump` archives it.
 
 mod connect;
+pub(crate) mod dump;
+pub(crate) mod model;
 pub mod reading;
 pub mod watching;
 pub mod writing;
@@ -19,8 +23,8 @@ use serde_json::Value;
 
 use crate::cluster::{Clusters, ServerHandle, identifier};
 use crate::handle::Handle;
-use crate::http::{new_request, set_body};
-use crate::response::text_response;
+use crate::system::http::response::text_response;
+use crate::system::http::{new_request, set_body};
 
 pub use connect::{AgencyConnector, AgencyTarget, current_client, target_client};
 

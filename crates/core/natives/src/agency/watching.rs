@@ -11,7 +11,7 @@ use agencysh_runtime::tree::{script_value, to_tree};
 use agencysh_store::absolute_path;
 
 use super::{During, call_with, to_int};
-use crate::wait::{Wait, WaitAttempt, condition};
+use crate::system::wait::{Wait, WaitAttempt, condition};
 
 /// An agent responds to a poll only when its timeout is over, and that response needs time, too.
 const POLL_RESPONSE_TIME: Duration = Duration::from_secs(1);

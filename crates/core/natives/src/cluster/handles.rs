@@ -14,8 +14,8 @@ use agencysh_runtime::{NativeContext, Permissions};
 use serde_json::{Map as JsonMap, Value};
 
 use crate::agency::AgencyTarget;
+use crate::cluster::target::TargetAccess;
 use crate::cluster_error;
-use crate::target::TargetAccess;
 
 /// A script's handle to one server. Scripts see it as a `Server`, which always shows the current state.
 #[derive(Clone, Debug, PartialEq)]

@@ -18,7 +18,7 @@ use super::{
     Action, Cluster, Fault, Role, ServerHandle, Shard, crashes_json, exit_json, identifier, paths_json, snapshot,
 };
 use crate::agency::within_timeout;
-use crate::{cluster_error, dump};
+use crate::{agency::dump, cluster_error};
 
 /// Timeout of a request to one server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);

@@ -6,25 +6,32 @@
 //! * `snapshot`: a cluster as a map
 //! * `wait`: the waits of these values
 //! * `tools`: ArangoDB's client tools
+//!
+//! Two further namespaces work with a cluster's data: [`arango`] sends requests to the current server, and `writer`
+//! writes documents in the background. [`target`] and [`connection_settings`] decide which credentials a client gets.
 
 pub mod activity;
 mod agent_signs;
+pub mod arango;
+pub mod connection_settings;
 mod handles;
 pub mod methods;
 mod properties;
 pub mod server;
 pub mod shard;
 mod snapshot;
+pub mod target;
 pub mod tools;
 pub(crate) mod wait;
+pub(crate) mod writer;
 
 use agencysh_cluster::{Action, Cluster, Crash, Exit, Fault, Role, Server, State};
 use agencysh_runtime::prelude::*;
 use properties::{crashes_json, exit_json, paths_json, port_of, status_json};
 use serde_json::Value;
 
+use crate::cluster::connection_settings::to_member;
 use crate::cluster_error;
-use crate::connection_settings::to_member;
 
 pub use handles::{ClusterLauncher, ClusterSource, Clusters, FoundCluster, ServerHandle, Shard};
 

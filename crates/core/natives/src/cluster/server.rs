@@ -12,9 +12,9 @@ use nix::sys::signal::Signal;
 use super::wait::{CheckResult, Observation, wait_from};
 use super::{Action, Role, ServerHandle, status_json};
 use crate::agency::within_timeout;
-use crate::http::{new_request, set_body};
-use crate::response::text_response;
-use crate::wait::{Wait, WaitAttempt};
+use crate::system::http::response::text_response;
+use crate::system::http::{new_request, set_body};
+use crate::system::wait::{Wait, WaitAttempt};
 
 /// The time that a single server gets to respond during a wait.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -185,7 +185,7 @@ pub mod natives {
     /// ```
     fn kill(run: &Run, server: &mut ServerHandle, signal: Option<INT>, options: CallOptions) -> Result<()> {
         let number = signal.unwrap_or(Signal::SIGKILL as INT);
-        let Some(signal) = crate::process::signals::by_number(number) else {
+        let Some(signal) = crate::system::process::signals::by_number(number) else {
             bail!("{number} is not a signal that can be sent");
         };
         act(run, server, &options, Action::Kill(signal as i32))

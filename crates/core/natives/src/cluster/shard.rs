@@ -7,7 +7,7 @@ use agencysh_runtime::prelude::*;
 use super::wait::{CheckResult, Observation, wait_for};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
-use crate::arango::ArangoTarget;
+use crate::cluster::arango::ArangoTarget;
 use crate::cluster_error;
 
 /// The error for a shard or a collection that is not in the Plan.

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{Cluster, Role, Server, State, port_of};
 use crate::cluster_error;
-use crate::fs::path_string;
+use crate::system::fs::path_string;
 
 /// The version of the map's format.
 const VERSION: i64 = 2;

@@ -11,8 +11,8 @@ use agencysh_runtime::prelude::*;
 
 use super::{Cluster, Exit};
 use crate::cluster_error;
-use crate::env::inherited_environment;
-use crate::program_arguments::argument_strings;
+use crate::system::env::inherited_environment;
+use crate::system::process::program_arguments::argument_strings;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Time between SIGINT and SIGKILL.

@@ -22,7 +22,7 @@ use serde_json::json;
 use super::agent_signs::AgentSigns;
 use super::{Cluster, Role, Server, State};
 use crate::cluster_error;
-use crate::wait::{Wait, WaitAttempt, is_over};
+use crate::system::wait::{Wait, WaitAttempt, is_over};
 
 /// The first pause of a wait for heartbeats. They come once a second, so earlier polls would mostly be wasted.
 const HEARTBEAT_PAUSE: Duration = Duration::from_millis(500);

@@ -21,9 +21,9 @@ use agencysh_runtime::{call, nearest};
 use rhai::Module;
 
 use crate::LIBRARY;
-use crate::cell::Cell;
+use crate::cluster::writer::SharedWriter;
 use crate::cluster::{ServerHandle, Shard};
-use crate::writer::SharedWriter;
+use crate::data::cell::Cell;
 use scripted::ScriptedHandle;
 
 pub use agencysh_runtime::handle::{HandleType, key};

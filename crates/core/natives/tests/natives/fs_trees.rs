@@ -101,7 +101,7 @@ fn errors_of_removals_have_the_type_of_the_path() {
 /// Spec: F9
 #[test]
 fn remove_dir_all_removes_nothing_if_the_temporary_directory_is_the_root() {
-    let temp = agencysh_natives::fs::TempDirectory::persistent("/".into());
+    let temp = agencysh_natives::system::fs::TempDirectory::persistent("/".into());
     let engine = TestEngine::with(|builder| builder.extension(std::sync::Arc::new(temp)));
     assert_eq!(
         engine.error_num(r#"fs::create_dir(dir + "/d"); fs::remove_dir_all(dir + "/d")"#),

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh_natives::log::{LogRecord, LogSink};
+use agencysh_natives::system::log::{LogRecord, LogSink};
 
 use crate::engine::TestEngine;
 

@@ -10,7 +10,7 @@ mod syntax;
 mod values;
 pub(crate) mod variables;
 
-use agencysh_natives::explain::describe;
+use agencysh_natives::errors::explain::describe;
 use agencysh_natives::handle::type_named;
 use rhai::{EvalAltResult, ParseErrorType};
 

@@ -3,7 +3,7 @@
 //! The rule looks for a closure that captures the variable at the start of its chain. There are two exceptions: shared
 //! values such as handles are not locked, and a chain that only reads the variable runs on a copy.
 
-use agencysh_natives::explain::DATA_RACE_HINT;
+use agencysh_natives::errors::explain::DATA_RACE_HINT;
 use agencysh_natives::handle;
 use agencysh_runtime::tree;
 

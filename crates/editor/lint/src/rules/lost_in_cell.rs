@@ -2,7 +2,7 @@
 //!
 //! `lost_change` reports the built-in changes of a copy in a variable, and `lost_in_module` the copies from modules.
 
-use agencysh_natives::test::TEST_HOOKS;
+use agencysh_natives::testing::test::TEST_HOOKS;
 use agencysh_syntax::test_file::TEST_PREFIX;
 
 use super::lost_change::{CELL_HINT, changes_copy, is_never_read};

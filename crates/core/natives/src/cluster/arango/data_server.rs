@@ -1,0 +1,185 @@
+//! Chooses the server of `db`, which is never an agent.
+//!
+//! An agent has a database of its own, whose collections hold the Raft log. It serves requests for collections like any
+//! other server, so a script that drops all of them there destroys the agency.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use agencysh_client::connection::{Connection, ConnectionOptions, ServerRequest};
+use agencysh_client::http::{Endpoint, HttpError, Request};
+use agencysh_client::{ClientError, Discovery};
+use agencysh_cluster::{Cluster, Role};
+use agencysh_model::copy;
+use agencysh_runtime::prelude::*;
+use serde_json::Value;
+
+use super::ArangoTarget;
+use super::error::to_script_error;
+use super::requests::to_failed_request;
+use crate::agency::current_client;
+use crate::cluster::Clusters;
+use crate::cluster::target::{TargetAccess, TargetSettings};
+use crate::cluster_error;
+
+/// An agent has no other database.
+const ROLE_PATH: &str = "/_db/_system/_admin/server/role";
+const CONFIG_PATH: &str = "/_db/_system/_api/agency/config";
+const ROLE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The connection of `arango` for which a server was last chosen, and the connection to that server.
+#[derive(Default)]
+struct LastChoice(Mutex<Option<(Arc<Connection>, Arc<Connection>)>>);
+
+/// Returns the current connection of `arango`, or if that leads to an agent, one to a coordinator of the run's
+/// cluster.
+///
+/// # Errors
+/// `arango.no_coordinator`. Also fails if the current server does not respond, since it may be an agent.
+pub(crate) fn connection(run: &Run) -> Result<Arc<Connection>> {
+    let target = run.extension::<ArangoTarget>();
+    let current = target.current(&run.control)?;
+    if !current.may_be_agent() {
+        return Ok(current);
+    }
+
+    let last = run.extension::<LastChoice>();
+    if let Some((asked, chosen)) = &*lock(&last.0)
+        && Arc::ptr_eq(asked, &current)
+    {
+        chosen.set_database(&current.database());
+        return Ok(Arc::clone(chosen));
+    }
+
+    let request = ServerRequest::new("GET", ROLE_PATH);
+    let response = match current.send(request, target.connections.settings(), &run.control) {
+        Ok(response) => response,
+        Err(error) => return Err(to_failed_request(error, ROLE_PATH)?.into_error()),
+    };
+    // A server that is starting or overloaded, or a gateway that cannot reach it, is asked again next time.
+    if matches!(response.status, 408 | 429 | 500 | 502..=504) {
+        return Ok(current);
+    }
+
+    let chosen = if response.parsed.is_some_and(|body| body["role"] == "AGENT") {
+        Arc::new(connect_to_coordinator(run, &current)?)
+    } else {
+        Arc::clone(&current)
+    };
+    *lock(&last.0) = Some((current, Arc::clone(&chosen)));
+    Ok(chosen)
+}
+
+/// Lets the next call look for another coordinator, after the chosen one has not responded.
+pub(super) fn forget_coordinator(run: &Run) {
+    lock(&run.extension::<LastChoice>().0).take_if(|(asked, chosen)| !Arc::ptr_eq(asked, chosen));
+}
+
+/// Connects to a coordinator of the run's cluster, to which the agent of `connection` has to belong.
+fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connection> {
+    let agent = connection.to_options();
+    let url = agent.endpoint.url();
+    let refuse = |problem: &str| {
+        let message = format!("db does not work on the agent {url}, and {problem}; connect to a coordinator");
+        NativeError::arango("arango.no_coordinator", ErrorCode::SimpleClientCouldNotConnect, message)
+    };
+
+    let target = TargetAccess::of(run)?;
+    if !target.contains(&[&url]) && !is_known_agent_of_run(run, connection) {
+        return Err(refuse("that is not known to belong to the target of the run"));
+    }
+
+    let found = match given_coordinator(run, &agent)? {
+        Some(endpoint) => Some(endpoint),
+        None => listed_coordinator(&Clusters::of_target(run)?)?,
+    };
+    let Some(endpoint) = found else {
+        reject_copy(run)?;
+        return Err(match run.extension::<TargetSettings>().discovery() {
+            Discovery::Off => refuse("discovery is off"),
+            _ => refuse("its cluster has no coordinator that responds"),
+        });
+    };
+
+    // The servers that the user has given or the run has started need no permission.
+    let own_urls = run
+        .extension::<Clusters>()
+        .current()
+        .map(|own| own.backend().known_urls());
+    let is_own = agent.access.known.is_given(&endpoint) || own_urls.is_ok_and(|urls| urls.contains(&endpoint.url()));
+    let coordinator = ConnectionOptions {
+        database: agent.database,
+        access: agent.access,
+        hosts: if is_own { None } else { run.hosts()? },
+        ..ConnectionOptions::new(endpoint)
+    };
+    Connection::new(coordinator).map_err(|error| to_script_error(error, "db", None))
+}
+
+/// Returns whether a connection leads to an agent of the run's cluster. Its address may be spelled in any way. If the
+/// agent or the cluster does not show its ids, the result is false too.
+fn is_known_agent_of_run(run: &Run, connection: &Connection) -> bool {
+    let Ok(cluster) = Clusters::of_target(run) else {
+        return false;
+    };
+    let settings = run.extension::<ArangoTarget>().connections.settings();
+    let response = connection.send(ServerRequest::new("GET", CONFIG_PATH), settings, &run.control);
+    let config = response.ok().and_then(|response| response.parsed).unwrap_or_default();
+    let Some(id) = config["configuration"]["id"].as_str() else {
+        return false;
+    };
+
+    let agents = cluster.agency().ok().and_then(|agency| agency.agents().ok());
+    agents.is_some_and(|agents| agents.iter().any(|agent| agent.id == id))
+}
+
+/// Fails if the run's agency is the copy of a dump. The advice to connect to a coordinator would lead to the original.
+fn reject_copy(run: &Run) -> Result<()> {
+    let members = current_client(run)?.servers().map(|list| list.members);
+    let mut endpoints = members.into_iter().flatten().filter_map(|member| member.endpoint);
+    match endpoints.rfind(|endpoint| copy::is_moved(endpoint)) {
+        Some(endpoint) => Err(ClientError::Http(HttpError::CopiedServer { endpoint }).into()),
+        None => Ok(()),
+    }
+}
+
+/// Returns a coordinator among the endpoints that the user has given. The agency may know it at another address, so
+/// each endpoint is asked for its role.
+fn given_coordinator(run: &Run, agent: &ConnectionOptions) -> Result<Option<Endpoint>> {
+    // Such a cluster has its servers at the given addresses.
+    if run.extension::<Clusters>().current().is_ok() {
+        return Ok(None);
+    }
+
+    let client = current_client(run)?;
+    let mut given = client.known_servers().given();
+    given.retain(|endpoint| *endpoint != agent.endpoint);
+    given.sort_by_key(Endpoint::url);
+    for endpoint in given {
+        let mut request = Request::new("GET", endpoint.url() + ROLE_PATH).timeout(ROLE_TIMEOUT);
+        request.auth = client.auth().header()?;
+        if let Ok(response) = client.http().send(request, client.control())
+            && serde_json::from_slice::<Value>(&response.body).is_ok_and(|body| body["role"] == "COORDINATOR")
+        {
+            return Ok(Some(endpoint));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns a coordinator of a cluster that is not down.
+fn listed_coordinator(cluster: &Cluster) -> Result<Option<Endpoint>> {
+    let mut coordinators = cluster.servers_with(Role::Coordinator).map_err(cluster_error)?;
+    coordinators.retain(|server| !copy::is_moved(&server.url));
+
+    let agency = cluster.backend().given_agency();
+    for server in coordinators {
+        if let Ok(endpoint) = Endpoint::parse(&server.url)
+            && agency.is_none_or(|agency| agency.may_use(&endpoint))
+            && !cluster.observe(server).map_err(cluster_error)?.state.is_down()
+        {
+            return Ok(Some(endpoint));
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,268 @@
+//! Runs a script in a child agencysh that has the same target and the same connection as this one.
+//!
+//! Such a *second client* must not fail unnoticed. So it belongs to the test or file that has started it, and the
+//! runner calls `end_scripts` at the end of that.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use agencysh_client::ClientOptions;
+use agencysh_client::connection::ConnectionOptions;
+use agencysh_client::http::{Endpoint, Routing};
+use agencysh_cluster::program_from_environment;
+use agencysh_runtime::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use super::spawn::SpawnRequest;
+use super::{Child, ChildState, Children, Communication, unknown_process};
+use crate::agency::AgencyTarget;
+use crate::cluster::Clusters;
+use crate::cluster::arango::ArangoTarget;
+use crate::cluster::target::TargetSettings;
+use crate::cluster_error;
+use crate::testing::test::TestRegistry;
+
+/// The target that a child inherits. It includes the known servers, so that both use the same agency.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct ParentTarget {
+    /// The target of the run.
+    pub agency: ClientOptions,
+    /// The route of the run. That of `agency` is direct if the run has started the servers.
+    pub route: Routing,
+    /// The topology file of the target.
+    pub topology: Option<PathBuf>,
+    /// The current connection of `arango`, which may lead to another server.
+    pub connection: ConnectionOptions,
+}
+
+impl ParentTarget {
+    /// Describes the target of a run for a child. Without an agency, as for a single server, the server of `connection`
+    /// takes its place.
+    fn of(run: &Run, connection: ConnectionOptions) -> Result<Self> {
+        let clusters = run.extension::<Clusters>();
+        let cluster = clusters.current().ok();
+        let client = if cluster.is_some_and(|cluster| cluster.backend().is_single()) {
+            None
+        } else {
+            run.extension::<AgencyTarget>().client(&run.control)?
+        };
+
+        let mut agency = match client {
+            Some(client) => client.options().clone(),
+            None => ClientOptions {
+                endpoints: vec![connection.endpoint.clone()],
+                access: connection.access.clone(),
+                ..ClientOptions::default()
+            },
+        };
+        agency.access.known = agency.access.known.fork();
+        for url in cluster.iter().flat_map(|cluster| cluster.backend().known_urls()) {
+            let endpoint = Endpoint::parse(&url).map_err(|error| cluster_error(error.into()))?;
+            agency.access.record_given(&[endpoint]);
+        }
+
+        // The child may have another working directory.
+        let topology = run.extension::<TargetSettings>().topology();
+        Ok(Self {
+            agency,
+            route: run.extension::<TargetSettings>().route.clone(),
+            topology: topology.map(|path| std::path::absolute(&path).unwrap_or(path)),
+            connection,
+        })
+    }
+}
+
+/// A private file with the [`ParentTarget`]. Credentials in an argument would show in the list of processes, and those
+/// in a variable would reach every program that the child starts.
+///
+/// The child deletes the file when it has read it. Otherwise it is deleted when this is dropped.
+pub(super) struct TargetFile {
+    path: PathBuf,
+    _folder: tempfile::TempDir,
+}
+
+impl TargetFile {
+    #[expect(clippy::disallowed_methods, reason = "no script chooses this path")]
+    fn write(target: &ParentTarget) -> std::io::Result<Self> {
+        let folder = agencysh_os::temporary_folder::create("")?;
+        let path = folder.path().join("target.json");
+        agencysh_os::atomic_file::write(&path, &serde_json::to_vec(target)?, 0o600)?;
+        Ok(Self { path, _folder: folder })
+    }
+
+    /// Waits until the child has taken the file, or has ended. This run may end right afterwards, before its child.
+    pub(super) fn hand_over(self, run: &Run, pid: INT) -> Result<()> {
+        let children = run.extension::<Children>();
+        while self.path.exists() && children.with_child(pid, |child| child.state.has_ended()) == Some(false) {
+            run.control
+                .sleep(agencysh_os::POLL_INTERVAL)
+                .inspect_err(|_| children.terminate(pid))?;
+        }
+        Ok(())
+    }
+}
+
+/// The settings of `process::start_script`, which the host adds to the context.
+#[derive(Debug, Default)]
+pub struct ChildShell {
+    /// The `agencysh` binary, if the host has named one.
+    pub program: Option<PathBuf>,
+    /// The directories in which the host looks for modules.
+    pub module_folders: Vec<PathBuf>,
+}
+
+/// Returns the path of the `agencysh` binary.
+pub(super) fn program(run: &Run) -> Result<String> {
+    let program = program_from_environment().or_else(|| run.extension::<ChildShell>().program.clone());
+    let Some(program) = program else {
+        bail!("the path of agencysh is unknown: set AGENCYSH_PROGRAM");
+    };
+    Ok(program.to_string_lossy().into_owned())
+}
+
+/// Adds the arguments with which agencysh runs `file` on the current connection.
+pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Result<TargetFile> {
+    let path = request.directory.clone().unwrap_or_default().join(file);
+    if !path.is_file() {
+        let message = format!(
+            "there is no script '{}'; a file beside this script is `fs::join(env::script_dir(), name)`",
+            path.display()
+        );
+        return Err(NativeError::arango(
+            "process.not_found",
+            ErrorCode::FileNotFound,
+            message,
+        ));
+    }
+
+    let target = run.extension::<ArangoTarget>();
+    let connection = target.current(&run.control)?;
+    if run.control.environment().simulation().is_some() {
+        let entry = "a shell in the background without the backend `embedded`";
+        agencysh_client::unsupported::add(&run.control, entry.to_owned());
+        let message = "another process cannot reach simulated servers: use embedded servers or processes";
+        return Err(NativeError::arango(
+            "process.simulated",
+            ErrorCode::NotImplemented,
+            message,
+        ));
+    }
+
+    let inherited = TargetFile::write(&ParentTarget::of(run, connection.to_options())?)
+        .map_err(|error| NativeError::bad_parameter(format!("the target cannot be passed on: {error}")))?;
+
+    let arguments = &mut request.arguments;
+    arguments.push(format!("--inherit-target={}", inherited.path.display()));
+    if run.require(Permission::AgencyWrites).is_err() {
+        arguments.push("--read-only".to_owned());
+    }
+    // Scripts can read these two with `env::options()`.
+    arguments.push(format!("--endpoint={}", connection.configured_address()));
+    arguments.push(format!("--database={}", connection.database()));
+    for folder in &run.extension::<ChildShell>().module_folders {
+        arguments.push(format!("--module-path={}", folder.display()));
+    }
+    arguments.extend(["run", "--", file].map(str::to_owned));
+    Ok(inherited)
+}
+
+/// The owner of a second client. The client is stopped when its owner ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ScriptOwner {
+    /// The running test, with its `set_up` and `tear_down`.
+    Test,
+    /// The test file.
+    File,
+}
+
+#[derive(Debug)]
+pub(super) struct StartedScript {
+    /// Its file and process id, for messages.
+    name: String,
+    owner: ScriptOwner,
+    pub(super) is_failure_accepted: bool,
+}
+
+/// Marks a child as a second client.
+pub(super) fn register(run: &Run, pid: INT, file: &str) {
+    let script = StartedScript {
+        name: format!("the script '{file}' (process {pid})"),
+        owner: match run.extension::<TestRegistry>().name() {
+            Some(_) => ScriptOwner::Test,
+            None => ScriptOwner::File,
+        },
+        is_failure_accepted: false,
+    };
+    run.extension::<Children>()
+        .with_child(pid, |child| child.script = Some(script));
+}
+
+/// The error for a script that has ended without success. It counts as reported afterwards.
+fn take_failure(child: &mut Child) -> Option<NativeError> {
+    let name = &child.script.as_ref()?.name;
+    let failed = |how: &str| NativeError::plain("process.script_failed", format!("{name} {how}"));
+    let error = match child.state {
+        ChildState::Running | ChildState::Stopped | ChildState::Exited(0) => return None,
+        ChildState::Exited(code) => {
+            failed(&format!("has failed with exit code {code}; see its stderr")).with_context("exit", INT::from(code))
+        }
+        ChildState::Signaled(signal) => {
+            failed(&format!("was ended by signal {signal}")).with_context("signal", INT::from(signal))
+        }
+        ChildState::Unknown => failed("has ended, but another part of this program has taken its exit code"),
+    };
+    child.accept_failure();
+    Some(error.with_context("pid", INT::from(child.pid)))
+}
+
+/// The body of `process::wait_for_script`.
+pub(super) fn wait(run: &Run, pid: INT, timeout: Option<Duration>) -> Result<()> {
+    let children = run.extension::<Children>();
+    let name = children.with_child(pid, |child| Some(child.script.as_ref()?.name.clone()));
+    let Some(name) = name.ok_or_else(|| unknown_process(pid))? else {
+        bail!("process {pid} is not a script: wait for it with `process::status`");
+    };
+
+    Communication::default().wait_for_end(run, pid, timeout)?;
+    if children.with_child(pid, |child| child.state.has_ended()) != Some(true) {
+        run.control.check()?;
+        let message = format!("{name} is still running after the timeout");
+        return Err(NativeError::plain("process.timeout", message).with_context("pid", pid));
+    }
+    children.with_child(pid, take_failure).flatten().map_or(Ok(()), Err)
+}
+
+/// The result of [`end_scripts`].
+#[derive(Debug, Default)]
+pub struct EndedScripts {
+    /// The failures that no script has caused or seen.
+    pub failures: Vec<NativeError>,
+    /// The scripts that were still running.
+    pub unfinished: Vec<String>,
+}
+
+/// Ends the second clients of a test or of a file, and waits for that.
+pub fn end_scripts(run: &Run, owner: ScriptOwner) -> EndedScripts {
+    let children = run.extension::<Children>();
+    let mut ended = EndedScripts::default();
+    let mut running = Vec::new();
+    for child in children.lock().iter() {
+        let Some(script) = child.script.as_ref().filter(|script| script.owner == owner) else {
+            continue;
+        };
+        if !child.state.has_ended() {
+            ended.unfinished.push(script.name.clone());
+            running.push(INT::from(child.pid));
+        } else if !script.is_failure_accepted {
+            ended.failures.extend(take_failure(child));
+        }
+    }
+
+    for pid in running {
+        children.terminate(pid);
+        while children.with_child(pid, |child| child.state.has_ended()) == Some(false) {
+            std::thread::sleep(agencysh_os::POLL_INTERVAL);
+        }
+    }
+    ended
+}

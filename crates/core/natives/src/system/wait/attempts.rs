@@ -1,0 +1,299 @@
+//! The loop that all waits and retries of scripts share.
+//!
+//! A `Wait` makes attempts, with a backoff between them, until one succeeds, one fails with an error that is not
+//! temporary, or the time or the attempts are used up. It remembers the *obstacle*: why the latest attempt has not
+//! succeeded. That lets the error of a timeout say what was seen last.
+
+use std::time::Duration;
+
+use agencysh_client::{ChangeSubscription, is_temporary};
+use agencysh_control::{Backoff, RunControl, Stop};
+use agencysh_logging::secrets::MASK;
+use agencysh_runtime::failures::Failures;
+use agencysh_runtime::log::{LogLevel, log};
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::tree::expand_trees;
+use agencysh_runtime::{masked, missing_key};
+
+use crate::errors::caught::CaughtError;
+use crate::testing::test::{InterruptedWait, TestRegistry};
+
+/// The timeout of a wait that is given none.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// If the timeout cuts an attempt off sooner than this, the attempt's error says nothing about the servers.
+const MIN_CONCLUSIVE_ATTEMPT_TIME: Duration = Duration::from_secs(1);
+
+/// The kind of the error for a write whose basis another client has changed. The change is then decided again.
+pub(crate) const CONFLICT_KIND: &str = "agency.conflict";
+
+/// The result of an attempt that has not failed.
+pub(crate) enum WaitAttempt<T> {
+    /// The wait is over.
+    Done(T),
+    /// The condition does not hold yet; this is what was seen instead.
+    NotYet(Dynamic),
+    /// The condition has read a key that does not exist, or not yet.
+    MissingKey(CaughtError),
+}
+
+impl<T> WaitAttempt<T> {
+    /// Returns [`Self::NotYet`] for a value that may have been read under a secret name.
+    pub(crate) fn seen(value: Dynamic, is_secret: bool) -> Self {
+        Self::NotYet(if is_secret && !value.is_unit() {
+            MASK.into()
+        } else {
+            value
+        })
+    }
+}
+
+/// Makes an attempt that calls a script's condition.
+///
+/// A missing key may yet be written, or it may be misspelt, and only time can tell. So it ends just this attempt. If it
+/// also ends the last one, the wait fails with the original error: a script that expects a timeout would otherwise take
+/// its own mistake for proof that the condition never held.
+pub(crate) fn condition<T>(run: &Run, attempt: impl FnOnce() -> Result<WaitAttempt<T>>) -> Result<WaitAttempt<T>> {
+    let error = match run.extension::<Failures>().in_condition(attempt) {
+        Ok(outcome) => return Ok(outcome),
+        Err(error) => CaughtError::catch(error)?,
+    };
+    if error.kind() == missing_key::KIND {
+        Ok(WaitAttempt::MissingKey(error))
+    } else {
+        Err(error.into())
+    }
+}
+
+/// Why the latest attempt has not ended the wait.
+enum WaitObstacle {
+    Seen(Dynamic),
+    MissingKey(CaughtError),
+    Error(CaughtError),
+}
+
+impl WaitObstacle {
+    /// Returns whether to report this obstacle rather than `last`, that of the final attempt, which took `duration`.
+    fn explains_more_than(&self, last: &Self, duration: Duration, timeout: Duration) -> bool {
+        let Self::Error(error) = last else {
+            return false;
+        };
+        // If conflicts have used up most of the time, they are the cause, however slow the servers are.
+        if duration < MIN_CONCLUSIVE_ATTEMPT_TIME || (self.is_conflict() && duration < timeout / 2) {
+            return true;
+        }
+        // An attempt that the timeout has interrupted does not show that the key exists now.
+        matches!(self, Self::MissingKey(_)) && error.kind() == Stop::Timeout.kind()
+    }
+
+    fn is_conflict(&self) -> bool {
+        matches!(self, Self::Error(error) if error.kind() == CONFLICT_KIND)
+    }
+
+    fn reason(&self) -> Dynamic {
+        match self {
+            Self::Seen(value) => expand_trees(value.clone()),
+            Self::MissingKey(error) | Self::Error(error) => error.message().into(),
+        }
+    }
+
+    fn text(&self) -> String {
+        let reason = self.reason();
+        if reason.is_unit() {
+            return "()".to_owned();
+        }
+        reason.clone().into_string().unwrap_or_else(|_| masked(&reason))
+    }
+}
+
+/// The settings of one wait.
+pub(crate) struct Wait {
+    /// Completes "waiting for …".
+    pub(super) label: String,
+    pub(crate) timeout: Duration,
+    pub(super) max_attempts: u32,
+    /// The number of attempts so far.
+    attempts: u32,
+    pub(crate) backoff: Backoff,
+    /// Further kinds of errors that count as temporary.
+    pub(crate) kinds: Vec<String>,
+    /// A change that this subscription reports ends a pause early.
+    pub(crate) changes: Option<ChangeSubscription>,
+}
+
+impl Wait {
+    /// Creates a wait with the run's backoff policy and the option `timeout`. `label` completes "waiting for …".
+    pub(crate) fn new(run: &Run, label: &str, options: &CallOptions) -> Result<Self> {
+        Ok(Self {
+            label: label.to_owned(),
+            timeout: options.timeout()?.unwrap_or(DEFAULT_TIMEOUT),
+            max_attempts: u32::MAX,
+            attempts: 0,
+            backoff: run.control.backoff(),
+            kinds: Vec::new(),
+            changes: None,
+        })
+    }
+
+    /// Repeats `attempt` until it is done. The errors are those of `wait::poll`.
+    pub(crate) fn until<T>(mut self, run: &Run, attempt: impl FnMut() -> Result<WaitAttempt<T>>) -> Result<T> {
+        let start = run.control.environment().now();
+        let mut obstacle = None;
+        let result = run
+            .control
+            .with_timeout(self.timeout, || self.repeat(run, attempt, &mut obstacle));
+
+        // A single attempt only sets a timeout, and must not hide the wait inside it.
+        if run.control.is_stopped() && self.max_attempts > 1 {
+            run.extension::<TestRegistry>().set_interrupted_wait(InterruptedWait {
+                label: self.label.clone(),
+                reason: obstacle.as_ref().map(WaitObstacle::text),
+            });
+        }
+
+        // The timeout may have cut off a write. The error about its outcome stays, and is told what has taken the time.
+        if let Some(conflict) = obstacle.as_ref().filter(|obstacle| obstacle.is_conflict())
+            && let Err(error) = result
+        {
+            let error = CaughtError::catch(error)?;
+            let message = format!("{}; in the attempt before, {}", error.message(), conflict.text());
+            let is_cut_off = error.kind() == "agency.unknown_outcome";
+            return Err(if is_cut_off {
+                error.to_native().with_message(message)
+            } else {
+                error.into()
+            });
+        }
+        result?.ok_or_else(|| self.give_up(run, run.control.environment().since(start), obstacle))
+    }
+
+    /// Makes the attempts, and keeps `obstacle` up to date. Returns `None` when the time or the attempts are used up.
+    ///
+    /// The last attempt may fail merely because the timeout has cut it off. The previous obstacle is then kept, since
+    /// it explains more.
+    fn repeat<T>(
+        &mut self,
+        run: &Run,
+        mut attempt: impl FnMut() -> Result<WaitAttempt<T>>,
+        obstacle: &mut Option<WaitObstacle>,
+    ) -> Result<Option<T>> {
+        let control = &run.control;
+        let clock = run.control.environment();
+
+        for number in 1..=self.max_attempts {
+            if control.check().is_err() {
+                break;
+            }
+
+            self.attempts = number;
+            let start = clock.now();
+            let latest = match attempt() {
+                Ok(WaitAttempt::Done(result)) => return Ok(Some(result)),
+                Ok(WaitAttempt::NotYet(seen)) => WaitObstacle::Seen(seen),
+                Ok(WaitAttempt::MissingKey(error)) => WaitObstacle::MissingKey(error),
+                Err(error) if number == self.max_attempts => return Err(error),
+                Err(error) => WaitObstacle::Error(self.tolerate(run, error)?),
+            };
+
+            let is_last = is_over(&run.control) || number == self.max_attempts;
+            if is_last
+                && let Some(previous) = obstacle.as_ref()
+                && previous.explains_more_than(&latest, clock.since(start), self.timeout)
+            {
+                break;
+            }
+
+            let latest = obstacle.insert(latest);
+            if is_last {
+                break;
+            }
+            self.pause(run, number, latest)?;
+        }
+
+        control.check_run()?;
+        Ok(None)
+    }
+
+    /// Fails with `error` unless it is temporary, or only says that the time is up.
+    ///
+    /// An expected error is also withdrawn from the run's record of failures.
+    fn tolerate(&self, run: &Run, error: NativeError) -> Result<CaughtError> {
+        let error = CaughtError::catch(error)?;
+        let kind = error.kind();
+
+        // Another attempt would repeat a change that was made, or may have been.
+        let may_have_changed = error.context("outcome").is_some_and(|outcome| outcome != "unchanged");
+        let is_transient = is_temporary(&kind, error.status()) && !may_have_changed;
+        let is_expected = is_transient || self.kinds.contains(&kind);
+        if is_expected {
+            run.extension::<Failures>().withdraw(error.id());
+        }
+
+        let is_tolerated = if is_over(&run.control) {
+            // The error of an inner wait describes more precisely what was missing.
+            let is_explained = error.context("label").is_some() || may_have_changed;
+            !is_explained && (is_expected || kind == run.control.check().err().unwrap_or(Stop::Timeout).kind())
+        } else {
+            is_expected
+        };
+        if is_tolerated { Ok(error) } else { Err(error.into()) }
+    }
+
+    /// Pauses after the attempt with this number, counted from 1.
+    fn pause(&mut self, run: &Run, number: u32, obstacle: &WaitObstacle) -> Result<()> {
+        let control = &run.control;
+        let pause = self.backoff.pause(number - 1, control.environment().random());
+        let pause = control.operation_remaining().map_or(pause, |left| left.min(pause));
+
+        // What was seen may be a secret, and the message of an error may quote one.
+        let outcome = match obstacle {
+            WaitObstacle::Seen(_) => "not yet".to_owned(),
+            WaitObstacle::MissingKey(error) | WaitObstacle::Error(error) => error.kind(),
+        };
+        let label = &self.label;
+        let seconds = pause.as_secs_f64();
+        let line = format!("waiting for {label}, attempt {number}: {outcome}; pausing for {seconds:.3} s");
+        log(run, LogLevel::Debug, "agencycomm", &line.into())?;
+
+        let paused = match &mut self.changes {
+            Some(changes) => changes.wait(pause).map(drop),
+            None => control.sleep(pause),
+        };
+        match paused {
+            Err(stop) if stop.ends_run() => Err(stop.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the error of a wait that has run out of time or attempts.
+    ///
+    /// A missing key is returned unchanged; see `condition`. Otherwise the kind of the error is that of the script's
+    /// deadline if that has passed, then that of the last temporary error, and else that of a timeout.
+    fn give_up(self, run: &Run, elapsed: Duration, obstacle: Option<WaitObstacle>) -> NativeError {
+        let obstacle = obstacle.unwrap_or_else(|| WaitObstacle::Seen("nothing".into()));
+        let reason = obstacle.reason();
+        let seen = obstacle.text();
+
+        let (cause, error) = match (run.control.check(), obstacle) {
+            (_, WaitObstacle::MissingKey(error)) => return error.into(),
+            (Err(stop @ Stop::ScriptDeadline { .. }), _) => (stop.to_string(), stop.into()),
+            (_, WaitObstacle::Error(error)) => ("timeout".to_owned(), error.to_native()),
+            _ if self.attempts == self.max_attempts => ("no attempts left".to_owned(), Stop::Timeout.into()),
+            _ => ("timeout".to_owned(), NativeError::from(Stop::Timeout)),
+        };
+
+        let label = self.label;
+        let elapsed = elapsed.as_secs_f64();
+        let message = format!("{cause} after {elapsed:.1} s of waiting for {label}; last seen: {seen}");
+        error
+            .with_message(message)
+            .with_context("label", label)
+            .with_context("elapsed", elapsed)
+            .with_context("reason", reason)
+    }
+}
+
+/// Returns whether a timeout or a deadline has passed.
+pub(crate) fn is_over(control: &RunControl) -> bool {
+    control.operation_remaining() == Some(Duration::ZERO) || control.check().is_err()
+}

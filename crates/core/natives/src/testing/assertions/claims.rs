@@ -1,0 +1,384 @@
+//! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
+//!
+//! A claim that does not hold yields a `FailedClaim`. An `Err` means that it could not be checked, for example because
+//! an argument has the wrong type. The second half of the file calls script functions and classifies their errors, for
+//! `assert::throws` and `assert::soft`.
+
+use agencysh_logging::secrets::MASK;
+use agencysh_runtime::argument::as_float;
+use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
+use agencysh_runtime::failures::{ErrorId, Failures};
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::{CONVERSION, FailedComparison, Operands, differ_only_in_form};
+use agencysh_runtime::{EngineError, into_plain, nearest, to_plain};
+use rhai::EvalAltResult;
+
+use super::{FailedClaim, is_called_by_user};
+use crate::data::regex::cached_regex;
+use crate::errors::error_map;
+use crate::handle::HandleType;
+
+/// The beginnings of the kinds of thrown errors that `assert::throws` accepts only if it names them.
+const MISTAKES: [&str; 5] = [
+    "argument.type",
+    "assert.",
+    "script.unknown_",
+    "script.unlike_values",
+    "test.skipped",
+];
+
+/// Formats a value that is shown on a line of its own.
+fn shown(value: &Dynamic) -> String {
+    abbreviated(value, LONG_VALUE_CHARS)
+}
+
+/// Builds the failure of a claim about one value. The message is the value followed by `problem`.
+fn rejected(actual: &Dynamic, problem: &str) -> FailedClaim {
+    FailedClaim::new(format!("{} {problem}", shown(actual))).with("actual", actual)
+}
+
+/// Checks a claim about one value. If it does not hold, `problem` is passed to [`rejected`].
+fn reject_unless(actual: &Dynamic, holds: bool, problem: &str) -> Option<FailedClaim> {
+    if holds { None } else { Some(rejected(actual, problem)) }
+}
+
+/// Applies Rhai's `==`.
+fn is_equal(ctx: &Call, left: &Dynamic, right: &Dynamic) -> EngineResult<bool> {
+    let [mut left, mut right] = [left, right].map(to_plain);
+    let is_first_by_reference = false;
+    let result = ctx.call_native_fn_raw("==", is_first_by_reference, &mut [&mut left, &mut right])?;
+    Ok(result.as_bool() == Ok(true))
+}
+
+fn is_nan(value: &Dynamic) -> bool {
+    value.as_float().is_ok_and(FLOAT::is_nan)
+}
+
+/// Compares with Rhai's `==` at any depth, except that NaN equals NaN.
+///
+/// # Errors
+/// Two parts are of a type that has no `==`.
+fn differences(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> EngineResult<Differences> {
+    let mut error = None;
+    let differences = Differences::between(actual, expected, &mut |left, right| {
+        if is_nan(left) && is_nan(right) {
+            return true;
+        }
+        // This callback cannot fail, so its error is raised afterwards.
+        is_equal(ctx, left, right).unwrap_or_else(|failure| {
+            error = Some(failure);
+            false
+        })
+    });
+    match error {
+        Some(error) => Err(error),
+        None => Ok(differences),
+    }
+}
+
+pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<Option<FailedClaim>> {
+    let differences = differences(ctx, actual, expected)?;
+    if differences.is_empty() {
+        return Ok(None);
+    }
+
+    let headline = format!("{} is not the expected {}", brief(actual), brief(expected));
+    let failure = FailedClaim::new(differences.below(&headline));
+    Ok(Some(failure.with("actual", actual).with("expected", expected)))
+}
+
+pub(super) fn not_equal(ctx: &Call, actual: &Dynamic, other: &Dynamic) -> Result<Option<FailedClaim>> {
+    if differences(ctx, actual, other)?.is_empty() {
+        return Ok(Some(rejected(
+            actual,
+            "is equal to the value that it should differ from",
+        )));
+    }
+    let problem = format!(
+        "differs from {} only as a number does from a string; {CONVERSION}",
+        brief(other)
+    );
+    Ok(reject_unless(
+        actual,
+        !differ_only_in_form(&to_plain(actual), &to_plain(other)),
+        &problem,
+    ))
+}
+
+pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -> Result<Option<FailedClaim>> {
+    let (Some(center), Some(radius)) = (as_float(expected), as_float(tolerance)) else {
+        return Err(NativeError::wrong_type(
+            "the expected value and the tolerance must be numbers",
+        ));
+    };
+    ensure!(radius >= 0.0, "the tolerance must be 0 or more, not {radius}");
+    let Some(number) = as_float(actual) else {
+        return Ok(Some(rejected(actual, "is not a number")));
+    };
+
+    // Large ids can differ by less than the precision of a float.
+    let distance = if let (Ok(actual), Ok(expected)) = (actual.as_int(), expected.as_int()) {
+        actual.abs_diff(expected) as f64
+    } else if number.total_cmp(&center).is_eq() && !number.is_nan() {
+        // The difference of equal infinities would be NaN.
+        0.0
+    } else {
+        (number - center).abs()
+    };
+
+    let problem = format!("is not the expected {expected} ± {tolerance}: it is off by {distance}");
+    Ok(reject_unless(actual, distance <= radius, &problem).map(|failure| failure.with("expected", expected)))
+}
+
+/// The condition of `assert`; the failure shows the comparisons in it that have failed.
+pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic) -> Option<FailedClaim> {
+    let comparisons = run.extension::<Operands>().take(ctx);
+    if actual.as_bool() == Ok(true) {
+        return None;
+    }
+
+    let text = if let [only] = &comparisons[..] {
+        describe(ctx, only)
+    } else {
+        let mut lines = vec!["the condition is false".to_owned()];
+        lines.extend(comparisons.iter().map(|comparison| describe(ctx, comparison)));
+        lines.join("\n").replace('\n', "\n  ")
+    };
+    Some(FailedClaim::new(text).with("actual", actual))
+}
+
+/// Formats a comparison with its operands and result, and with the differences of unequal operands.
+fn describe(ctx: &Call, comparison: &FailedComparison) -> String {
+    let FailedComparison {
+        left,
+        operator,
+        right,
+        result,
+        rests_on_digits,
+        is_secret,
+    } = comparison;
+    if *is_secret {
+        let [left, right] = [left, right].map(|value| if value.is_unit() { "()" } else { MASK });
+        return format!("{left} {operator} {right} is {result}, and its operands are secrets");
+    }
+
+    // The right operand of `in` and `!in` is the container, of which the user needs to see more.
+    let second = if operator.ends_with("in") {
+        shown(right)
+    } else {
+        brief(right)
+    };
+    let headline = format!("{} {operator} {second} is {result}", brief(left));
+    if *rests_on_digits {
+        return format!("{headline} only because a number differs from the string of its digits\n  {CONVERSION}");
+    }
+
+    let are_unequal = matches!((*operator, *result), ("!=", true) | ("==", false));
+    if are_unequal && let Ok(differences) = differences(ctx, left, right) {
+        return differences.below(&headline);
+    }
+    headline
+}
+
+/// Looks for an element of an array, a substring of a string, or a key of a map. A handle, such as a `Server`, is
+/// looked up in a map with the `contains` function that is registered for its type.
+pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic) -> Result<Option<FailedClaim>> {
+    let failure = |problem: &str| Some(rejected(container, problem).with("item", item));
+
+    if let Some(elements) = container.read_lock::<Array>() {
+        for element in elements.iter() {
+            if differences(ctx, element, item)?.is_empty() {
+                return Ok(None);
+            }
+        }
+    } else if let Some(text) = container.read_lock::<ImmutableString>() {
+        if text.contains(&searched_text(item)?) {
+            return Ok(None);
+        }
+    } else if container.is_map() && HandleType::of(item).is_some() {
+        if ctx.call_native_fn("contains", (container.clone(), item.clone()))? {
+            return Ok(None);
+        }
+    } else if let Some(map) = container.read_lock::<Map>() {
+        return Ok(missing_key(&map, &searched_text(item)?).and_then(|problem| failure(&problem)));
+    } else {
+        return Ok(failure("is not an array, a map or a string"));
+    }
+
+    Ok(failure(&format!("does not contain {}", brief(item))))
+}
+
+/// Returns an item as the key or substring to search for. Only strings and characters qualify.
+fn searched_text(item: &Dynamic) -> Result<String> {
+    if item.is_string() || item.is_char() {
+        return Ok(item.to_string());
+    }
+    let message = format!("a key or a substring must be a string, not {}", brief(item));
+    Err(NativeError::wrong_type(message))
+}
+
+/// Says that `map` lacks the key, and which keys it has instead; `None` if it has the key.
+fn missing_key(map: &Map, key: &str) -> Option<String> {
+    if map.contains_key(key) {
+        return None;
+    }
+
+    let keys: Array = map.keys().map(|key| key.as_str().into()).collect();
+    let near = nearest(key, map.keys().map(|key| key.as_str()));
+    let hint = near.map(|near| format!("\n  did you mean {}?", brief(&near.into())));
+    Some(format!(
+        "has no key {}\n  its keys are {}{}",
+        brief(&key.into()),
+        shown(&keys.into()),
+        hint.unwrap_or_default()
+    ))
+}
+
+pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Option<FailedClaim>> {
+    let Some(text) = actual.read_lock::<ImmutableString>() else {
+        return Ok(Some(rejected(actual, "is not a string")));
+    };
+
+    let problem = format!("does not match {}", without_middle(pattern, LONG_VALUE_CHARS));
+    let failure = reject_unless(actual, cached_regex(run, pattern)?.is_match(&text), &problem);
+    Ok(failure.map(|failure| failure.with("pattern", &pattern.into())))
+}
+
+/// The error of a script function.
+pub(super) struct ActionError {
+    /// The error in the form that `errors::normalize` returns.
+    map: Map,
+    id: Option<ErrorId>,
+    /// True if it shows a mistake in the script or a failed assertion, rather than an operation that has failed.
+    is_mistake: bool,
+}
+
+impl ActionError {
+    /// Classifies a value that a script or a built-in function has thrown.
+    fn from_value(value: &Dynamic) -> Self {
+        let map = error_map(into_plain(value.flatten_clone()));
+        let kind = map.get("kind").map(ToString::to_string).unwrap_or_default();
+        let context = map.get("context").and_then(|context| context.read_lock::<Map>());
+        // The error concerns an option, or the embedding program has classified it.
+        let is_marked =
+            context.is_some_and(|context| context.contains_key("option") || context.contains_key("mistake"));
+
+        // Once one of Rhai's errors has been caught and thrown again, its cause is no longer known.
+        let is_rethrown = kind == "script.failed" && map.get("error_num").is_none_or(Dynamic::is_unit);
+        let is_engine_error = EngineError::from_caught(value).is_some() || is_rethrown;
+        let is_mistake = is_marked || is_engine_error || MISTAKES.iter().any(|start| kind.starts_with(start));
+        Self {
+            map,
+            id: ErrorId::of(value),
+            is_mistake,
+        }
+    }
+
+    /// Classifies an error that Rhai itself has raised, and builds the map that `catch` would produce for it.
+    fn from_engine_error(ctx: &Call, error: &mut EvalAltResult) -> Self {
+        // These can happen in a correct script, as when a string is not a number.
+        let depends_on_data = matches!(
+            error.unwrap_inner(),
+            EvalAltResult::ErrorArithmetic(..)
+                | EvalAltResult::ErrorArrayBounds(..)
+                | EvalAltResult::ErrorStringBounds(..)
+                | EvalAltResult::ErrorBitFieldBounds(..)
+        );
+
+        // The debug output starts with the name of the variant, as in `ErrorArithmetic(…)`.
+        let debug_output = format!("{:?}", error.unwrap_inner());
+        let variant = debug_output.split('(').next().unwrap_or_default();
+        // Taking the position out first keeps it out of the message.
+        let position = error.take_position();
+        let caught = map_of([
+            ("error", variant.into()),
+            ("message", error.to_string().into()),
+            ("source", ctx.call_source().map_or(Dynamic::UNIT, Into::into)),
+            ("line", int_or_zero(position.line())),
+            ("position", int_or_zero(position.position())),
+        ]);
+        Self {
+            map: error_map(caught.into()),
+            id: None,
+            is_mistake: !depends_on_data,
+        }
+    }
+
+    pub(super) fn into_value(self) -> Dynamic {
+        ErrorId::attach(self.id, self.map)
+    }
+}
+
+/// Calls a script function. Returns its result or its error.
+///
+/// # Errors
+/// The run has been stopped, which scripts cannot catch.
+pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, ActionError>> {
+    let mut error = match action.call_within_context::<Dynamic>(ctx, ()) {
+        Ok(value) => return Ok(Ok(value)),
+        Err(error) if !error.unwrap_inner().is_catchable() => return Err(error.into()),
+        Err(error) => error,
+    };
+    if let EvalAltResult::ErrorRuntime(value, _) = error.unwrap_inner() {
+        return Ok(Err(ActionError::from_value(value)));
+    }
+    Ok(Err(ActionError::from_engine_error(ctx, &mut error)))
+}
+
+fn int_or_zero(number: Option<usize>) -> Dynamic {
+    INT::try_from(number.unwrap_or(0)).unwrap_or(0).into()
+}
+
+/// Returns the error that `action` throws if it is of this kind, or else the failure.
+///
+/// Without a `kind`, any error is accepted, except a mistake in the user's own script. Otherwise a misspelled function
+/// name in `action` would make the assertion pass.
+pub(super) fn throws(
+    ctx: &Call,
+    run: &Run,
+    action: &Dynamic,
+    kind: Option<&str>,
+) -> Result<Result<Dynamic, FailedClaim>> {
+    let Some(function) = action.read_lock::<FnPtr>().map(|function| function.clone()) else {
+        return Ok(Err(rejected(action, "is not a function")));
+    };
+
+    let is_expected = |error: &ActionError| match kind {
+        Some(kind) => error.map.get("kind").cloned().unwrap_or_default().to_string() == kind,
+        None => !error.is_mistake || !is_called_by_user(ctx, run),
+    };
+    let outcome = attempt(ctx, &function)?;
+    match outcome {
+        Err(error) if is_expected(&error) => {
+            // A recorded failure is withdrawn only if the caller has named its kind.
+            let expected_id = if kind.is_some() { error.id } else { None };
+            run.extension::<Failures>().withdraw(expected_id);
+            Ok(Ok(error.into_value()))
+        }
+        unexpected => Ok(Err(unexpected_outcome(unexpected, kind))),
+    }
+}
+
+/// Describes what an action has returned or thrown in place of the error that `throws` expects.
+fn unexpected_outcome(outcome: Result<Dynamic, ActionError>, kind: Option<&str>) -> FailedClaim {
+    let instead = kind.map(|kind| format!(", not {kind}")).unwrap_or_default();
+    let failure = match outcome {
+        Ok(value) if value.is_unit() => FailedClaim::new(format!("nothing was thrown{instead}")),
+        Ok(value) => FailedClaim::new(format!(
+            "nothing was thrown{instead}\n  the function returned {}",
+            shown(&value)
+        )),
+        Err(error) => {
+            let [thrown, message] = ["kind", "message"].map(|key| error.map.get(key).cloned().unwrap_or_default());
+            let text = match kind {
+                Some(_) => format!("{thrown} was thrown{instead}: {message}"),
+                None => format!(
+                    "{thrown} was thrown, which shows a mistake in the test: {message}\n  \
+                     if this error is expected, write assert::throws(action, \"{thrown}\")"
+                ),
+            };
+            FailedClaim::new(text).with("actual", &thrown)
+        }
+    };
+    failure.with("expected", &kind.map_or(Dynamic::UNIT, Into::into))
+}
