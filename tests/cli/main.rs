@@ -1,20 +1,20 @@
 //! Tests of the program: stdout, stderr and exit codes.
 //!
-//! There is a directory for each subject, and `support` runs the program. Tests that need other programs, such as a
-//! browser or a debugger, are in `tests/tools`.
+//! The directories match those of `src/cli`, and `parts` matches `src/parts`. `connections` covers proxies and TLS,
+//! `docs` replays the book, and `support` runs the program. Tests that need other programs, such as a browser or a
+//! debugger, are in `tests/tools`.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
 mod args;
+mod cluster;
 mod connections;
 mod docs;
-mod javascript;
-mod operator;
+mod keys;
+mod parts;
 mod repl;
-mod runner;
 mod scripting;
-mod servers;
 mod support;
 mod terminal;
 

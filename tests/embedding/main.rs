@@ -1,18 +1,17 @@
 //! The library in a program that embeds it.
 //!
-//! There is a file for each subject.
+//! There is a file for each subject of the host, and a directory for each optional part.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
 mod attached_servers;
 mod attaching;
-mod backends;
 mod caller;
 mod cancellation;
 mod clusters;
+mod emulation;
 mod errors;
-mod harness;
 mod host;
 #[cfg(target_os = "linux")]
 mod leaks;
@@ -20,11 +19,10 @@ mod natives;
 mod operations;
 mod panics;
 mod process_state;
-mod raft_trace;
 mod run;
 mod settings;
 mod shared;
-mod test_runs;
+mod testing;
 mod threads;
 mod velocypack;
 mod verdicts;

@@ -49,7 +49,7 @@ fn a_panicking_function_ends_the_run_and_the_host_stays_usable() {
 #[test]
 fn a_panicking_function_fails_only_its_test() {
     let host = with_native().build().unwrap();
-    let run = crate::test_runs::results(run_tests(&host, "fn test_a() { own::fail() }\nfn test_b() { }"));
+    let run = crate::testing::test_runs::results(run_tests(&host, "fn test_a() { own::fail() }\nfn test_b() { }"));
     let [failed, passed] = &run.results()[..] else {
         panic!("{run:?}")
     };

@@ -1,4 +1,4 @@
-//! Runs the script tests of the standard library, the scenarios, and the incidents with recorded outcomes.
+//! Runs the tests that are written in Rhai, the scenarios, and the incidents with recorded outcomes.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -88,7 +88,17 @@ fn describe(failure: &Failure) -> String {
 
 #[test]
 fn the_standard_library_passes_its_tests() {
-    run(&["tests/stdlib"], None);
+    run(&["tests/stdlib", "tests/cli/keys"], None);
+}
+
+#[test]
+fn the_built_in_functions_pass_their_tests() {
+    run(&["tests/natives"], None);
+}
+
+#[test]
+fn the_modules_of_arangosh_pass_their_tests() {
+    run(&["tests/javascript/arangosh"], None);
 }
 
 #[test]

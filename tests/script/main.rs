@@ -1,7 +1,7 @@
 //! Built-in functions, the standard library, permissions and limits, tested with scripts.
 //!
-//! There is a file or folder for each subject. `bundled_tests` runs the tests in `tests/stdlib`, and `examples` those
-//! in the doc comments.
+//! There is a file or folder for each subject. `bundled_tests` runs the tests that are written in Rhai, such as
+//! those in `tests/stdlib`, and `examples` runs those in the doc comments.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
@@ -13,29 +13,20 @@ mod cleanup;
 #[cfg(feature = "emulator")]
 mod client_log;
 mod cluster;
-mod db_requests;
 mod deadlines;
 mod dump;
 mod examples;
-mod gateway;
 mod http;
-mod js_collections;
-mod js_values;
+mod javascript;
 mod language;
 mod libraries;
 mod manager_http;
 mod mock_network;
 mod modules;
 mod natives;
-#[cfg(feature = "emulator")]
-mod porting_page;
-mod release_builds;
-mod require;
 mod restrictions;
 mod simulation;
-mod stdlib_agents;
-#[cfg(feature = "emulator")]
-mod stdlib_copies;
+mod stdlib;
 mod tree;
 mod waits;
 

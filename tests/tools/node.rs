@@ -1,4 +1,4 @@
-//! `port`: the differential tests in `tests/port`; the README there describes them.
+//! `port`: the differential tests in `tests/javascript/port`; the README there describes them.
 
 use std::process::Command;
 
@@ -17,7 +17,10 @@ const LODASH_PACKAGE: &str = "lodash@4.17.21";
 fn generated_programs_do_the_same_as_under_node() {
     assert_succeeds(
         Command::new("node")
-            .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/differential/run.js"))
+            .arg(concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/tests/javascript/port/differential/run.js"
+            ))
             .arg(env!("CARGO_BIN_EXE_agencysh"))
             .args(["--from", &agencysh_test_setup::seed().to_string(), "--count", "200"]),
     );
@@ -33,7 +36,10 @@ fn our_lodash_does_the_same_as_the_real_one() {
             .arg(folder.path()),
     );
 
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/differential/lodash/run.js");
+    let script = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/tests/javascript/port/differential/lodash/run.js"
+    );
     assert_succeeds(
         Command::new("node")
             .args([script, env!("CARGO_BIN_EXE_agencysh")])

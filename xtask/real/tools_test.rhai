@@ -1,4 +1,4 @@
-//! ArangoDB's real client tools. The stub in tests/cli/servers/installations has to behave as they do here.
+//! ArangoDB's real client tools. The stub in tests/cli/cluster/installations has to behave as they do here.
 
 fn cluster() { #{ agents: 1, dbservers: 1, coordinators: 1 } }
 

@@ -72,7 +72,7 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     // These tables are shared with the tests in Rust.
     for (folder, table) in [
         ("tests/embedding", "verdicts.json"),
-        ("tests/embedding", "three_runners.json"),
+        ("tests/embedding/testing", "three_runners.json"),
         ("tests/cli/connections", "targets.json"),
     ] {
         sh.copy_file(Path::new(folder).join(table), sh.create_dir(work.join(folder))?)?;

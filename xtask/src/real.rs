@@ -53,6 +53,9 @@ enum Part {
     Shell,
 }
 
+/// The tests in Rhai of the agency manager, the built-in functions and arangosh's modules.
+const LIBRARY_TESTS: &[&str] = &["tests/stdlib", "tests/natives", "tests/javascript/arangosh"];
+
 pub(crate) fn run(options: &Options) -> Result<()> {
     let sh = workspace::shell()?;
     let program = match &options.program {
@@ -69,14 +72,14 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     for part in parts {
         let result = match part {
             Part::Tour => tour(&sh, &program, options),
-            Part::Scenarios => test(&sh, &program, "scripts/scenarios", options),
-            Part::Stdlib => test(&sh, &program, "tests/stdlib", options),
+            Part::Scenarios => test(&sh, &program, &["scripts/scenarios"], options),
+            Part::Stdlib => test(&sh, &program, LIBRARY_TESTS, options),
             Part::Exchanges => exchanges(&sh, &program, options),
             Part::Work => play(&sh, &program, "work", options),
             Part::Incidents => play(&sh, &program, "incidents", options),
             Part::Fixes => play(&sh, &program, "fixes", options),
             Part::Tools if options.arangod.is_none() => continue,
-            Part::Tools => test(&sh, &program, "xtask/real/tools_test.rhai", options),
+            Part::Tools => test(&sh, &program, &["xtask/real/tools_test.rhai"], options),
             Part::Shell => shell(&sh, &program, options),
         };
         if let Err(error) = result {
@@ -105,11 +108,11 @@ fn tour(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
     Ok(command.arg("scripts/tour.rhai").run()?)
 }
 
-fn test(sh: &Shell, program: &Path, path: &str, options: &Options) -> Result<()> {
+fn test(sh: &Shell, program: &Path, paths: &[&str], options: &Options) -> Result<()> {
     let output = output_dir();
     let filter = options.filter.as_ref().map(|word| format!("--filter={word}"));
     // The tests mostly wait, but each file has a cluster that takes over a gigabyte.
-    let command = cmd!(sh, "{program} test {path} {filter...} --backend processes --jobs 2");
+    let command = cmd!(sh, "{program} test {paths...} {filter...} --backend processes --jobs 2");
     Ok(with_arangod(command.arg("--output-directory").arg(output), options).run()?)
 }
 
@@ -139,7 +142,7 @@ fn play(sh: &Shell, program: &Path, name: &str, options: &Options) -> Result<()>
     let _program = sh.push_env("AGENCYSH_PROGRAM", program);
     let _recordings = sh.push_env("AGENCYSH_TEST_DUMPS", &dumps);
 
-    let played = test(sh, program, &format!("xtask/real/{name}_test.rhai"), options);
+    let played = test(sh, program, &[&format!("xtask/real/{name}_test.rhai")], options);
     // Record before checking, since a misdiagnosed state makes the most useful recording.
     if let Some(folder) = &options.record {
         let folder = folder.as_deref().unwrap_or(Path::new("tests/recordings/dumps"));

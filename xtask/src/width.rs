@@ -17,7 +17,7 @@ const EXTENSIONS: [&str; 12] = [
 ];
 
 /// The Rhai files in this directory are snapshots of the translator's output.
-const SNAPSHOT_FOLDER: &str = "tests/port/cases";
+const SNAPSHOT_FOLDER: &str = "tests/javascript/port/cases";
 
 /// Generated pages begin with this. The generator wraps paragraphs, but cannot wrap signatures.
 const GENERATED_MARK: &[u8] = b"<!-- Generated";
@@ -101,9 +101,15 @@ mod tests {
 
     #[test]
     fn sources_and_scripts_are_checked_but_not_snapshots() {
-        assert!(is_checked(Path::new("tests/port/cases/01-variables.js"), b""));
+        assert!(is_checked(
+            Path::new("tests/javascript/port/cases/01-variables.js"),
+            b""
+        ));
         assert!(is_checked(Path::new(".ci/run"), b"#!/usr/bin/env bash"));
-        assert!(!is_checked(Path::new("tests/port/cases/01-variables.rhai"), b""));
+        assert!(!is_checked(
+            Path::new("tests/javascript/port/cases/01-variables.rhai"),
+            b""
+        ));
         assert!(!is_checked(Path::new("Cargo.lock"), b""));
     }
 }

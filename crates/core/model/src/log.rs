@@ -4,7 +4,7 @@
 //! when written.
 //!
 //! The supervision needs this precision, because it writes the entries back. The diagnosis has to read broken entries
-//! too, and uses the lenient `Log` instead. `tests/servers/cluster/restarts.rs` checks that the two agree.
+//! too, and uses the lenient `Log` instead. `tests/emulation/cluster/restarts.rs` checks that the two agree.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Replays of small dumps. `tests/cli/operator/recordings.rs` replays those of real agencies.
+//! Replays of small dumps. `tests/cli/parts/operator/recordings.rs` replays those of real agencies.
 
 mod bad_dumps;
 mod shapes;

@@ -46,6 +46,9 @@ fn the_scripts_of_the_project_pass_without_a_warning() {
         "src/cli/keys/commands",
         "src/cli/repl",
         "tests/recordings/exchanges",
+        "tests/cli/keys",
+        "tests/javascript/arangosh",
+        "tests/natives",
         "tests/stdlib",
     ]
     .iter()
@@ -198,7 +201,7 @@ fn kinds(stderr: &str) -> Vec<&str> {
     titles.filter_map(|title| title.split(']').next()).collect()
 }
 
-const PAGE: &str = include_str!("../../../docs/reference/check.md");
+const PAGE: &str = include_str!("../../../../docs/reference/check.md");
 
 #[test]
 fn the_errors_of_the_page_are_reported() {

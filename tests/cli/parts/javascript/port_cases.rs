@@ -1,4 +1,4 @@
-//! The cases in `tests/port`; the README there describes them.
+//! The cases in `tests/javascript/port`; the README there describes them.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -9,8 +9,8 @@ use crate::running_cluster::RunningCluster;
 use crate::snapshot;
 use crate::support::{Folder, ProgramOutput, assert_contains, output_of, program};
 
-const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/cases");
-const RUN_CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/run");
+const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/javascript/port/cases");
+const RUN_CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/javascript/port/run");
 
 /// Returns the paths of all files below a folder, relative to it.
 fn files_below(root: &Path) -> BTreeSet<PathBuf> {

@@ -4,7 +4,7 @@
 //! A seed determines the shape of the cluster, the faults and the schedule. `cargo test` tries the first few; for more:
 //!
 //! ```sh
-//! AGENCYSH_TEST_RUNS=10000 cargo test --release --test servers soak::nothing
+//! AGENCYSH_TEST_RUNS=10000 cargo test --release --test emulation soak::nothing
 //! ```
 //!
 //! * `faults.rhai`: the faults and the writers of documents, both from the standard library
@@ -31,7 +31,7 @@ use workload::Workload;
 
 use super::seeds;
 
-const FAULTS_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/servers/faults/soak/faults.rhai");
+const FAULTS_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/emulation/faults/soak/faults.rhai");
 
 const COMPARE_REPLICAS: &str = r#"
     for database in ["_system", "d"] {

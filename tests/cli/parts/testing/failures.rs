@@ -21,6 +21,6 @@ fn failures_are_reported_with_the_expected_text() {
         .flat_map(|line| [line, "\n"])
         .collect();
 
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/runner/failures/ten.txt");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/parts/testing/failures/ten.txt");
     snapshot::assert_matches(&reports, &file);
 }

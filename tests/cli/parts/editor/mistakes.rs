@@ -1,6 +1,6 @@
 //! Common mistakes in scripts, and the complete error messages.
 //!
-//! Each script in `tests/cli/scripting/mistakes` has a text file with the output of `run` and `check`.
+//! Each script in `tests/cli/parts/editor/mistakes` has a text file with the output of `run` and `check`.
 //! `SNAPSHOTS=overwrite` updates them; review the changes before you commit them.
 
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use crate::snapshot;
 use crate::support::{output_of, program};
 
 fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/scripting/mistakes")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/parts/editor/mistakes")
 }
 
 fn scripts() -> Vec<String> {

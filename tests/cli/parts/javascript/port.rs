@@ -1,6 +1,6 @@
 //! `port`: JavaScript is translated, and the result runs.
 
-use crate::javascript::files::UNTRANSLATABLE;
+use super::files::UNTRANSLATABLE;
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains};
 
 #[test]

@@ -221,7 +221,7 @@ fn the_declared_options_are_the_documented_ones() {
 
 #[test]
 fn the_guide_works() {
-    let page = include_str!("../../docs/guides/standard_library.md");
+    let page = include_str!("../../../docs/guides/standard_library.md");
     let folder = tempfile::tempdir().unwrap();
     let mut edited_files = ["our_logs.rhai", "our_log_methods.rhai"].into_iter();
 

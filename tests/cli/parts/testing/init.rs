@@ -44,7 +44,10 @@ fn the_page_about_tests_shows_the_first_test() {
 
     let text = folder.read("tests/failover_test.rhai");
     let code = &text[text.find("fn ").unwrap()..];
-    assert!(include_str!("../../../docs/guides/testing.md").contains(code), "{code}");
+    assert!(
+        include_str!("../../../../docs/guides/testing.md").contains(code),
+        "{code}"
+    );
 }
 
 #[test]

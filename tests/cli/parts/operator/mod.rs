@@ -8,5 +8,5 @@ mod maintenance;
 mod observation;
 mod recordings;
 mod replay;
-mod script_commands;
+mod running;
 mod ui;

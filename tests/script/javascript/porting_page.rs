@@ -7,9 +7,9 @@ use agencysh::{Host, LaunchOptions, Permissions, Script};
 
 use crate::markdown::code_blocks;
 
-const PAGE: &str = include_str!("../../docs/guides/porting.md");
-const LANGUAGE_PAGE: &str = include_str!("../../docs/explanation/from_javascript.md");
-const MANAGER_PAGE: &str = include_str!("../../docs/reference/agency_js.md");
+const PAGE: &str = include_str!("../../../docs/guides/porting.md");
+const LANGUAGE_PAGE: &str = include_str!("../../../docs/explanation/from_javascript.md");
+const MANAGER_PAGE: &str = include_str!("../../../docs/reference/agency_js.md");
 
 /// Returns all Rhai examples with their first line numbers.
 fn examples() -> Vec<(usize, String)> {

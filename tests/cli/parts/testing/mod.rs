@@ -1,10 +1,11 @@
-//! The test runner, `agencysh test`.
+//! The test runner, `agencysh test`, and `init`.
 
 mod aborted_tests;
 mod deployments;
 mod evidence;
 mod failed_tests;
 mod failures;
+mod init;
 mod options;
 mod outcomes;
 mod reports;

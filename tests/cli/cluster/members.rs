@@ -11,9 +11,9 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
 
+use crate::cluster::agents::get;
 use crate::running_cluster::RunningCluster;
 use crate::server::reserve_ports;
-use crate::servers::cluster::get;
 use crate::support::{Background, Folder, agencysh, assert_contains, assert_exit, pid_of};
 use crate::wait::{wait_for, wait_until};
 

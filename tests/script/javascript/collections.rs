@@ -8,7 +8,7 @@ use agencysh::{Host, Script};
 use rhai::{Array, Dynamic, Engine, FnPtr, INT, ImmutableString, Map};
 use serde_json::{Value, json};
 
-const GUIDE: &str = include_str!("../../docs/guides/porting.md");
+const GUIDE: &str = include_str!("../../../docs/guides/porting.md");
 
 /// Returns the name and the parameter types of each global function with an array or map as its receiver.
 fn signatures(host: &Host) -> BTreeSet<(String, Vec<TypeId>)> {

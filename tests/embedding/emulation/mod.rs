@@ -1,0 +1,4 @@
+//! Servers inside the embedding program.
+
+mod backends;
+mod raft_trace;
