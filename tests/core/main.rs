@@ -2,7 +2,7 @@
 
 #![cfg(not(feature = "emulator"))]
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use agencysh::{Cluster, Host, LaunchOptions, Permissions};
 use agencysh_test_setup as _;
@@ -12,15 +12,18 @@ use serde_json::json;
 #[path = "../../examples/real_servers.rs"]
 mod example;
 
-#[test]
-fn the_example_of_the_guide_starts_agents_from_a_given_program() {
+fn program() -> PathBuf {
     let program = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../debug/agencysh");
     assert!(program.exists(), "run `cargo build` first");
+    program
+}
 
+#[test]
+fn the_example_of_the_guide_starts_agents_from_a_given_program() {
     // The emulator takes the place of a real arangod.
     let folder = tempfile::tempdir().unwrap();
     let arangod = folder.path().join("arangod");
-    let script = format!("#!/bin/sh\nexec '{}' arangod \"$@\"\n", program.display());
+    let script = format!("#!/bin/sh\nexec '{}' arangod \"$@\"\n", program().display());
     agencysh_os::atomic_file::write(&arangod, script.as_bytes(), 0o755).unwrap();
     example::run(arangod.to_str().unwrap()).unwrap();
 
@@ -49,5 +52,43 @@ fn each_way_to_launch_names_what_is_missing() {
         ] {
             assert!(error.report().contains(remedy), "{backend}: {}", error.report());
         }
+    }
+}
+
+#[test]
+fn the_agency_manager_and_db_run() {
+    let options =
+        json!({ "backend": "processes", "program": program(), "agents": 1, "dbservers": 2, "coordinators": 1 });
+    let options = LaunchOptions::from_json(&options).unwrap();
+    let host = Host::builder().target(options).build().unwrap();
+
+    let script = r#"
+        let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
+        let follower = shard.followers()[0];
+        jobs::resign_leadership(shard.leader()).wait_until_finished();
+        shard.leader() == follower
+    "#;
+    assert!(host.eval_as::<bool>(script).unwrap());
+}
+
+#[test]
+fn each_use_of_a_missing_library_names_its_feature() {
+    let host = Host::builder().permissions(Permissions::all()).build().unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let javascript = folder.path().join("a.js");
+    agencysh_os::atomic_file::write(&javascript, b"print(1);", 0o644).unwrap();
+
+    for (result, feature) in [
+        (host.eval("doctor::findings(())"), "`doctor`"),
+        (host.eval("js::list()"), "`javascript`"),
+        (host.eval(r#"import "arangosh/fs" as files;"#), "`javascript`"),
+        (host.eval(r#"import "<stdlib>/arangosh/db" as db;"#), "`javascript`"),
+        (host.run_file(&javascript), "`javascript`"),
+    ] {
+        let report = result.unwrap_err().report();
+        assert!(
+            report.contains(&format!("enable its Cargo feature {feature}")),
+            "{report}"
+        );
     }
 }

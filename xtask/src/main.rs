@@ -13,6 +13,7 @@ mod compatibility;
 mod conformance;
 mod crates;
 mod features;
+mod layout;
 mod links;
 mod package;
 mod python;
@@ -38,7 +39,7 @@ const PACKAGE_VARIABLE_PREFIXES: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask")]
 enum Task {
-    /// Lint and test the library without features, and check the dependencies of crates/core
+    /// Lint and test the library without features, and check that the host does not depend on its parts
     Core,
     /// Lint the library with combinations of features
     Features,

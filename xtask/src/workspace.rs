@@ -1,5 +1,6 @@
 //! The checkout that the tasks work in: its directories, its version, and a shell for it.
 
+use std::collections::BTreeMap;
 use std::path::{self, Path, PathBuf};
 use std::{env, io};
 
@@ -69,6 +70,8 @@ pub(crate) struct Package {
     /// The registries that may have the package; `None` stands for all.
     pub(crate) publish: Option<Vec<String>>,
     pub(crate) manifest_path: PathBuf,
+    /// Its features, each with what it enables.
+    pub(crate) features: BTreeMap<String, Vec<String>>,
     pub(crate) dependencies: Vec<Dependency>,
 }
 
