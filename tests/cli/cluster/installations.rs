@@ -67,7 +67,10 @@ impl Stub {
         } else {
             "community"
         };
-        let known = concat!(env!("CARGO_MANIFEST_DIR"), "/src/parts/emulation/arangod/known_options.txt");
+        let known = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/src/parts/emulation/arangod/known_options.txt"
+        );
         let variables = [
             ("version", self.version),
             ("v8", self.v8),

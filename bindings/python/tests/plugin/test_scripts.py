@@ -337,7 +337,8 @@ def test_a_forwarding_file_without_its_port_fails_although_javascript_is_not_con
 
 
 def test_names_and_verdicts_are_those_of_the_other_runners(suite):
-    path = next(path for folder in Path(__file__).parents for path in folder.glob("tests/embedding/testing/three_runners.json"))
+    pattern = "tests/embedding/testing/three_runners.json"
+    path = next(path for folder in Path(__file__).parents for path in folder.glob(pattern))
     table = json.loads(path.read_text())
     for name, text in table["files"].items():
         suite.script(text, name)

@@ -1,6 +1,7 @@
 //! The kinds of files, and the part of their rule that concerns Rhai.
 //!
-//! Commands do not call this module. They ask `agencysh_runtime::script::file_kind::classify`, which also knows JavaScript.
+//! Commands do not call this module. They ask `agencysh_runtime::script::file_kind::classify`, which also knows
+//! JavaScript.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,5 @@
-//! What the cases in `tests/javascript/port` cannot show: the report, the search for files, and properties of the layout.
+//! What the cases in `tests/javascript/port` cannot show: the report, the search for files, and properties of the
+//! layout.
 
 use std::collections::BTreeMap;
 use std::io;

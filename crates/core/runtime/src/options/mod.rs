@@ -18,8 +18,8 @@
 //! the notation above, which has no effect on a call; a test compares the two. The keys of another map, such as a
 //! parameter `config`, are documented as the options of a function `checked_config` in the same module.
 //!
-//! `#[natives]` and `rhai_modules!` turn the comments into tables. A declaration that does not parse, or that refers to an
-//! unknown function or option, fails the build.
+//! `#[natives]` and `rhai_modules!` turn the comments into tables. A declaration that does not parse, or that refers to
+//! an unknown function or option, fails the build.
 
 mod call;
 mod scripted;
