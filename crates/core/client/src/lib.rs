@@ -10,6 +10,7 @@
 
 mod access;
 mod agent_config;
+mod async_transport;
 pub mod auth;
 pub mod client;
 pub mod connection;
@@ -23,6 +24,7 @@ pub mod unsupported;
 
 pub use access::ServerAccess;
 pub use agent_config::{Agent, MAX_AGENTS, has_complete_pool, parse_agents};
+pub use async_transport::{AsyncTransport, BoxFuture};
 use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;

@@ -7,9 +7,8 @@ use std::time::Duration;
 use agencysh_control::{Environment, RunControl, Simulation};
 use ureq::http;
 
-use crate::AsyncTransport;
-use crate::client::BoxFuture;
 use crate::http::{HttpError, HttpPhase};
+use crate::{AsyncTransport, BoxFuture};
 
 /// Creates the task of a client, given the clock and network of its simulation.
 pub type SimulatedClient = Box<dyn FnOnce(Arc<dyn AsyncTransport>) -> BoxFuture<'static, ()>>;

@@ -3,7 +3,6 @@
 //! The protocol (`retry`, `once`) is written once, as asynchronous functions. The blocking client runs them with
 //! [`finish`](super::finish): its requests and sleeps block, so that they never yield.
 
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -13,27 +12,8 @@ use serde_json::Value;
 use super::status::LEADER_STATE_PATH;
 use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction, WriteOutcome};
 use crate::agent_config::CONFIG_PATH;
-use crate::http::{HttpError, Request, Response};
-use crate::log;
+use crate::{AsyncTransport, log};
 use agencysh_control::{Backoff, RunControl, Stop};
-
-/// The result of an operation of an [`AsyncTransport`].
-pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
-
-/// Clock, randomness and network of an [`AsyncAgencyClient`], provided by the runtime of its program.
-pub trait AsyncTransport: Send + Sync {
-    /// Monotonic time.
-    fn now(&self) -> Instant;
-
-    /// A random number.
-    fn random(&self) -> u64;
-
-    /// Waits for `duration`.
-    fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()>;
-
-    /// Sends a request within its timeout, without following redirects.
-    fn send(&self, request: Request) -> BoxFuture<'_, Result<Response, HttpError>>;
-}
 
 /// The source of time and randomness of a client.
 #[derive(Clone, Copy)]

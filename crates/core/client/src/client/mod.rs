@@ -61,8 +61,8 @@ use std::time::Duration;
 use agencysh_model::Snapshot;
 use agencysh_os::OwnerProcess;
 
-use crate::Agent;
 use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, KnownServers};
+use crate::{Agent, AsyncTransport};
 use agencysh_control::RunControl;
 use asynchronous::Runtime;
 pub use blocking::finish;
@@ -72,7 +72,7 @@ use response::classify;
 use retry::RetryBudget;
 use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 
-pub use asynchronous::{AsyncAgencyClient, AsyncTransport, BoxFuture};
+pub use asynchronous::AsyncAgencyClient;
 pub use changes::ChangeSubscription;
 pub use commit::CommitResult;
 pub use error::ClientError;
