@@ -72,7 +72,7 @@ pub enum ClusterError {
     Start(Box<dyn std::error::Error + Send + Sync>),
     /// Server processes cannot be started or controlled.
     #[error(transparent)]
-    Processes(#[from] crate::processes::ProcessClusterError),
+    Processes(#[from] crate::process_error::ProcessClusterError),
     /// An endpoint is invalid.
     #[error(transparent)]
     Endpoint(#[from] EndpointError),

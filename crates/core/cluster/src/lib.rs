@@ -8,9 +8,9 @@
 //! | `processes` | the emulator, or arangod | real | `processes/` |
 //! | `attached` | whatever someone else has started | real | `attached/`, `discovered`, `snapshot` |
 //!
-//! `error` and `options` also cover the backend `processes`, and so depend on that module. [`writer`] puts a cluster
-//! under load.
+//! [`writer`] puts a cluster under load.
 
+mod arguments;
 mod attached;
 mod backend;
 mod cluster;
@@ -23,6 +23,7 @@ mod launch;
 mod layout;
 mod observation;
 mod options;
+mod process_error;
 mod process_guard;
 pub mod processes;
 mod readiness;

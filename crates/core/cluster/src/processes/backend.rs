@@ -9,8 +9,8 @@ use agencysh_control::RunControl;
 use agencysh_os::{lock, temporary_folder};
 use serde_json::{Map, Value};
 
+use super::launch::SECRET_FILE;
 use super::{ProcessClusterError, UnexpectedExit, WatchedCluster};
-use crate::options::SECRET_FILE;
 use crate::{
     Action, Backend, BackendKind, Capabilities, ClusterError, Crash, LaunchOptions, OnCrash, Result, Server,
     ServerAccess,

@@ -1,7 +1,8 @@
 //! Clusters of server processes: startup, monitoring, control and shutdown.
 //!
 //! * `backend`: these clusters as a [`Backend`](crate::Backend)
-//! * `options`: all settings of a cluster, and command lines of its servers
+//! * `options`: all settings of a cluster, and command lines of its servers; `launch` derives them from
+//!   `LaunchOptions`
 //! * `installation`: version and directories of a real arangod
 //! * `parent_lock`: lets the servers notice the end of their parent process
 //! * `certificates`, `ports`: TLS certificates and ports
@@ -17,8 +18,9 @@
 mod backend;
 mod certificates;
 mod control;
-pub(crate) mod import;
+mod import;
 mod installation;
+mod launch;
 mod options;
 pub mod parent_lock;
 mod ports;
@@ -29,17 +31,15 @@ mod server;
 mod startup;
 mod topology;
 
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_store::ErrorCode;
-
+use crate::process_error::file_error;
 use crate::{Exit, LaunchOptions, Role, State};
 
+pub use crate::process_error::ProcessClusterError;
 pub(crate) use backend::Processes;
 pub use control::{ControlRequest, ServerStatus, WatchedCluster, send_request};
 pub use installation::{Installation, is_enterprise};
-pub(crate) use options::replace_options;
 pub use options::{ClusterOptions, ServerSettings, server_arguments};
 pub use process_cluster::ProcessCluster;
 pub(crate) use process_cluster::parse_signal;
@@ -50,162 +50,5 @@ pub use topology::INSTANCE_INFO_VARIABLE;
 /// Time between two checks of the processes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-fn with_or_without(tls: bool) -> &'static str {
-    if tls { "with" } else { "without" }
-}
-
 /// Result of this module's functions, by default with [`ProcessClusterError`].
 type Result<T, E = ProcessClusterError> = std::result::Result<T, E>;
-
-/// Converts an I/O error of a file or directory, for `map_err`.
-pub(crate) fn file_error(path: &Path) -> impl FnOnce(std::io::Error) -> ProcessClusterError {
-    let path = path.to_owned();
-    move |source| ProcessClusterError::File { path, source }
-}
-
-/// Errors of clusters of processes.
-#[derive(Debug, thiserror::Error)]
-#[allow(missing_docs, reason = "the messages name the fields")]
-pub enum ProcessClusterError {
-    /// A file or directory of the cluster cannot be read or written.
-    #[error("cannot use '{}'", .path.display())]
-    File { path: PathBuf, source: std::io::Error },
-    /// The topology file is invalid.
-    #[error("'{}' is not a topology file", .path.display())]
-    Topology { path: PathBuf, source: serde_json::Error },
-    /// The topology file does not exist.
-    #[error("no topology file '{}': `cluster up` writes it and removes it on exit", .path.display())]
-    NoTopology { path: PathBuf },
-    /// The directory of the topology file does not exist.
-    #[error("the directory of the topology file '{}' does not exist", .path.display())]
-    NoFolder { path: PathBuf },
-    /// The topology file belongs to a running cluster.
-    #[error("'{}' belongs to a running cluster: stop it with `cluster down`, or use another file", .path.display())]
-    TopologyInUse { path: PathBuf },
-    /// The data directory belongs to a running cluster.
-    #[error("'{}' is used by a running cluster: stop it, or use another directory", .data.display())]
-    InUse { data: PathBuf },
-    /// The persisted agents have other ports, or their number differs.
-    #[error(
-        "the {} agents in '{}' have persisted the ports {ports:?}: start all of them without a port base, \
-         or use another directory",
-        .ports.len(),
-        .data.display()
-    )]
-    AgentsMismatch { data: PathBuf, ports: Vec<u16> },
-    /// The persisted agents use TLS and the new ones do not, or the reverse.
-    #[error(
-        "the agents in '{}' have persisted endpoints {} TLS: start them {} TLS, or use another directory",
-        .data.display(),
-        with_or_without(*.tls),
-        with_or_without(*.tls)
-    )]
-    TlsMismatch { data: PathBuf, tls: bool },
-    /// The start was interrupted.
-    #[error("interrupted while the cluster was starting")]
-    Interrupted,
-    /// The options name no binary for the servers.
-    #[error(
-        "no program is named for the servers: set the option 'arangod' to the path of an arangod, or the option \
-         'program' or the variable AGENCYSH_PROGRAM to the path of agencysh"
-    )]
-    NoProgram,
-    /// The binary of the servers cannot be started.
-    #[error("cannot start '{program}'")]
-    Start { program: String, source: std::io::Error },
-    /// The binary of the servers does not report its version.
-    #[error("'{} --version' fails, so this is not a working arangod: {problem}", .program.display())]
-    NoVersion { program: PathBuf, problem: String },
-    /// The scripts that a coordinator with V8 needs are missing.
-    #[error(
-        "cannot find the directory 'js' of '{}', neither in ../share/arangodb3 nor among its sources: name the arangod \
-         inside its installation, work in the top directory of its sources, or give coordinators the argument \
-         --javascript.startup-directory",
-        .program.display()
-    )]
-    NoJavaScript { program: PathBuf },
-    /// The monitoring thread cannot be started.
-    #[error("cannot start a thread to monitor the cluster")]
-    Thread(#[source] std::io::Error),
-    /// There are no free ports.
-    #[error("cannot listen on a loopback port")]
-    Port(#[source] std::io::Error),
-    /// A server exited while the cluster was starting.
-    #[error("{name} exited while the cluster was starting ({exit}); the end of its log:\n{log}")]
-    EndedAtStart { name: String, exit: Exit, log: String },
-    /// The port of a server is in use.
-    #[error("{name} {problem}: stop the process that uses the port, such as a server left over from another cluster")]
-    PortTaken { name: String, problem: String },
-    /// The servers did not become ready in time.
-    #[error("the cluster is not ready within {seconds} s: {problem}")]
-    NotReady { seconds: u64, problem: String },
-    /// The initial content can only be written into an empty agency.
-    #[error("'{}' already contains an agency: use another directory to start with initial content", .data.display())]
-    NotEmpty { data: PathBuf },
-    /// The agency rejects a part of the initial content.
-    #[error("the agency rejects the initial content at {paths}")]
-    ImportRejected { paths: String },
-    /// There is no server with this name.
-    #[error("unknown server '{name}'")]
-    UnknownServer { name: String },
-    /// `cluster up` is not running any more.
-    #[error("no `cluster up` runs for '{}': start the cluster again", .topology.display())]
-    NotRunning { topology: PathBuf, source: std::io::Error },
-    /// `cluster up` accepted the connection, but is stuck or suspended.
-    #[error("`cluster up` has not responded within {seconds} s")]
-    NoResponse { seconds: u64 },
-    /// `cluster up` rejected the request.
-    #[error("{message}")]
-    Refused { message: String },
-    /// Certificates cannot be created.
-    #[error("cannot create TLS certificates")]
-    Certificates(#[from] rcgen::Error),
-    /// The options for requests to the agents are invalid.
-    #[error("cannot create a client for the agents")]
-    Client(#[from] agencysh_client::ClientError),
-    /// The JWT secret file is invalid.
-    #[error("cannot use the JWT secret")]
-    JwtSecret(#[from] agencysh_client::auth::JwtSecretError),
-}
-
-impl ProcessClusterError {
-    /// Error kind, such as `cluster.port_taken`.
-    pub fn kind(&self) -> &'static str {
-        match self {
-            Self::File { .. } => "cluster.file",
-            Self::Topology { .. } => "cluster.topology",
-            Self::NoTopology { .. } => "cluster.no_topology",
-            Self::NoFolder { .. } => "cluster.no_folder",
-            Self::TopologyInUse { .. } => "cluster.topology_in_use",
-            Self::InUse { .. } => "cluster.in_use",
-            Self::AgentsMismatch { .. } => "cluster.other_agents",
-            Self::TlsMismatch { .. } => "cluster.other_tls",
-            Self::Interrupted => "cluster.interrupted",
-            Self::NoProgram | Self::Start { .. } | Self::NoVersion { .. } | Self::NoJavaScript { .. } => {
-                "cluster.start"
-            }
-            Self::Thread(_) => "cluster.no_thread",
-            Self::Port(_) => "cluster.port",
-            Self::EndedAtStart { .. } => "cluster.ended_at_start",
-            Self::PortTaken { .. } => "cluster.port_taken",
-            Self::NotReady { .. } => "cluster.not_ready",
-            Self::NotEmpty { .. } => "cluster.not_empty",
-            Self::ImportRejected { .. } => "cluster.not_taken",
-            Self::UnknownServer { .. } => "cluster.unknown_server",
-            Self::NotRunning { .. } | Self::NoResponse { .. } => "cluster.nobody_there",
-            Self::Refused { .. } => "cluster.refused",
-            Self::Certificates(_) => "cluster.certificates",
-            Self::Client(error) => error.kind(),
-            Self::JwtSecret(error) => error.kind(),
-        }
-    }
-
-    pub(crate) fn error_code(&self) -> ErrorCode {
-        match self {
-            Self::UnknownServer { .. } | Self::Topology { .. } | Self::NoTopology { .. } => ErrorCode::BadParameter,
-            Self::File { .. } => ErrorCode::SysError,
-            Self::Refused { .. } | Self::NotRunning { .. } => ErrorCode::Forbidden,
-            _ => ErrorCode::Internal,
-        }
-    }
-}

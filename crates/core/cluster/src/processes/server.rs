@@ -18,8 +18,9 @@ use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 use nix::unistd::Pid;
 
-use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, file_error, replace_options};
+use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, file_error};
 use crate::TopologyServer;
+use crate::arguments::replace_options;
 use crate::crash_analysis::{core_file, sanitizer};
 use crate::process_guard::ProcessGuard;
 
