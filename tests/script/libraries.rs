@@ -34,6 +34,13 @@ fn the_public_functions_are_those_that_the_parser_finds() {
 }
 
 #[test]
+fn every_namespace_has_a_summary() {
+    for namespace in CATALOGUE.built_in_namespaces() {
+        assert!(CATALOGUE.summary(namespace).is_some(), "{namespace}");
+    }
+}
+
+#[test]
 fn every_module_is_documented() {
     for name in CATALOGUE.module_names() {
         // A module of constants has only a module comment.

@@ -87,6 +87,10 @@ pub static LIBRARY: Library = Library {
         values::predicates::natives::FUNCTIONS,
         text::strings::natives::FUNCTIONS,
     ],
+    summaries: &[(
+        "js",
+        "JavaScript's values, operators and library, for translated scripts.",
+    )],
     modules: rhai_modules!("."),
     internal: &["arangosh/js_unity", "arangosh/support"],
     build_namespace,

@@ -18,6 +18,7 @@ use serde_json::json;
 /// The namespace `doctor`.
 pub static LIBRARY: Library = Library {
     functions: &[natives::FUNCTIONS],
+    summaries: &[("doctor", "The findings and events of a cluster, as data.")],
     ..Library::EMPTY
 };
 

@@ -11,45 +11,6 @@ use crate::parts::CATALOGUE;
 
 pub(super) const FOLDER: &str = "functions";
 
-/// The purpose of each built-in namespace. Standard library modules state this in their own first sentence.
-const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
-    ("agency", "The agency client: reads, writes, transactions and waits."),
-    ("arango", "Requests to the current server, such as a coordinator."),
-    ("assert", "Assertions for tests, besides `assert(condition, message?)`."),
-    (
-        "cell",
-        "State that the functions of a module, or hooks and tests, share.",
-    ),
-    ("cluster", "Starts and controls clusters; the methods of a cluster."),
-    ("crypto", "Hashes, signatures and encodings."),
-    ("doctor", "The findings and events of a cluster, as data."),
-    ("dump", "Creates and reads dumps of an agency."),
-    ("env", "Environment variables, and the arguments of the script."),
-    ("errors", "Error maps and ArangoDB's error numbers."),
-    ("fs", "Files, directories, paths and archives."),
-    ("http", "HTTP requests to any server."),
-    (
-        JS,
-        "JavaScript's values, operators and library, for translated scripts.",
-    ),
-    ("json", "Parses and writes JSON, and finds values by path."),
-    ("jwt", "Signs and verifies JSON Web Tokens."),
-    ("log", "Log messages by topic and level."),
-    ("model", "The typed view of a cluster."),
-    ("net", "Free ports, connection tests and IP addresses."),
-    ("process", "Starts, watches and signals other programs."),
-    ("random", "Random numbers, strings and choices."),
-    ("regex", "Searches and replaces with regular expressions."),
-    ("server", "The methods of one server of a cluster."),
-    ("shard", "The methods of a shard."),
-    ("term", "Formatted output, colours and terminal input."),
-    ("test", "Functions for the running test."),
-    ("time", "Clocks, timestamps, pauses and deadlines."),
-    ("vpack", "Converts values to and from VelocyPack."),
-    ("wait", "Waits for any condition, and retries with backoff."),
-    ("writer", "Writes documents in the background, during a fault."),
-];
-
 const INDEX_INTRODUCTION: &str = "\
 `agencysh doc NAME` shows a function or a namespace in a terminal. `agencysh doc language` lists Rhai's own functions
 for strings, arrays and maps.
@@ -73,15 +34,6 @@ pub(super) fn pages() -> Vec<MarkdownPage> {
     let namespaces = doc::namespaces().iter().copied();
     let all = namespaces.chain(modules.iter().copied());
     all.map(namespace_page).chain([index(&modules)]).collect()
-}
-
-/// Returns the file of a public module in the repository.
-fn module_file(module: &str) -> String {
-    if module.starts_with(doc::ARANGOSH_PREFIX) {
-        format!("crates/javascript/js/{module}.rhai")
-    } else {
-        format!("stdlib/{module}.rhai")
-    }
 }
 
 fn index(modules: &[&str]) -> MarkdownPage {
@@ -122,12 +74,12 @@ fn restricted_functions(permission: Permission, select: fn(RequiredPermissions) 
 
 fn namespace_page(namespace: &str) -> MarkdownPage {
     let mut page;
-    if let Some(summary) = built_in_summary(namespace) {
+    if let Some(summary) = CATALOGUE.summary(namespace) {
         page = MarkdownPage::new(&path(namespace), "the doc comments of the built-in functions");
         page.block(&format!("# `{namespace}`"));
         page.paragraph(summary);
     } else {
-        page = MarkdownPage::new(&path(namespace), &module_file(namespace));
+        page = MarkdownPage::new(&path(namespace), &format!("the doc comments in {namespace}.rhai"));
         page.block(&format!("# `{namespace}`"));
         add_module_comment(&mut page, namespace);
     }
@@ -231,16 +183,11 @@ fn module_comment(module: &str) -> String {
     lines.join("\n")
 }
 
-fn built_in_summary(namespace: &str) -> Option<&'static str> {
-    let entry = NAMESPACE_SUMMARIES.iter().find(|(name, _)| *name == namespace);
-    entry.map(|(_, summary)| *summary)
-}
-
 /// A link to a namespace, with its summary. `root` is the path from the linking page to the reference directory.
 pub(super) fn index_item(namespace: &str, root: &str) -> String {
     let comment = module_comment(namespace).replace('\n', " ");
     let first_sentence = comment.split_inclusive(". ").next().unwrap_or_default();
-    let summary = built_in_summary(namespace).unwrap_or(first_sentence);
+    let summary = CATALOGUE.summary(namespace).unwrap_or(first_sentence);
     format!("[`{namespace}`]({root}{}): {}", path(namespace), escape_html(summary))
 }
 
@@ -297,12 +244,5 @@ mod tests {
     fn a_list_in_the_comment_of_a_module_stays_a_list() {
         let page = namespace_page("agency/nemesis");
         assert!(page.text.contains("\n* `restart` "), "{}", page.text);
-    }
-
-    #[test]
-    fn every_namespace_has_a_summary() {
-        for namespace in doc::namespaces() {
-            assert!(built_in_summary(namespace).is_some(), "{namespace}");
-        }
     }
 }

@@ -99,6 +99,13 @@ impl Catalogue {
         self.functions().any(|functions| functions.namespace == name)
     }
 
+    /// Returns the purpose of a built-in namespace, in one sentence.
+    pub fn summary(&self, namespace: &str) -> Option<&'static str> {
+        let mut summaries = self.libraries.iter().flat_map(|library| library.summaries);
+        let (_, summary) = summaries.find(|(name, _)| *name == namespace)?;
+        Some(summary)
+    }
+
     /// Returns the modules that need no import: the name under which scripts use each, and its path.
     pub fn prelude(&self) -> impl Iterator<Item = (&'static str, &'static str)> + use<> {
         self.libraries.iter().flat_map(|library| library.prelude).copied()

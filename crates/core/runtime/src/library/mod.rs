@@ -7,6 +7,7 @@
 //! ```text
 //! pub static LIBRARY: Library = Library {
 //!     functions: &[crypto::natives::FUNCTIONS],  // from #[natives("crypto")]
+//!     summaries: &[("crypto", "Hashes, signatures and encodings.")],
 //!     modules: rhai_modules!("modules"),
 //!     ..Library::EMPTY
 //! };
@@ -39,6 +40,8 @@ const IMPORTABLE_NAMESPACES: [&str; 2] = ["assert", "wait"];
 pub struct Library {
     /// Its built-in functions. The entries of one namespace follow each other.
     pub functions: &'static [NativeFunctions],
+    /// Each of their namespaces, with its purpose in one sentence. A Rhai module has that in its own comment.
+    pub summaries: &'static [(&'static str, &'static str)],
     /// Its modules in Rhai, sorted by name, as [`rhai_modules!`] returns them.
     pub modules: &'static [RhaiModule],
     /// Modules, and directories of modules, that only serve other modules or the program. They are imported with the
@@ -80,6 +83,7 @@ impl Library {
     /// A library that offers nothing, and so supplies the fields that another one does not need.
     pub const EMPTY: Self = Self {
         functions: &[],
+        summaries: &[],
         modules: &[],
         internal: &[],
         prelude: &[],
