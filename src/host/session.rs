@@ -540,11 +540,8 @@ impl ReplSession {
             .modules
             .iter()
             .filter(|(_, module)| !module.path.starts_with("arangosh/"));
-        let namespaces = self.host.context.catalogue.namespaces();
-        let modules = imported
-            .map(|(alias, _)| alias)
-            .map(String::as_str)
-            .chain(namespaces.map(|name| name as &str));
+        let mut modules: Vec<String> = imported.map(|(alias, _)| alias.clone()).collect();
+        modules.extend(self.host.context.catalogue.namespaces().map(str::to_owned));
 
         SessionNames {
             variables,
@@ -554,7 +551,7 @@ impl ReplSession {
                 .iter_functions()
                 .map(|function| function.name.to_owned())
                 .collect(),
-            modules: modules.map(str::to_owned).collect(),
+            modules,
         }
     }
 

@@ -44,12 +44,14 @@ pub static CATALOGUE: Catalogue = Catalogue::new(
         #[cfg(not(feature = "doctor"))]
         agencysh_runtime::library::MissingLibrary {
             feature: "doctor",
-            names: &["doctor"],
+            namespaces: &["doctor"],
+            directories: &[],
         },
         #[cfg(not(feature = "testing"))]
         agencysh_runtime::library::MissingLibrary {
             feature: "javascript",
-            names: &["js", "arangosh"],
+            namespaces: &["js"],
+            directories: &["arangosh"],
         },
     ],
 );

@@ -91,4 +91,7 @@ fn each_use_of_a_missing_library_names_its_feature() {
             "{report}"
         );
     }
+
+    let own_module = host.eval(r#"import "js/helpers" as helpers;"#).unwrap_err();
+    assert!(own_module.message().contains("there is no file"), "{own_module}");
 }

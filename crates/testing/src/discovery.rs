@@ -12,7 +12,10 @@ use std::path::{Path, PathBuf};
 
 use agencysh_js::loader::PortHeader;
 use agencysh_js::loader::tokens::{required_name, tokens};
-use agencysh_runtime::script::file_kind::{FileKind, Uncertainty, classify_file, follow_forwarder, text_of};
+use agencysh_runtime::NativeResult;
+use agencysh_runtime::script::file_kind::{
+    Classification, FileKind, Uncertainty, classify_file, follow_forwarder, text_of,
+};
 use agencysh_runtime::script::paths::has_extension;
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_syntax::index::ScriptIndex;
@@ -123,10 +126,7 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
 /// # Errors
 /// `test.uncertain_file` if it may be a maintenance script; `script.missing_port` if it forwards to a missing port.
 pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
-    let FileKind::Uncertain(uncertainty) = classify_file(agencysh_js::LIBRARY.language, path)
-        .map_err(ScriptError::from)?
-        .kind
-    else {
+    let FileKind::Uncertain(uncertainty) = classify(path).map_err(ScriptError::from)?.kind else {
         return Ok(());
     };
 
@@ -146,6 +146,11 @@ pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
     let message = format!("'{}' {problem}, so it was not executed", path.display());
     let hint = format!("{remedy} if it is a test, or else add it to `exclude` in agencysh.toml");
     Err(ScriptError::new("test.uncertain_file", message).with_hint(hint).into())
+}
+
+/// Classifies a file. A search has no host to ask for its language, but every host of the runner has that of `js`.
+pub(crate) fn classify(path: &Path) -> NativeResult<Classification> {
+    classify_file(agencysh_js::LIBRARY.language, path)
 }
 
 /// Returns the port to which a file forwards, or else that file. If the port is missing, reading the file fails.
@@ -268,7 +273,7 @@ fn is_to_be_found(path: &Path) -> bool {
         return false;
     }
 
-    match classify_file(agencysh_js::LIBRARY.language, path).map(|file| file.kind) {
+    match classify(path).map(|file| file.kind) {
         // The port of a forwarder is found by itself.
         Ok(FileKind::Script | FileKind::Module | FileKind::Forwarder(_)) => false,
         Ok(FileKind::Test | FileKind::Suite | FileKind::Spec | FileKind::Uncertain(_)) => {
@@ -387,11 +392,7 @@ mod tests {
         ] {
             let file = folder.path().join(name);
             std::fs::write(&file, text).unwrap();
-            assert_eq!(
-                classify_file(agencysh_js::LIBRARY.language, &file).unwrap().kind == FileKind::Spec,
-                is_suite,
-                "{name}"
-            );
+            assert_eq!(classify(&file).unwrap().kind == FileKind::Spec, is_suite, "{name}");
         }
     }
 }

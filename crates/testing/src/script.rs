@@ -8,7 +8,6 @@ use std::path::Path;
 use agencysh_natives::testing::test::{LoadPhase, TEST_HOOKS};
 use agencysh_runtime::library::{self, Catalogue};
 use agencysh_runtime::random::seed_generator;
-use agencysh_runtime::script::file_kind::classify_file;
 use agencysh_runtime::script::interpreter::public_functions;
 use agencysh_runtime::script::paths::is_javascript;
 use agencysh_runtime::script::{Location, ScriptError};
@@ -17,6 +16,7 @@ use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::test_file::{FRAMEWORK_MODULES, framework_calls};
 use rhai::AST;
 
+use crate::discovery::classify;
 use crate::host::{HostFactory, HostResult, ScriptHost, TestCode};
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, isolation, protocols};
@@ -97,7 +97,7 @@ impl TestScript {
     /// # Errors
     /// The file cannot be read or compiled, a test has parameters, or these functions fail.
     pub(crate) fn read(path: &Path, hosts: &dyn HostFactory, settings: &TestSettings, seed: u64) -> HostResult<Self> {
-        let classification = classify_file(hosts.catalogue().language(), path).map_err(ScriptError::from)?;
+        let classification = classify(path).map_err(ScriptError::from)?;
         let is_ported = is_javascript(path) || classification.uses_framework;
         if is_ported {
             protocols::check_path(path)?;

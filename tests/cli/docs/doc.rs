@@ -230,12 +230,16 @@ fn definitions_cover_every_namespace() {
         ("fs", "fn read(path: string) -> string;"),
         ("agency", "fn current() -> Agency;"),
         ("time", "fn monotonic() -> float;"),
+        ("errors", "const ARANGO_CONFLICT: int;"),
     ] {
         let text = std::fs::read_to_string(files.join(format!("{namespace}.d.rhai"))).unwrap();
         assert!(text.contains(&format!("module {namespace};")), "{text}");
         assert!(text.lines().any(|written| written == line), "{line}: {text}");
         assert!(!text.contains("EngineResult<"), "{text}");
     }
+
+    let js = std::fs::read_to_string(files.join("js.d.rhai")).unwrap();
+    assert!(!js.contains("const NULL"), "a script has no name for its type");
 
     let taken = agencysh(&["definitions", &folder.file("taken", "")]);
     assert_exit(&taken, 1, "cannot write definitions");

@@ -25,9 +25,6 @@ pub trait Language: Send + Sync {
     /// Applies the rules that come after all others.
     fn apply_last_rules(&self, engine: &Engine, run: &Run, tree: &mut SyntaxTree, is_translated: bool);
 
-    /// Returns whether a file is in this language, judging by its name.
-    fn is_source(&self, file: &Path) -> bool;
-
     /// Returns the kind of a file in this language.
     ///
     /// # Errors

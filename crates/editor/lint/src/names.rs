@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use agencysh_runtime::DataHandle;
-use agencysh_runtime::library;
+use agencysh_runtime::library::{self, Catalogue};
 use agencysh_runtime::tree::{ArrayTree, MapTree};
 use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget};
 use rhai::{Dynamic, Engine, FnNamespace, FuncInfo};
@@ -185,13 +185,8 @@ impl<'a> KnownNames<'a> {
 
     /// Adds the functions of a built-in namespace, which a script has imported under this alias.
     fn add_namespace(&mut self, namespace: &str, alias: &str) {
-        for doc in self
-            .linter
-            .catalogue()
-            .built_in_reference()
-            .iter()
-            .filter(|doc| doc.namespace == namespace)
-        {
+        let docs = self.catalogue().built_in_reference();
+        for doc in docs.iter().filter(|doc| doc.namespace == namespace) {
             let parameters = doc.signature.parameters.iter();
             let names: Vec<String> = parameters.map(|parameter| parameter.name.clone()).collect();
 
@@ -214,6 +209,10 @@ impl<'a> KnownNames<'a> {
                 .or_default();
             overloads.push(parameters.clone());
         }
+    }
+
+    pub(crate) fn catalogue(&self) -> &'static Catalogue {
+        self.linter.catalogue()
     }
 
     pub(crate) fn host_functions(&self) -> &'a HostFunctions {
@@ -296,7 +295,7 @@ impl<'a> KnownNames<'a> {
     pub(crate) fn variables_of(&self, module: &str) -> Option<Vec<String>> {
         let mut imported = self.modules.iter().filter(|(alias, _)| alias == module).peekable();
         if imported.peek().is_none() {
-            return self.linter.catalogue().constants(module);
+            return self.catalogue().constants(module);
         }
 
         let variables = imported.flat_map(|(_, source)| source.index.exported_variables());

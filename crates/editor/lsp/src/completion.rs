@@ -254,7 +254,7 @@ fn names(catalogue: &Catalogue, index: &ScriptIndex, offset: usize) -> Vec<Compl
         .functions()
         .map(|function| declared_candidate(function, NO_MODULE));
     let native_functions = global_functions().map(|doc| native_candidate(doc, CompletionItemKind::Function));
-    let namespaces = catalogue.namespaces();
+    let namespaces = BTreeSet::from_iter(catalogue.namespaces()).into_iter();
     let keywords = KEYWORDS
         .iter()
         .map(|word| plain_candidate(*word, CompletionItemKind::Keyword));

@@ -28,10 +28,6 @@ impl Language for JavaScript {
         rules::apply_last(engine, run, tree, is_translated);
     }
 
-    fn is_source(&self, file: &Path) -> bool {
-        is_javascript(file)
-    }
-
     fn kind_of(&self, file: &Path, text: &str) -> Result<FileKind> {
         kind::kind_of(file, text)
     }

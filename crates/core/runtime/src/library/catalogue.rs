@@ -34,8 +34,10 @@ pub struct Catalogue {
 pub struct MissingLibrary {
     /// The Cargo feature that adds it.
     pub feature: &'static str,
-    /// Its namespaces, and the directories of its modules.
-    pub names: &'static [&'static str],
+    /// Its built-in namespaces.
+    pub namespaces: &'static [&'static str],
+    /// The directories of its modules.
+    pub directories: &'static [&'static str],
 }
 
 /// A context that belongs to no engine needs no libraries.
@@ -76,8 +78,11 @@ impl Catalogue {
 
     /// If `name` is a namespace or the path of a module that this build lacks, returns a message with the remedy.
     pub fn missing_feature(&self, name: &str) -> Option<String> {
-        let first = name.split('/').next()?;
-        let MissingLibrary { feature, .. } = self.missing.iter().find(|library| library.names.contains(&first))?;
+        let has_name = |library: &&MissingLibrary| match name.split_once('/') {
+            Some((directory, _)) => library.directories.contains(&directory),
+            None => library.namespaces.contains(&name),
+        };
+        let MissingLibrary { feature, .. } = self.missing.iter().find(has_name)?;
         Some(format!(
             "agencysh was built without the module '{name}'; enable its Cargo feature `{feature}`"
         ))

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use agencysh_os::atomic_file::parent_folder;
 
 use super::{FinalSymlink, Permissions, resolve_symlinks};
-use crate::script::paths::has_extension;
+use crate::script::paths::{has_extension, is_javascript};
 use crate::{NativeContext, NativeError, lock};
 
 /// The real path for each pinned absolute path.
@@ -100,7 +100,6 @@ impl NativeContext {
         &self,
         file: &Path,
         pinned: impl Iterator<Item = PathBuf>,
-        language: Option<&dyn crate::language::Language>,
     ) -> Result<(), NativeError> {
         // This comes first because it needs no system call in an unrestricted run.
         if self.permitted_path(file, FinalSymlink::Follow).is_ok() {
@@ -109,7 +108,7 @@ impl NativeContext {
 
         let real = real_path(file);
         // The type is judged after resolving links, so that a link called `x.rhai` cannot expose a data file.
-        if is_code(&real) || language.is_some_and(|language| language.is_source(&real)) {
+        if is_code(&real) || (self.catalogue.language().is_some() && is_javascript(&real)) {
             self.check_source_path(file, pinned)
         } else {
             self.check_source_path(file, [])

@@ -132,8 +132,9 @@ impl Catalogue {
     pub fn register_metadata(&self, engine: &mut Engine) {
         for (name, running) in self.namespace_modules() {
             let mut module = self.documented_module(name);
-            // Some constants are not in a manifest, such as the numbers in `errors`.
-            for (constant, value) in running.iter_var() {
+            // Some constants are not in a manifest, such as the numbers in `errors`. Scripts have no name for the
+            // type of one that is a Rust value.
+            for (constant, value) in running.iter_var().filter(|(_, value)| !value.is_variant()) {
                 module.set_var(constant, value.clone());
             }
             module.build_index();

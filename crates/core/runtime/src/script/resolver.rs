@@ -482,8 +482,7 @@ impl Resolver {
         let module_folders = self.search.folders.iter().map(PathBuf::as_path);
         let folders = script.map(parent_folder).into_iter().chain(module_folders);
         let pinned = folders.map(|folder| self.context.permissions.pin(folder));
-        self.context
-            .check_module_path(file, pinned, self.context.catalogue.language())
+        self.context.check_module_path(file, pinned)
     }
 
     /// Returns the Rhai code of a module, which is translated first if necessary.

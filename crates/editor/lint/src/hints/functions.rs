@@ -96,7 +96,7 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
 /// in place of a key.
 fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     if let Some((module, name)) = call.name.split_once("::") {
-        return handles::current_hint(names.linter.catalogue(), module, name)
+        return handles::current_hint(names.catalogue(), module, name)
             .or_else(|| method_as_function_hint(call, module, name, names));
     }
 
@@ -105,13 +105,13 @@ fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
         // `item in handle` calls `contains`
         [receiver, ..] if call.is_method || call.name == "contains" => {
             let handle = type_named(receiver)?;
-            let means_script = !names.scripted(call.name).is_empty()
-                && !method_names(names.linter.catalogue(), handle).contains(&call.name);
+            let means_script =
+                !names.scripted(call.name).is_empty() && !method_names(names.catalogue(), handle).contains(&call.name);
             if means_script {
                 None
             } else {
                 let range = names.source.range_at(call.offset);
-                Some(handles::method_hint(names.linter.catalogue(), handle, call.name, range))
+                Some(handles::method_hint(names.catalogue(), handle, call.name, range))
             }
         }
         _ => None,
@@ -124,11 +124,11 @@ fn method_as_function_hint(call: &FailedCall<'_>, module: &str, name: &str, name
     let handle = type_named(module.strip_suffix('s').unwrap_or(module))?;
     let is_method_call = false;
     let is_function = !names.arities(call.name, is_method_call)?.is_empty();
-    if is_function || !method_names(names.linter.catalogue(), handle).contains(&name) {
+    if is_function || !method_names(names.catalogue(), handle).contains(&name) {
         return None;
     }
     Some(handles::method_hint(
-        names.linter.catalogue(),
+        names.catalogue(),
         handle,
         name,
         names.source.range_at(call.offset),
@@ -316,7 +316,6 @@ fn built_in_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> 
 
     if let Some((namespace, function)) = name.split_once("::")
         && let Some(doc) = names
-            .linter
             .catalogue()
             .function_docs(namespace)
             .find(|doc| doc.name == function)
@@ -324,7 +323,7 @@ fn built_in_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> 
         return signature_hint(vec![doc.signature.to_string()]);
     }
 
-    signature_hint(documented_signatures(names.linter.catalogue(), name, receiver))
+    signature_hint(documented_signatures(names.catalogue(), name, receiver))
 }
 
 /// Returns the signatures of `name` for the type `receiver`, or all of them if that type has none.

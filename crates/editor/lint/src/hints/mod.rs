@@ -31,7 +31,7 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &KnownNames<'
         EvalAltResult::ErrorParsing(ParseErrorType::VariableUndefined(name), _)
         | EvalAltResult::ErrorVariableNotFound(name, _) => variables::unknown(name, offset, names),
         EvalAltResult::ErrorParsing(ParseErrorType::ModuleUndefined(name), _)
-        | EvalAltResult::ErrorModuleNotFound(name, _) => match names.linter.catalogue().missing_feature(name) {
+        | EvalAltResult::ErrorModuleNotFound(name, _) => match names.catalogue().missing_feature(name) {
             Some(_) => described(),
             None => variables::unknown_module(name, offset, names),
         },

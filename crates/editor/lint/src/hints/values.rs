@@ -119,7 +119,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>)
                 .find(|handle| message.contains(&format!("type '{}'", handle.name))) =>
         {
             let name = &names.source.index.text[names.source.range_at(offset)];
-            return Some(handles::assignment_hint(names.linter.catalogue(), handle, name));
+            return Some(handles::assignment_hint(names.catalogue(), handle, name));
         }
         EvalAltResult::ErrorDotExpr(message, _) => return property_hint(message, offset, names),
         EvalAltResult::ErrorArrayBounds(..) => "list.get(index) returns () in place of an error",

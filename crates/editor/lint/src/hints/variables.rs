@@ -102,7 +102,7 @@ fn undeclared_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Hint {
     let next = index.token_at(offset) + 1;
 
     if index.token(next) == "."
-        && let Some(hint) = handles::current_hint(names.linter.catalogue(), name, index.token(next + 1))
+        && let Some(hint) = handles::current_hint(names.catalogue(), name, index.token(next + 1))
     {
         return hint;
     }

@@ -184,13 +184,11 @@ pub(super) fn changes_copy(value: Node<'_>, change: Mutation<'_>) -> bool {
     let container_depth = change.depth.saturating_sub(1);
     // `remove` is also a method of the agency, for example.
     let may_be_of_handle = change.node.method().is_some_and(|method| {
-        handle::types().iter().any(|handle| {
-            change
-                .node
-                .script
-                .catalogue
-                .has_method(handle, method, change.node.arguments().len())
-        })
+        let catalogue = change.node.script.catalogue;
+        let count = change.node.arguments().len();
+        handle::types()
+            .iter()
+            .any(|handle| catalogue.has_method(handle, method, count))
     });
     if may_be_of_handle {
         value.is_data(container_depth)

@@ -65,7 +65,7 @@ fn check_method(call: Node<'_>, handle: &HandleType, names: &KnownNames<'_>) -> 
         .scripted(name)
         .iter()
         .any(|parameters| parameters.len() == arguments);
-    let catalogue = names.linter.catalogue();
+    let catalogue = names.catalogue();
     if catalogue.has_method(handle, name, arguments)
         || is_scripted
         || names.linter.has_method(handle.id, name, arguments)

@@ -56,10 +56,8 @@ impl Node<'_> {
             } => documented_function(self, module, name),
             NodeKind::Method(name) => {
                 let handle = self.child(0).handle_type()?;
-                self.script
-                    .catalogue
-                    .method_docs(handle)
-                    .find(|method| method.name == name.as_str())
+                let mut methods = self.script.catalogue.method_docs(handle);
+                methods.find(|method| method.name == name.as_str())
             }
             _ => None,
         }
