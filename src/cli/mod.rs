@@ -4,12 +4,12 @@
 //!
 //! * `args` reads the arguments and configures the host.
 //! * `scripting`, `keys`, `cluster` and `help` contain the commands, and `repl` is the interactive shell.
-//! * `agency_command` runs a command that works on an agency.
+//! * `command_runner` runs a command that works on an agency.
 //! * `output` prints results and errors, `exit` defines the exit codes, and `interrupt` handles Ctrl-C.
 
-pub(crate) mod agency_command;
 pub(crate) mod args;
 mod cluster;
+pub(crate) mod command_runner;
 pub(crate) mod exit;
 pub(crate) mod help;
 pub(crate) mod interrupt;

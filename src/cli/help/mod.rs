@@ -3,14 +3,14 @@
 //! This file renders `--help`: the overview, a page for each command, and the topics. A page is rendered from a copy of
 //! the command that has only its usual shared options, and replaces clap's own.
 //!
-//! * `catalog` lists the command groups and the help topics.
+//! * `groups` lists the groups of commands and the help topics.
 //! * `doc` prints the reference of the built-in functions and the standard library.
 //! * `reference_pages` writes the whole reference as Markdown.
 //! * `completions` generates shell completions, the manual page, and definition files for editors.
 
-mod catalog;
 pub(crate) mod completions;
 pub(crate) mod doc;
+mod groups;
 pub(crate) mod reference_pages;
 #[cfg(test)]
 mod tests;
@@ -19,10 +19,10 @@ use std::ffi::OsString;
 use std::fmt::Write;
 
 use agencysh_runtime::nearest;
-use catalog::{COMMAND_GROUPS, RELATED_WORDS, TOPICS, Topic};
 use clap::builder::{Resettable, StyledStr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
+use groups::{COMMAND_GROUPS, RELATED_WORDS, TOPICS, Topic};
 
 use super::full_command;
 use crate::cli::args::shared_options::{NONE, SharedOptions};

@@ -1,4 +1,4 @@
-//! Tests of the catalog and the examples against the declared commands; `tests/cli/docs/help.rs` tests the output.
+//! Tests of the groups and the examples against the declared commands; `tests/cli/docs/help.rs` tests the output.
 
 use std::ffi::OsString;
 

@@ -10,8 +10,8 @@ use agencysh_runtime::library::{self, Library, rhai_modules};
 use clap::{ArgMatches, Command};
 use rhai::{CallFnOptions, Dynamic, Engine, Map, Scope};
 
-use crate::cli::agency_command::{report, report_usage, run_in_host};
 use crate::cli::args::shared_options::{CHANGES_AGENCY, READS_AGENCY};
+use crate::cli::command_runner::{report, report_usage, run_in_host};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, Reporter, help, interrupt};
 use crate::host::{Host, HostError};
 

@@ -23,8 +23,8 @@ use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
 use super::transcript::{Saved, Transcript};
 use super::{arguments, completion, has_typed_ahead, pager, tokens, value_help};
-use crate::cli::agency_command;
 use crate::cli::args::connection::TargetSummary;
+use crate::cli::command_runner;
 use crate::cli::help::doc;
 use crate::cli::keys;
 use crate::cli::output::{self, option_hints};
@@ -659,7 +659,7 @@ impl<'o> EntryRunner<'o> {
     fn last_value(&mut self) -> Option<ShownValue> {
         let shown = show::last_value(&mut self.session.borrow_mut());
         if let Err(error) = &shown {
-            self.code = agency_command::report(&self.reporter, error);
+            self.code = command_runner::report(&self.reporter, error);
         }
         shown.ok()
     }

@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 
 use super::admin::AdminCommand;
 use super::inspect::InspectCommand;
-use crate::cli::agency_command;
+use crate::cli::command_runner;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output};
 use crate::host::{Host, HostError};
 
@@ -51,7 +51,7 @@ impl AgencyCommand {
 
 /// Runs a command of the command line; `name` is its first word.
 pub(crate) fn run(options: &GlobalOptions, name: &str, command: &AgencyCommand) -> CommandResult {
-    agency_command::run_in_host(options, name, |host| {
+    command_runner::run_in_host(options, name, |host| {
         interrupt::run_script(options, host, || command.execute(host, options.format))
     })
 }
@@ -64,9 +64,9 @@ pub(crate) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>
     match matches.and_then(|matches| AgencyCommand::from_arg_matches(&matches)) {
         Ok(command) => {
             let result = command.execute(host, options.format);
-            result.unwrap_or_else(|error| agency_command::report(&options.reporter(), &error))
+            result.unwrap_or_else(|error| command_runner::report(&options.reporter(), &error))
         }
-        Err(error) => agency_command::report_usage(&error),
+        Err(error) => command_runner::report_usage(&error),
     }
 }
 

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use agencysh_testing::{Failure, Glob, Selection, TestSettings};
-
-pub use agencysh_testing::Verdict;
 use serde_json::Value;
 
 use crate::HostError;
 use crate::host::RunEnding;
+
+pub use agencysh_testing::Verdict;
 
 /// The options of [`Host::tests`](crate::Host::tests) and of a [`Harness`](crate::Harness). They are those of
 /// `agencysh test` with the same names.

@@ -15,7 +15,7 @@ use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::json;
 
-use super::{CommandContext, ExitCode, SourceOptions, usage_error};
+use super::{CommandContext, ExitCode, SourceArgs, SourceOptions, usage_error};
 
 /// Time in which a supervision with the default settings notices that a server has died.
 const DEFAULT_DETECTION_TIME: Duration = Duration::from_secs(7);
@@ -43,7 +43,7 @@ pub(crate) struct CanRestartArgs {
 }
 
 pub(super) fn run(context: &CommandContext<'_>, args: &CanRestartArgs) -> NativeResult<ExitCode> {
-    let (source, given) = args.source.split(&args.servers);
+    let (source, given) = SourceArgs::split(&args.source, &args.servers);
     let given: &[String] = &given.iter().map(|name| context.agency_name(name)).collect::<Vec<_>>();
     if given.is_empty() {
         return Err(usage_error("arguments", "name at least one server"));

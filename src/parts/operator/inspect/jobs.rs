@@ -10,7 +10,7 @@ use clap::Args;
 use serde_json::{Value as Json, json};
 
 use super::layout::{DETAIL_INDENT, date_and_time};
-use super::{CommandContext, ExitCode, SourceOptions};
+use super::{CommandContext, ExitCode, SourceArgs, SourceOptions};
 
 const AFTER_HELP: &str = "Examples:
   agencysh jobs --state ToDo --state Pending
@@ -52,7 +52,7 @@ pub(crate) struct JobsArgs {
 }
 
 pub(super) fn run(context: &CommandContext<'_>, args: &JobsArgs) -> NativeResult<ExitCode> {
-    let (source, ids) = args.source.split(&args.arguments);
+    let (source, ids) = SourceArgs::split(&args.source, &args.arguments);
     let snapshot = context.source(&source)?.snapshot().map_err(source_error)?;
     let jobs = job_summaries(&snapshot);
 

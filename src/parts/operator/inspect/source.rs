@@ -25,18 +25,16 @@ impl SourceArgs {
     pub(crate) fn dump(&self) -> Option<&Path> {
         self.options.dump.as_deref().or(self.file.as_deref())
     }
-}
 
-impl SourceOptions {
-    /// Separates a dump, which may be the first or the last of the arguments, from the others.
-    pub(crate) fn split<'a>(&self, arguments: &'a [String]) -> (SourceArgs, &'a [String]) {
-        let (file, others) = match (&self.dump, arguments) {
+    /// For a command with other positional arguments: separates a dump, which may be the first or the last, from them.
+    pub(crate) fn split<'a>(options: &SourceOptions, arguments: &'a [String]) -> (Self, &'a [String]) {
+        let (file, others) = match (&options.dump, arguments) {
             (None, [first, others @ ..]) if is_dump(first) => (Some(first.into()), others),
             (None, [others @ .., last]) if is_dump(last) => (Some(last.into()), others),
             _ => (None, arguments),
         };
-        let options = self.clone();
-        (SourceArgs { file, options }, others)
+        let options = options.clone();
+        (Self { file, options }, others)
     }
 }
 
