@@ -88,12 +88,18 @@ fn describe(failure: &Failure) -> String {
 
 #[test]
 fn the_standard_library_passes_its_tests() {
-    run(&["tests/stdlib", "tests/cli/keys"], None);
+    run(&["tests/stdlib"], None);
+}
+
+#[test]
+#[cfg(feature = "cli")]
+fn the_modules_of_the_commands_pass_their_tests() {
+    run(&["tests/cli/keys"], None);
 }
 
 #[test]
 fn the_built_in_functions_pass_their_tests() {
-    run(&["tests/natives"], None);
+    run(&["tests/script/natives"], None);
 }
 
 #[test]

@@ -54,7 +54,7 @@ enum Part {
 }
 
 /// The tests in Rhai of the agency manager, the built-in functions and arangosh's modules.
-const LIBRARY_TESTS: &[&str] = &["tests/stdlib", "tests/natives", "tests/javascript/arangosh"];
+const LIBRARY_TESTS: &[&str] = &["tests/stdlib", "tests/script/natives", "tests/javascript/arangosh"];
 
 pub(crate) fn run(options: &Options) -> Result<()> {
     let sh = workspace::shell()?;

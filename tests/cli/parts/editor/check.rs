@@ -48,7 +48,7 @@ fn the_scripts_of_the_project_pass_without_a_warning() {
         "tests/recordings/exchanges",
         "tests/cli/keys",
         "tests/javascript/arangosh",
-        "tests/natives",
+        "tests/script/natives",
         "tests/stdlib",
     ]
     .iter()
