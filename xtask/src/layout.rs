@@ -10,14 +10,25 @@ use crate::workspace::{self, Package};
 /// The optional parts: each is a directory in `crates`, and a module of `src/parts`.
 const PARTS: [&str; 5] = ["editor", "emulation", "javascript", "operator", "testing"];
 
-/// The parts whose crates may depend on those of another.
+/// Pairs of parts: the crates and the module of the first may use the second.
 const PARTS_USED_BY_PARTS: [(&str, &str); 2] = [("testing", "javascript"), ("testing", "operator")];
+
+/// Further pairs, in which only the module of the first in `src/parts` may use the second.
+const PARTS_USED_BY_MODULES: [(&str, &str); 4] = [
+    ("editor", "testing"),
+    ("javascript", "editor"),
+    ("javascript", "testing"),
+    ("testing", "editor"),
+];
 
 /// The files that may test for the feature of a part: the switches, and the two lists of what the library exports.
 const FILES_WITH_SWITCHES: [&str; 3] = ["src/parts/mod.rs", "src/lib.rs", "src/unstable.rs"];
 
-/// How a script uses the library of a part.
-const USES_OF_PARTS: [&str; 3] = ["js::", "doctor::", "arangosh/"];
+/// The namespaces of the parts, as a script uses them.
+const NAMESPACES_OF_PARTS: [&str; 2] = ["js::", "doctor::"];
+
+/// Begins the full name of an embedded module.
+const SOURCE_PREFIX: &str = "<stdlib>/";
 
 /// Where a package is in the repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,18 +46,18 @@ impl Layer {
     /// Returns the layer of a package by a path in it.
     pub(crate) fn of(path: &Path) -> Result<Self> {
         let path = path.strip_prefix(workspace::root())?;
-        if path.starts_with("stdlib") {
-            return Ok(Self::Stdlib);
-        }
-        let Ok(below) = path.strip_prefix("crates") else {
-            return Ok(Self::Top);
-        };
+        let is_root = path == Path::new("") || path == Path::new("Cargo.toml");
+        let is_in_crates = |name: &str| path.starts_with(Path::new("crates").join(name));
 
-        if below.starts_with("core") {
+        if is_root || path.starts_with("bindings") || path.starts_with("xtask") {
+            Ok(Self::Top)
+        } else if path.starts_with("stdlib") {
+            Ok(Self::Stdlib)
+        } else if is_in_crates("core") {
             Ok(Self::Core)
-        } else if below.starts_with("dev") {
+        } else if is_in_crates("dev") {
             Ok(Self::Dev)
-        } else if let Some(part) = PARTS.into_iter().find(|part| below.starts_with(part)) {
+        } else if let Some(part) = PARTS.into_iter().find(|part| is_in_crates(part)) {
             Ok(Self::Part(part))
         } else {
             bail!(
@@ -77,8 +88,8 @@ pub(crate) fn check(sh: &Shell, packages: &[Package]) -> Result<()> {
     let mut crates_of_parts = Vec::new();
     for package in packages {
         check_package(package)?;
-        if let Layer::Part(_) = Layer::of(&package.manifest_path)? {
-            crates_of_parts.push(package.name.replace('-', "_"));
+        if let Layer::Part(part) = Layer::of(&package.manifest_path)? {
+            crates_of_parts.push((package.name.replace('-', "_"), part));
         }
     }
 
@@ -124,15 +135,33 @@ fn check_package(package: &Package) -> Result<()> {
     Ok(())
 }
 
-/// Checks that only `src/parts` names the crates of parts, and that only its `mod.rs` has their switches.
-fn check_source(file: &Path, text: &str, crates_of_parts: &[String]) -> Result<()> {
+/// Checks which parts a Rust file in `src` names, and that it has no switch for one. `crates_of_parts` has the name of
+/// each crate with that of its part.
+///
+/// This only reads the text, so it does not see the call of a method that a part has added to `Host`.
+fn check_source(file: &Path, text: &str, crates_of_parts: &[(String, &str)]) -> Result<()> {
     let name = file.display();
     let code = without_comments(text);
 
-    if !file.starts_with("src/parts") {
-        let mut words = code.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        if let Some(found) = words.find(|word| crates_of_parts.iter().any(|name| name == word)) {
-            bail!("{name} names the crate {found}: add what it needs to the part's module in src/parts");
+    let mut used = Vec::new();
+    for word in code.split(|letter: char| !letter.is_alphanumeric() && letter != '_') {
+        if let Some((_, part)) = crates_of_parts.iter().find(|(name, _)| name == word) {
+            ensure!(
+                file.starts_with("src/parts"),
+                "{name} names the crate {word}: add what it needs to src/parts/{part}"
+            );
+            used.push(*part);
+        }
+    }
+
+    if let Some(own) = part_of_module(file)? {
+        used.extend(PARTS.into_iter().filter(|part| has_path_through(&code, part)));
+        let allowed = [&PARTS_USED_BY_PARTS[..], &PARTS_USED_BY_MODULES].concat();
+        for other in used {
+            ensure!(
+                own == other || allowed.contains(&(own, other)),
+                "{name} uses the part {other}, which docs/ARCHITECTURE.md does not allow"
+            );
         }
     }
 
@@ -145,23 +174,63 @@ fn check_source(file: &Path, text: &str, crates_of_parts: &[String]) -> Result<(
     Ok(())
 }
 
+/// Returns the part whose directory in `src/parts` has a file; `None` if the file is in no such directory.
+fn part_of_module(file: &Path) -> Result<Option<&'static str>> {
+    let directory = file.parent().and_then(|parent| parent.strip_prefix("src/parts").ok());
+    let Some(name) = directory.and_then(|directory| directory.iter().next()) else {
+        return Ok(None);
+    };
+    match PARTS.into_iter().find(|part| name == *part) {
+        Some(part) => Ok(Some(part)),
+        None => bail!(
+            "{} belongs to no part: list its part in xtask/src/layout.rs",
+            file.display()
+        ),
+    }
+}
+
+/// Returns whether Rust code has a path that leads through a module of its own crate, such as `super::testing::api`.
+fn has_path_through(code: &str, module: &str) -> bool {
+    let words = code.split(|letter: char| !letter.is_alphanumeric() && !"_:".contains(letter));
+    let mut paths = words.filter(|word| word.contains("::") && !word.starts_with("agencysh_"));
+    paths.any(|path| path.split("::").any(|segment| segment == module))
+}
+
 /// Checks that `stdlib` has only the agency manager, `db` and what they import, and that none of it needs a part.
 fn check_stdlib(scripts: &[(PathBuf, String)]) -> Result<()> {
     for (file, code) in scripts {
         let name = file.display();
-        if let Some(found) = USES_OF_PARTS.into_iter().find(|usage| code.contains(usage)) {
+        if let Some(found) = NAMESPACES_OF_PARTS.into_iter().find(|usage| code.contains(usage)) {
             bail!("{name} uses `{found}`, which a build without features lacks");
         }
 
+        for path in imports(code) {
+            let Some(module) = path.strip_prefix(SOURCE_PREFIX) else {
+                bail!("{name} imports '{path}': write \"{SOURCE_PREFIX}NAME\", or no import for built-in functions");
+            };
+            let imported = format!("stdlib/{module}.rhai");
+            ensure!(
+                scripts.iter().any(|(file, _)| file == Path::new(&imported)),
+                "{name} imports '{path}', but there is no file {imported}"
+            );
+        }
+
         let module = file.strip_prefix("stdlib")?.with_extension("");
-        let import = format!("import \"<stdlib>/{}\"", module.display());
-        let is_imported = scripts.iter().any(|(_, code)| code.contains(&import));
+        let own_path = format!("{SOURCE_PREFIX}{}", module.display());
+        let mut all_imports = scripts.iter().flat_map(|(_, code)| imports(code));
+        let is_imported = all_imports.any(|path| path == own_path);
         ensure!(
             module.starts_with("agency") || module.starts_with("db") || is_imported,
             "neither the agency manager nor db needs {name}: move it beside its user"
         );
     }
     Ok(())
+}
+
+/// Returns the paths that a script imports.
+fn imports(code: &str) -> impl Iterator<Item = &str> {
+    let after_keywords = code.split("import \"").skip(1);
+    after_keywords.filter_map(|rest| rest.split('"').next())
 }
 
 /// Removes the lines that have only a comment, in Rust or in Rhai.
@@ -235,12 +304,24 @@ mod tests {
             ("src/cli/mod.rs", "use agencysh_lint as lint;", false),
             ("src/host/run.rs", "// see agencysh_lint", true),
             ("src/parts/editor/mod.rs", "use agencysh_lint::Linter;", true),
+            ("src/parts/mod.rs", "use agencysh_lint::advise;", true),
+            ("src/parts/testing/hosts.rs", "use agencysh_lint::Linter;", true),
+            ("src/parts/operator/ui.rs", "use agencysh_lint::Linter;", false),
+            ("src/parts/operator/ui.rs", "use crate::parts::testing::project;", false),
+            ("src/parts/operator/mod.rs", "use super::testing;", false),
+            (
+                "src/parts/operator/ui.rs",
+                "use crate::parts::{self, testing::api};",
+                false,
+            ),
+            ("src/parts/operator/ui.rs", "use agencysh_natives::testing::test;", true),
+            ("src/parts/metrics/mod.rs", "", false),
             ("src/host/run.rs", r#"#[cfg(feature = "lint")]"#, false),
             ("src/parts/testing/mod.rs", r#"cfg!(feature = "emulator")"#, false),
             ("src/host/run.rs", r#"#[cfg(feature = "cli")]"#, true),
             ("src/parts/mod.rs", r#"#[cfg(feature = "lint")]"#, true),
         ] {
-            let result = check_source(Path::new(file), text, &["agencysh_lint".to_owned()]);
+            let result = check_source(Path::new(file), text, &[("agencysh_lint".to_owned(), "editor")]);
             assert_eq!(result.is_ok(), is_allowed, "{file}: {text}");
         }
     }
@@ -248,14 +329,15 @@ mod tests {
     #[test]
     fn stdlib_has_only_what_the_manager_and_db_need() {
         let manager = ("stdlib/agency/jobs.rhai", r#"import "<stdlib>/paths" as paths;"#);
+        let paths = ("stdlib/paths.rhai", "");
         for (script, is_allowed) in [
-            (("stdlib/paths.rhai", ""), true),
             (("stdlib/db.rhai", ""), true),
             (("stdlib/display.rhai", ""), false),
+            (("stdlib/db.rhai", r#"import "<stdlib>/output" as output;"#), false),
             (("stdlib/db/support.rhai", "js::plain(value)"), false),
             (("stdlib/db.rhai", r#"import "arangosh/db" as db;"#), false),
         ] {
-            let scripts = [manager, script].map(|(file, code)| (file.into(), code.to_owned()));
+            let scripts = [manager, paths, script].map(|(file, code)| (file.into(), code.to_owned()));
             assert_eq!(check_stdlib(&scripts).is_ok(), is_allowed, "{script:?}");
         }
     }
