@@ -1,15 +1,16 @@
-//! The built-in functions: they convert arguments, call the library, and convert the result.
+//! The built-in functions: they convert arguments, call the crates below this one, and convert the result.
 //!
-//! | Folder | Contents |
+//! | Folder | Namespaces |
 //! |---|---|
-//! | [`system`] | arangosh's `SYS_*`: files, HTTP, processes, time, randomness, cryptography, the log, the terminal |
-//! | [`agency`] | the agency, the model of its tree, and dumps |
-//! | [`cluster`] | clusters with their servers and shards, and requests to a coordinator |
-//! | `data` | JSON, VelocyPack, regular expressions and cells |
-//! | [`testing`] | assertions, and the interface to a test runner |
-//! | [`errors`] | error maps, and the report of an uncaught error |
-//! | [`handle`] | what all handles share, such as servers and replicated logs |
-//! | [`reference`](mod@reference) | arangosh's names, and the permissions that functions need |
+//! | [`system`] | arangosh's `SYS_*` functions: `fs`, `http`, `net`, `process`, `env`, `term`, `log`, |
+//! | | `time`, `wait`, `random`, `crypto`, `jwt` |
+//! | [`agency`] | `agency`, `model`, `dump` |
+//! | [`cluster`] | `cluster`, `server`, `shard`, `arango`, `writer` |
+//! | `data` | `json`, `vpack`, `regex`, `cell` |
+//! | [`testing`] | `assert`, `test` |
+//! | [`errors`] | `errors`; also the report of an uncaught error |
+//! | [`handle`] | none: what all handles share, such as servers and replicated logs |
+//! | [`reference`](mod@reference) | none: arangosh's names, and the permissions that functions need |
 //!
 //! In these, each namespace is a file or directory with a module `#[natives("…")]`, listed in [`LIBRARY`]. Functions
 //! reach the [`NativeContext`] of their run through the engine's tag, so that several hosts in a process are

@@ -1,4 +1,4 @@
-//! `assert`, `check` and `test`: what a test calls. They are the interface to any runner, and also work without one.
+//! `assert` and `test`: what a test calls. They are the interface to any runner, and also work without one.
 
 pub(crate) mod assertions;
 pub mod test;
