@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, OnceLock};
 
 use agencysh_macros::natives;
-use agencysh_runtime::library::SOURCE_PREFIX;
+use agencysh_runtime::library::source_name;
 use agencysh_runtime::link::{self, Export, File};
 use agencysh_runtime::lock;
 use rhai::{Dynamic, ImmutableString};
@@ -262,7 +262,7 @@ pub mod natives {
     /// assert(js::is_replaced("arangosh/internal", "time"));
     /// ```
     fn is_replaced(ctx: &Call, path: Dynamic, name: Dynamic) -> Result<bool> {
-        let file = format!("{SOURCE_PREFIX}{path}.rhai");
+        let file = source_name(&path.to_string());
         let name = to_string(ctx, &name)?;
         Ok(replacements::is_replaced(&*run_of(ctx)?, &file, &name))
     }
