@@ -36,7 +36,7 @@ pub(crate) enum Layer {
     Core,
     Stdlib,
     Part(&'static str),
-    /// What only our tests use.
+    /// Test support, which is not published.
     Dev,
     /// The root package, the bindings and these tools.
     Top,

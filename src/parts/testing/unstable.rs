@@ -1,4 +1,4 @@
-//! What the bindings need of the runner. `crate::unstable` exports it.
+//! The runner's internal API for the bindings, which `crate::unstable` exports.
 
 pub use {
     super::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests},

@@ -1,4 +1,4 @@
-//! What an asynchronous program, or a simulation, provides to the client.
+//! The clock, randomness and network that an async runtime or a simulation provides to the client.
 
 use std::pin::Pin;
 use std::time::{Duration, Instant};

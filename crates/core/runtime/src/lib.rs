@@ -127,7 +127,7 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
     });
     engine.register_global_module(Shared::clone(&FUNCTIONS));
 
-    // An engine has only one such hook. A library that replaces it has to call this function from its own.
+    // An engine has only one such hook. A library that replaces it has to call `call_new_gateway` from its own.
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_missing_function(|name, args, is_method, mut context| {
         link::call_new_gateway(name, args, is_method, &mut context)

@@ -1,5 +1,5 @@
-//! What the reference says of the built-in functions besides their doc comments: which names of arangosh they replace,
-//! and which permissions they need.
+//! Metadata of the built-in functions for the reference: the names of arangosh that they replace, and the permissions
+//! that they need.
 
 pub mod arangosh_names;
 pub(crate) mod required_permissions;

@@ -1,4 +1,4 @@
-//! What arangosh has as its `SYS_*` and `FS_*` functions: files, the network, processes, time, randomness and
+//! The ports of arangosh's `SYS_*` and `FS_*` functions: files, the network, processes, time, randomness and
 //! cryptography. `command_line` is the part of `env` that parses the arguments of a script.
 //!
 //! The doc comment of each function names its equivalent in arangosh, so a search for `SYS_DOWNLOAD` finds its port.

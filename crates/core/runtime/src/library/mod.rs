@@ -36,7 +36,7 @@ pub const SOURCE_PREFIX: &str = "<stdlib>/";
 /// The built-in namespaces that scripts may also import like a module. The import is optional.
 const IMPORTABLE_NAMESPACES: [&str; 2] = ["assert", "wait"];
 
-/// What one crate offers to scripts. All of it is static data, so that a host starts quickly.
+/// The functions and modules of one crate, for scripts. All of it is static data, so that a host starts quickly.
 pub struct Library {
     /// Its built-in functions. The entries of one namespace follow each other.
     pub functions: &'static [NativeFunctions],

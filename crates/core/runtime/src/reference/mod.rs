@@ -25,7 +25,7 @@ pub use signature::{Parameter, Signature};
 /// The documentation of each namespace or module, once it has been read.
 type DocsByName = HashMap<&'static str, OnceLock<Vec<NativeDoc>>>;
 
-/// What has been read of the reference. The checks before a run need only a few namespaces, and reading all takes
+/// The lazily parsed reference. The checks before a run need only a few namespaces, and reading all takes
 /// longer than a short script.
 pub(crate) struct ReferenceCache {
     built_in: OnceLock<Vec<NativeDoc>>,

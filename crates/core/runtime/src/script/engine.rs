@@ -104,7 +104,7 @@ pub(super) fn for_parsing(
     engine
 }
 
-/// Builds an engine with the libraries of `context`, which enforces its limits and its deadline.
+/// Builds an engine that has the libraries of `context`, and enforces its limits and its deadline.
 pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> Engine {
     let mut engine = for_parsing(context, |token, _| token);
     engine.register_global_module(standard_package());
