@@ -61,3 +61,41 @@ fn the_internal_modules_and_those_of_the_prelude_exist() {
         }
     }
 }
+
+#[test]
+fn short_forms_exist_only_with_their_namespace() {
+    let host = agencysh::Host::builder().build().unwrap();
+
+    for call in [
+        r#""X".get()"#,
+        r#"set("X", 1)"#,
+        r#""X".exists()"#,
+        "leader()",
+        r#""agent".servers()"#,
+    ] {
+        assert_eq!(host.eval(call).unwrap_err().kind(), "script.unknown_function", "{call}");
+    }
+    assert_eq!(host.eval("agency::leader()").unwrap_err().kind(), "agency.no_target");
+
+    let of_strings = r#"let text = "abcd";
+        text.replace("a", "x"); text.remove("b"); text.set(0, 'y');
+        `${text.pop()} ${text.get(1)} ${text}`"#;
+    assert_eq!(host.eval(of_strings).unwrap().value.to_string(), "d c yc");
+}
+
+#[test]
+fn each_method_of_an_agency_or_a_cluster_has_a_short_form() {
+    let host = agencysh::Host::builder().build().unwrap();
+
+    for (namespace, without_target) in [("agency", "agency.no_target"), ("cluster", "cluster.not_ours")] {
+        let handle = agencysh_natives::handle::type_named(namespace).unwrap();
+        for (method, count) in CATALOGUE.methods(handle) {
+            let call = format!("{namespace}::{method}({})", vec!["()"; count].join(", "));
+            assert_eq!(host.eval(&call).unwrap_err().kind(), without_target, "{call}");
+            assert!(
+                CATALOGUE.function_docs(namespace).any(|doc| doc.name == method),
+                "{call}"
+            );
+        }
+    }
+}

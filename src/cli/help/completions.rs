@@ -45,10 +45,31 @@ fn write_files(folder: &Path) -> std::io::Result<usize> {
 
     let mut count = 0;
     for (name, text) in engine.definitions().iter_files() {
-        atomic_file::replace(&folder.join(name), with_script_types(&text))?;
+        let mut text = with_script_types(&text);
+        if let Some(namespace) = name.strip_suffix(".d.rhai")
+            && CATALOGUE.has_short_forms(namespace)
+        {
+            text = with_short_forms(&text, namespace);
+        }
+        atomic_file::replace(&folder.join(name), text)?;
         count += 1;
     }
     Ok(count)
+}
+
+/// Adds the short form after each method, whose first parameter has the name of its namespace.
+fn with_short_forms(text: &str, namespace: &str) -> String {
+    let mut result = String::new();
+    for line in text.lines() {
+        result += &format!("{line}\n");
+        if line.starts_with("fn ")
+            && let Some((start, receiver_type_and_rest)) = line.split_once(&format!("({namespace}: "))
+        {
+            let rest = receiver_type_and_rest.trim_start_matches(char::is_alphanumeric);
+            result += &format!("\n{start}({}\n", rest.trim_start_matches(", "));
+        }
+    }
+    result
 }
 
 /// Replaces the Rust types in signatures by those that scripts see.
@@ -117,6 +138,14 @@ fn script_type(inner: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_method_is_also_defined_in_its_short_form() {
+        let text = "fn get(agency: Agency, path: string) -> ?;\nfn leader(agency: Agency) -> Server;\nfn current();";
+        let expected = "fn get(agency: Agency, path: string) -> ?;\n\nfn get(path: string) -> ?;\n\
+                        fn leader(agency: Agency) -> Server;\n\nfn leader() -> Server;\nfn current();\n";
+        assert_eq!(with_short_forms(text, "agency"), expected);
+    }
 
     #[test]
     fn results_are_those_that_a_script_gets() {

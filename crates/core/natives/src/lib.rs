@@ -107,14 +107,17 @@ pub static LIBRARY: Library = Library {
         testing::test::natives::FUNCTIONS,
     ],
     summaries: &[
-        ("agency", "The agency client: reads, writes, transactions and waits."),
+        ("agency", "The agency: reads, writes, transactions and waits."),
         ("arango", "Requests to the current server, such as a coordinator."),
         ("assert", "Assertions for tests, besides `assert(condition, message?)`."),
         (
             "cell",
             "State that the functions of a module, or hooks and tests, share.",
         ),
-        ("cluster", "Starts and controls clusters; the methods of a cluster."),
+        (
+            "cluster",
+            "The cluster: its servers, shards and faults. Also starts clusters.",
+        ),
         ("crypto", "Hashes, signatures and encodings."),
         ("dump", "Creates and reads dumps of an agency."),
         ("env", "Environment variables, and the arguments of the script."),
@@ -138,6 +141,7 @@ pub static LIBRARY: Library = Library {
         ("wait", "Waits for any condition, and retries with backoff."),
         ("writer", "Writes documents in the background, during a fault."),
     ],
+    short_forms: &["agency", "cluster"],
     build_namespace,
     register_globals,
     ..Library::EMPTY
@@ -147,7 +151,6 @@ fn build_namespace(name: &'static str, functions: &'static [NativeFunctions]) ->
     let mut module = build_module(name, functions);
     if name == "errors" {
         errors::define_constants(&mut module);
-        module.build_index();
     }
     module
 }

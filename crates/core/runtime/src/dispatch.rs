@@ -49,7 +49,7 @@ fn optional_type(id: TypeId) -> Option<(TypeId, ToOption)> {
 pub fn method_arities(native: &FnManifestEntry, receiver: TypeId) -> Vec<usize> {
     let mut arities = Vec::new();
     native.with_param_types(&mut |types| {
-        if native.namespace() == FnNamespace::Global && types.first() == Some(&receiver) {
+        if is_method(native) && types.first() == Some(&receiver) {
             // The receiver is not an argument, so the highest arity is one less than the number of parameters.
             let required = types[1..].iter().filter(|id| optional_type(**id).is_none());
             arities.extend(required.count()..types.len());
@@ -58,7 +58,7 @@ pub fn method_arities(native: &FnManifestEntry, receiver: TypeId) -> Vec<usize> 
     arities
 }
 
-/// Builds the module of a namespace, without doc comments.
+/// Builds the module of a namespace, without doc comments and without its index.
 pub fn build_module(namespace: &'static str, functions: &'static [NativeFunctions]) -> Module {
     let mut module = Module::new();
     module.set_id(namespace);
@@ -68,34 +68,83 @@ pub fn build_module(namespace: &'static str, functions: &'static [NativeFunction
             native.with_param_types(&mut |types| add_overloads(&mut module, namespace, native, types));
         }
     }
-
-    module.build_index();
     module
+}
+
+/// Builds the module of a namespace whose methods have [short forms](crate::library::Library::short_forms), without its
+/// index. The methods themselves are left to [`add_methods`], so that a name in the namespace has only one meaning.
+///
+/// A short form is an overload without the receiver. Unlike a method, it is not global: that would make `"X".get()` a
+/// call of `agency::get("X")`.
+pub(crate) fn build_module_with_short_forms(namespace: &'static str, functions: &'static [NativeFunctions]) -> Module {
+    let mut module = Module::new();
+    module.set_id(namespace);
+    let current = natives_of(functions).find(|native| native.name() == "current");
+
+    for native in natives_of(functions) {
+        native.with_param_types(&mut |types| match current {
+            Some(current) if is_method(native) => {
+                for fallback in fallbacks(namespace, native, types) {
+                    fallback.register_short_form(&mut module, current);
+                }
+            }
+            _ => add_overloads(&mut module, namespace, native, types),
+        });
+    }
+    module
+}
+
+/// Adds the methods of a namespace to a global module.
+pub(crate) fn add_methods(module: &mut Module, namespace: &'static str, functions: &'static [NativeFunctions]) {
+    for method in natives_of(functions).filter(|native| is_method(native)) {
+        method.with_param_types(&mut |types| add_overloads(module, namespace, method, types));
+    }
+}
+
+fn natives_of(functions: &'static [NativeFunctions]) -> impl Iterator<Item = &'static FnManifestEntry> {
+    functions.iter().flat_map(|functions| functions.manifest.functions())
+}
+
+/// Returns whether a function is called as a method of its first parameter.
+fn is_method(native: &FnManifestEntry) -> bool {
+    native.namespace() == FnNamespace::Global
 }
 
 /// Adds a function with the parameters `types`: a fallback for each number of arguments, and the fast path.
 fn add_overloads(module: &mut Module, namespace: &'static str, native: &'static FnManifestEntry, types: &[TypeId]) {
-    let optional: Vec<_> = types.iter().filter_map(|id| optional_type(*id)).collect();
-    if optional.is_empty() && !types.contains(&TypeId::of::<Dynamic>()) {
+    let has_optional = types.last().is_some_and(|id| optional_type(*id).is_some());
+    if !has_optional && !types.contains(&TypeId::of::<Dynamic>()) {
         // This is the fast path. All other calls take the fallback.
         let func = RhaiFunc::StaticPlugin { func: native.func() };
         registration(native).set_into_module_raw(module, types, func);
     }
 
-    // Optional parameters come last, so a call supplies the first `count` of them.
+    for fallback in fallbacks(namespace, native, types) {
+        fallback.register(module);
+    }
+}
+
+/// Returns the fallback for each number of arguments that a function with the parameters `types` takes.
+fn fallbacks(
+    namespace: &'static str,
+    native: &'static FnManifestEntry,
+    types: &[TypeId],
+) -> impl Iterator<Item = Fallback> {
+    let optional: Vec<_> = types.iter().filter_map(|id| optional_type(*id)).collect();
     let required = types.len() - optional.len();
-    for count in 0..=optional.len() {
+
+    // Optional parameters come last, so a call supplies the first `count` of them.
+    (0..=optional.len()).map(move |count| {
         let present = optional[..count].iter().map(|(inner, _)| *inner);
-        let fallback = Fallback {
+        Fallback {
             namespace,
             native,
             types: types[..required].iter().copied().chain(present).collect(),
             required,
             has_options: types.last() == Some(&TypeId::of::<Option<Map>>()),
             optional: optional.iter().map(|(_, convert)| *convert).collect(),
-        };
-        fallback.register(module);
-    }
+        }
+    })
 }
 
 /// The fallback overload for one argument count. It accepts arguments of any type.
@@ -141,14 +190,9 @@ pub fn add_function(
 }
 
 impl Fallback {
-    /// Returns whether this is called as a method of the first parameter.
-    fn is_method(&self) -> bool {
-        self.native.namespace() == FnNamespace::Global
-    }
-
     fn register(self, module: &mut Module) {
         let mut types = vec![TypeId::of::<Dynamic>(); self.types.len()];
-        if self.is_method() {
+        if is_method(self.native) {
             // A method for any receiver would hide the methods of this name that other types have.
             types[0] = self.types[0];
         }
@@ -160,6 +204,22 @@ impl Fallback {
         let registration = registration(self.native);
         add_function(module, registration, types, move |call, arguments| {
             self.check_and_call(call, arguments)
+        });
+    }
+
+    /// Registers a method without its receiver, which each call gets from the function `current`.
+    fn register_short_form(self, module: &mut Module, current: &'static FnManifestEntry) {
+        let types = vec![TypeId::of::<Dynamic>(); self.types.len() - 1];
+        let registration = FuncRegistration::new(self.native.name());
+        add_function(module, registration, types, move |call, arguments| {
+            // Each function consumes its context, which cannot be cloned.
+            let global = call.global_runtime_state();
+            let copy = Call::new_with_all_fields(call.engine(), call.fn_name(), None, global, call.call_position());
+            let mut receiver = current.func().call(Some(copy), &mut [])?;
+
+            let mut all = vec![&mut receiver];
+            all.extend(arguments.iter_mut().map(|argument| &mut **argument));
+            self.check_and_call(call, &mut all)
         });
     }
 
@@ -190,7 +250,7 @@ impl Fallback {
     fn type_error(&self, index: usize, value: &Dynamic) -> NativeError {
         let full_name = format!("{}::{}", self.namespace, self.native.name());
         // Arguments count from 1, without the receiver of a method.
-        let number = if self.is_method() { index } else { index + 1 };
+        let number = if is_method(self.native) { index } else { index + 1 };
         let expected = type_id_with_article(self.types[index]);
         let found = type_with_article(value);
         let mut message = format!("argument {number} of {full_name} must be {expected}, not {found}");

@@ -175,6 +175,8 @@ pub fn type_named(name: &str) -> Option<&'static HandleType> {
 
 /// Returns the type of the elements, such as `Server`, if a function returns an array of handles.
 pub fn element_type(function: &NativeDoc) -> Option<&'static str> {
+    // A short form has `::` in place of the dot.
+    let name = function.signature.callee.replace("::", ".");
     let listed = ELEMENT_TYPES
         .iter()
         .find(|(callee, _)| *callee == function.signature.callee);

@@ -6,6 +6,7 @@ use std::sync::{Mutex, OnceLock};
 use rhai::{Engine, Module, ParseError, Shared};
 
 use super::{IMPORTABLE_NAMESPACES, Library, NativeFunctions, RhaiModule, imported_namespace, module_name};
+use crate::dispatch::{add_methods, build_module_with_short_forms};
 use crate::handle::HandleType;
 use crate::language::Language;
 use crate::link::Prepared;
@@ -102,6 +103,12 @@ impl Catalogue {
     /// Returns whether `name` is one of the [`Self::built_in_namespaces`].
     pub fn is_built_in(&self, name: &str) -> bool {
         self.functions().any(|functions| functions.namespace == name)
+    }
+
+    /// Returns whether the methods in a namespace have [short forms](Library::short_forms).
+    pub fn has_short_forms(&self, namespace: &str) -> bool {
+        let mut libraries = self.libraries.iter();
+        libraries.any(|library| library.short_forms.contains(&namespace))
     }
 
     /// Returns the purpose of a built-in namespace, in one sentence.
@@ -204,14 +211,20 @@ impl Catalogue {
             let mut modules = NamedModules::new();
             for library in self.libraries {
                 for (name, functions) in namespaces_of(library) {
-                    modules.push((name, (library.build_namespace)(name, functions).into()));
+                    let mut module = if library.short_forms.contains(&name) {
+                        build_module_with_short_forms(name, functions)
+                    } else {
+                        (library.build_namespace)(name, functions)
+                    };
+                    module.build_index();
+                    modules.push((name, module.into()));
                 }
             }
             modules
         })
     }
 
-    /// Registers the built-in functions of all libraries with an engine, and the methods of handles that are in Rhai.
+    /// Registers the built-in functions of all libraries with an engine, and the methods that are in no namespace.
     pub(crate) fn register_functions(&self, engine: &mut Engine) {
         for library in self.libraries {
             (library.register_globals)(engine);
@@ -223,6 +236,11 @@ impl Catalogue {
         // This comes last, because a library declares the types of its handles with its globals.
         let methods = self.handle_methods.get_or_init(|| {
             let mut module = Module::new();
+            for (name, functions) in self.libraries.iter().flat_map(|library| namespaces_of(library)) {
+                if self.has_short_forms(name) {
+                    add_methods(&mut module, name, functions);
+                }
+            }
             for handle in HandleType::all() {
                 if let Some(path) = handle.module {
                     add_library_functions(&mut module, path, self.public_functions(path), Some(handle.id));

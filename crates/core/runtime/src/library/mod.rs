@@ -42,6 +42,11 @@ pub struct Library {
     pub functions: &'static [NativeFunctions],
     /// Each of their namespaces, with its purpose in one sentence. A Rhai module has that in its own comment.
     pub summaries: &'static [(&'static str, &'static str)],
+    /// The namespaces whose methods have a *short form*: `agency::get(path)` means `agency::current().get(path)`.
+    ///
+    /// Each has the name of a type of handles, and a function `current` that returns one. The model is Python's
+    /// `requests.get` beside `Session.get`.
+    pub short_forms: &'static [&'static str],
     /// Its modules in Rhai, sorted by name, as [`rhai_modules!`] returns them.
     pub modules: &'static [RhaiModule],
     /// Modules, and directories of modules, that only serve other modules or the program. They are imported with the
@@ -84,6 +89,7 @@ impl Library {
     pub const EMPTY: Self = Self {
         functions: &[],
         summaries: &[],
+        short_forms: &[],
         modules: &[],
         internal: &[],
         prelude: &[],

@@ -67,17 +67,40 @@ impl Catalogue {
         }
     }
 
-    /// Returns the documentation of one built-in namespace, sorted by name; none if it is unknown.
+    /// Returns the documentation of a method as that of its [short form](crate::library::Library::short_forms), if it
+    /// has one.
+    pub fn short_form(&self, method: &NativeDoc) -> Option<NativeDoc> {
+        if !method.is_method || !self.has_short_forms(&method.namespace) {
+            return None;
+        }
+        Some(NativeDoc {
+            signature: Signature::parse(&method.signature.as_str().replacen('.', "::", 1)),
+            is_method: false,
+            ..method.clone()
+        })
+    }
+
+    /// Returns the documentation of one built-in namespace, sorted by name; none if it is unknown. A method is followed
+    /// by its short form.
     fn namespace_reference(&self, namespace: &str) -> &[NativeDoc] {
         let cache = &self.reference.namespaces;
         let namespaces = cache.get_or_init(|| unread(self.built_in_namespaces()));
-        match namespaces.get_key_value(namespace) {
-            Some((name, docs)) => docs.get_or_init(|| self.read_namespaces([*name])),
-            None => &[],
-        }
+        let Some((name, docs)) = namespaces.get_key_value(namespace) else {
+            return &[];
+        };
+
+        docs.get_or_init(|| {
+            let mut docs = Vec::new();
+            for doc in self.read_namespaces([*name]) {
+                let short_form = self.short_form(&doc);
+                docs.push(doc);
+                docs.extend(short_form);
+            }
+            docs
+        })
     }
 
-    /// Returns the functions of one of the [`Self::namespaces`], without methods.
+    /// Returns the functions of one of the [`Self::namespaces`]. Of a method, it has only the short form.
     pub fn function_docs(&self, namespace: &str) -> impl Iterator<Item = &NativeDoc> + use<'_> {
         let docs = match self.prelude_module(namespace) {
             Some(path) => self.module_reference(path),

@@ -96,7 +96,7 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
 /// in place of a key.
 fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     if let Some((module, name)) = call.name.split_once("::") {
-        return handles::current_hint(names.catalogue(), module, name)
+        return handles::current_member_hint(names.catalogue(), module, name)
             .or_else(|| method_as_function_hint(call, module, name, names));
     }
 
@@ -496,7 +496,9 @@ mod tests {
             ("let f = |x| x; fn g() { f(1) } g()", "not visible here"),
             ("fn f(a, b) {} f(1)", "it is f(a, b)"),
             ("fn shout(s) {} \"x\".shout()", "first argument: shout(s)"),
-            ("agency::get(\"x\")", "agency::current().get("),
+            ("agency::get()", "it is agency::get(path"),
+            ("agency::sett(1, 2)", "mean 'agency::set'?"),
+            ("cluster::backend()", "cluster::current().backend"),
             ("\"a\".sub_string(1.5)", "string.sub_string("),
             ("let m = #{ list: () }; m.list.push(1)", "`m.list` is ()"),
             ("fs::remove(1)", "'fs::remove_dir_all' or 'fs::remove_file'?"),

@@ -2,21 +2,26 @@
 
 use std::ops::Range;
 
-use agencysh_natives::handle::{HandleType, intended_member, method_names};
+use agencysh_natives::handle::{HandleType, intended_member, method_names, type_named};
 use agencysh_runtime::library::Catalogue;
 
 use super::javascript;
 use crate::diagnostic::{Fix, Hint};
 
-/// Returns the hint for a method of the run's agency or cluster that is called on the namespace of that name.
-pub(crate) fn current_hint(catalogue: &Catalogue, namespace: &str, method: &str) -> Option<Hint> {
-    let handle = agencysh_natives::handle::type_named(namespace)?;
-    if !matches!(namespace, "agency" | "cluster") || !method_names(catalogue, handle).contains(&method) {
+/// Returns the hint for a member of the run's agency or cluster that has no short form, such as a property.
+pub(crate) fn current_member_hint(catalogue: &Catalogue, namespace: &str, name: &str) -> Option<Hint> {
+    if !catalogue.has_short_forms(namespace) {
         return None;
     }
-    Some(Hint::new(format!(
-        "'{method}' is a method: write {namespace}::current().{method}(…)"
-    )))
+
+    let handle = type_named(namespace)?;
+    if handle.properties.contains(&name) {
+        return Some(Hint::new(format!(
+            "'{name}' is a property: write {namespace}::current().{name}"
+        )));
+    }
+    let (_, alternative) = handle.alternatives.iter().find(|(guess, _)| *guess == name)?;
+    Some(Hint::new(format!("did you mean '{namespace}::{alternative}'?")))
 }
 
 /// Returns the hint for a call that matches no method of a handle. `range` is the location of the name.

@@ -2,6 +2,9 @@
 
 use std::ops::Range;
 
+use agencysh_natives::reference::arangosh_names::replacements;
+use agencysh_runtime::library::Catalogue;
+use agencysh_runtime::reference::NativeDoc;
 use agencysh_syntax::index::ScriptIndex;
 
 use super::values::MAP_LOOP;
@@ -93,16 +96,8 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
         "this declares arangosh's object: let instanceManager = js::globals().instanceManager;",
     ),
     (
-        &["^db ."],
-        "this declares arangosh's object: let db = js::require(\"arangosh/db\");",
-    ),
-    (
-        &["^arango ."],
-        "this declares arangosh's object: let arango = js::require(\"arangosh/arango\");",
-    ),
-    (
-        &["^db/arango/internal ./::"],
-        "`agencysh doc arango.GET`, for example, shows what replaces a function of arangosh",
+        &["^internal ./::"],
+        "`agencysh doc internal.download`, for example, shows what replaces a function of arangosh",
     ),
 ];
 
@@ -163,6 +158,46 @@ pub(super) fn construct_hint(index: &ScriptIndex, offset: usize) -> Option<Hint>
         .iter()
         .find(|(patterns, _)| patterns.iter().any(|pattern| matches(index, error, pattern)))?;
     Some(Hint::new(format!("{rhai}\n{PORT_ADVICE}")))
+}
+
+/// Returns the hint for an object that arangosh's JavaScript has, such as `db`. If one of our functions replaces the
+/// member that follows it, the hint names that.
+pub(super) fn object_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Option<Hint> {
+    let module = match name {
+        "agencyMgr" => "agency_mgr",
+        "arango" | "db" => name,
+        _ => return None,
+    };
+
+    let index = &names.source.index;
+    let dot = index.token_at(offset) + 1;
+    let member = if index.token(dot) == "." {
+        index.token(dot + 1)
+    } else {
+        ""
+    };
+    let advice = match replacement(names.catalogue(), name, member) {
+        Some(function) => format!("write {function}(…)"),
+        None if name == "agencyMgr" => "Rhai has agency::, agents::, logs:: and the rest of the manager".to_owned(),
+        None => format!("Rhai has the functions of {name}::"),
+    };
+    Some(Hint::new(format!(
+        "{advice}\n'{name}' is JavaScript's, as in a .js file or after `:language javascript` in the REPL\n\
+         this declares it in Rhai: let {name} = js::require(\"arangosh/{module}\");"
+    )))
+}
+
+/// Returns the name of the function that replaces a method of arangosh: `db::use_database` for `db._useDatabase`.
+fn replacement(catalogue: &Catalogue, object: &str, method: &str) -> Option<String> {
+    let docs = catalogue
+        .namespaces()
+        .flat_map(|namespace| catalogue.function_docs(namespace));
+    let docs: Vec<NativeDoc> = docs.cloned().collect();
+
+    let renamed = format!("{object}::{}", snake_case(method.trim_start_matches('_')));
+    let documented = replacements(&docs, &format!("{object}.{method}")).first().copied();
+    let doc = documented.or_else(|| docs.iter().find(|doc| doc.signature.callee == renamed))?;
+    Some(doc.signature.callee.clone())
 }
 
 /// Returns the hint for a missing `module::item`, if that module has been ported with its object `exports`.
@@ -267,7 +302,7 @@ mod tests {
             ("1.5.ceil();", "'ceiling'"),
             ("Date.now();", "time::now()"),
             ("internal::time();", "agencysh doc"),
-            ("db._create(\"a\");", "agencysh port"),
+            ("db._useDatabase(\"a\");", "write db::use_database("),
             ("arango.GET(\"/\")", "let arango = js::require(\"arangosh/arango\");"),
             ("db._databases()", "let db = js::require(\"arangosh/db\");"),
         ]);

@@ -15,6 +15,8 @@ pub(crate) fn unknown(name: &str, offset: usize, names: &KnownNames<'_>) -> Diag
     let hint = match name.rsplit_once("::") {
         Some((module, item)) => module_variable_hint(module, item, &diagnostic, names),
         None => scope_hint(name, offset, names)
+            .or_else(|| namespace_hint(name, offset, names))
+            .or_else(|| javascript::object_hint(name, offset, names))
             .or_else(|| javascript::construct_hint(&names.source.index, offset))
             .unwrap_or_else(|| undeclared_hint(name, offset, names)),
     };
@@ -33,7 +35,8 @@ fn module_variable_hint(module: &str, item: &str, diagnostic: &Diagnostic, names
         ));
     }
 
-    if let Some(hint) = javascript::exports_hint(module, item, names) {
+    let of_current = handles::current_member_hint(names.catalogue(), module, item);
+    if let Some(hint) = of_current.or_else(|| javascript::exports_hint(module, item, names)) {
         return hint;
     }
 
@@ -95,17 +98,38 @@ fn scope_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Option<Hint>
     Some(Hint::new(text))
 }
 
-/// Returns the hint for a name that the script declares nowhere. It may be a namespace as in `fs.read(…)`, a misspelled
-/// variable, or a built-in function that is used as a value.
+/// Returns the hint for a namespace that is used like a variable, as in `agency.get(…)`.
+fn namespace_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Option<Hint> {
+    let index = &names.source.index;
+    let dot = index.token_at(offset) + 1;
+    let member = if index.token(dot) == "." {
+        index.token(dot + 1)
+    } else {
+        ""
+    };
+
+    let function = format!("{name}::{member}");
+    if names.functions().any(|known| known == function) {
+        let fix = Fix::replace(index.token_range(dot), "::");
+        return Some(Hint::new(format!("'{name}' is a namespace: write {function}(…)")).with_fix(fix));
+    }
+
+    let catalogue = names.catalogue();
+    if !catalogue.has_short_forms(name) {
+        return None;
+    }
+    handles::current_member_hint(catalogue, name, member).or_else(|| {
+        let text = format!("'{name}' is a namespace: write {name}::NAME(…), or {name}::current() for its handle");
+        Some(Hint::new(text))
+    })
+}
+
+/// Returns the hint for a name that the script declares nowhere. It may be a namespace with a member that it lacks, a
+/// misspelled variable, or a built-in function that is used as a value.
 fn undeclared_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Hint {
     let index = &names.source.index;
     let next = index.token_at(offset) + 1;
 
-    if index.token(next) == "."
-        && let Some(hint) = handles::current_hint(names.catalogue(), name, index.token(next + 1))
-    {
-        return hint;
-    }
     if index.token(next) == "." && names.modules().contains(name) {
         let fix = Fix::replace(index.token_range(next), "::");
         return Hint::new(format!("'{name}' is a namespace: write {name}::")).with_fix(fix);
@@ -151,6 +175,7 @@ mod tests {
         const KIND: &str = "script.unknown_variable";
         assert_fixed(KIND, "let total = 0; print(totl);", "let total = 0; print(total);");
         assert_fixed(KIND, "const A = 1; fn f() { A }", "const A = 1; fn f() { global::A }");
+        assert_fixed(KIND, "cluster.leader();", "cluster::leader();");
         assert_fixed(KIND, "fs.exists(\"a\");", "fs::exists(\"a\");");
 
         assert_fixed("script.unknown_module", "tiem::now();", "time::now();");
@@ -162,8 +187,17 @@ mod tests {
             ("let limit = 1;\nfn f() { limit }", "pass 'limit' of line 1"),
             ("let count = 0; fn set_up() { count += 1; }", "cell::create"),
             ("const all = []; all.push(1);", "cell::create"),
-            ("fn f() { agency.get(`A`) }", "agency::current().get("),
-            ("agency::get(`A`)", "agency::current().get("),
+            ("fn f() { agency.get(`A`) }", "write agency::get(…)"),
+            ("let a = agency;", "agency::current()"),
+            ("cluster.backend", "write cluster::current().backend"),
+            ("cluster::seed", "write cluster::current().seed"),
+            ("cluster.dbservers()", "'cluster::servers(\"dbserver\")'"),
+            ("db.create(`a`)", "write db::create(…)"),
+            ("db._create(`a`)", "write db::create(…)"),
+            ("arango.GET(`/`)", "write arango::get(…)"),
+            ("agencyMgr.getAt(`A`)", "write agency::get(…)"),
+            ("agencyMgr", ":language javascript"),
+            ("db.orders.count()", ":language javascript"),
             ("cluster::start(#{})", "cluster::launch"),
             ("crypto::jwt_encode(1)", "jwt::encode"),
             ("{ let inner = 1; } inner", "out of scope"),

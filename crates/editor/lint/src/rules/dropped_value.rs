@@ -19,15 +19,8 @@ pub(super) fn comparison(node: Node<'_>) -> Option<Diagnostic> {
 
 /// Reports a write with a precondition whose result is dropped, so that nobody notices if it was not applied.
 pub(super) fn conditional_write(call: Node<'_>) -> Option<Diagnostic> {
-    let name = match call.kind() {
-        NodeKind::Method(name) if !call.script.may_define(name) => name,
-        NodeKind::Call {
-            module: Some(module),
-            name,
-        } if module == "agency" => name,
-        _ => return None,
-    };
-    let is_conditional = match name.as_str() {
+    let name = call.method().filter(|_| is_built_in_method(call))?;
+    let is_conditional = match name {
         "cas" => true,
         "write" | "transact" => call.arguments().flat_map(elements).any(has_precondition),
         _ => false,
@@ -47,7 +40,7 @@ pub(super) fn conditional_write(call: Node<'_>) -> Option<Diagnostic> {
 
 /// Reports a `watch` that waits for a condition, if the script continues in the same way after a timeout.
 pub(super) fn watch(call: Node<'_>) -> Option<Diagnostic> {
-    let is_watch = call.built_in_call() == Some((None, "watch")) && call.method().is_some();
+    let is_watch = call.method() == Some("watch") && is_built_in_method(call);
     if !is_watch || !is_ignored(call) || ends_test(call) {
         return None;
     }
@@ -83,6 +76,11 @@ pub(super) fn error(call: Node<'_>) -> Option<Diagnostic> {
 
     let diagnostic = call.diagnostic("warning.dropped_error", "this error is created but never thrown");
     Some(diagnostic.with_hint(Hint::new("write `throw` before it")))
+}
+
+/// Returns whether a method is not one of the script's functions. Those never hide the method of a handle.
+fn is_built_in_method(call: Node<'_>) -> bool {
+    call.built_in_call().is_some() || call.documented_callee().is_some()
 }
 
 /// Returns whether an argument is a closure that evaluates a condition.
@@ -165,6 +163,7 @@ mod tests {
             "warning.dropped_result",
             &[
                 r#"fn f(a) { a.cas("k", 1, 2); 1 }"#,
+                r#"fn cas(a) { a } agency::cas("k", 1, 2); cas(1)"#,
                 "fn f(a) { a.write([[#{ k: 1 }, #{ k: 0 }]]); 1 }",
                 "fn test_a(a) { a.write([[#{ k: 1 }, #{ k: 0 }]]); }",
                 "fn f(a, old) { let change = [#{ k: 1 }, old]; a.transact([change]); 1 }",

@@ -6,6 +6,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use agencysh_natives::handle::type_named;
 use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use rhai::{
@@ -355,6 +356,17 @@ impl Lowering<'_, '_> {
 
     fn call(&mut self, call: &FnCallExpr, position: Position) -> NodeId {
         let name = call.name.clone();
+        // A short form becomes the call that it stands for, so that each rule holds for both.
+        if let Some(module) = self.namespace_of_short_form(call) {
+            let current = NodeKind::Call {
+                module: Some(module),
+                name: "current".into(),
+            };
+            let mut children = vec![self.add(current, position, Vec::new())];
+            children.extend(self.expressions(&call.args));
+            return self.add(NodeKind::Method(name), position, children);
+        }
+
         let kind = if call.is_operator_call() {
             NodeKind::Operator(name)
         } else {
@@ -368,6 +380,21 @@ impl Lowering<'_, '_> {
 
         let arguments = self.expressions(&call.args);
         self.add(kind, position, arguments)
+    }
+
+    /// Returns `agency` for a call such as `agency::get(path)`, which means `agency::current().get(path)`.
+    fn namespace_of_short_form(&self, call: &FnCallExpr) -> Option<Name> {
+        let [root] = &call.namespace.path[..] else { return None };
+        let catalogue = self.script.catalogue;
+        if !catalogue.has_short_forms(&root.name) || self.script.source.aliases.contains(root.name.as_str()) {
+            return None;
+        }
+
+        let mut methods = catalogue.methods(type_named(&root.name)?);
+        if !methods.any(|(method, _)| method == call.name) {
+            return None;
+        }
+        Some(root.name.clone())
     }
 
     /// Applies the right side of a dot or bracket to a value: Rhai stores `a.b[0].c` as `a.(b[0.c])`.
@@ -438,4 +465,26 @@ fn closure_of(expression: &Expr) -> Option<(String, usize)> {
     };
     let name = function.read_lock::<FnPtr>()?.fn_name().to_owned();
     Some((name, captured.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::check;
+
+    #[test]
+    fn a_short_form_gets_the_diagnostics_of_its_method() {
+        for script in [
+            r#"agency::set("x");"#,
+            r#"agency::get("x", #{ timout: 1 });"#,
+            r#"agency::cas("x", 1, 2); 1"#,
+            r#"agency::watch("x", |value| value == 1); 1"#,
+            r#"agency::health() == "GOOD""#,
+            "cluster::leader().kil()",
+            "for server in cluster::servers() { print(`Supervision/Health/${server}`); }",
+        ] {
+            let messages = |script: &str| Vec::from_iter(check(script).into_iter().map(|found| found.error.message));
+            assert_eq!(messages(script).len(), 1, "{script}");
+            assert_eq!(messages(script), messages(&script.replace("::", "::current().")));
+        }
+    }
 }

@@ -1,1 +1,1 @@
-agency::get("x");
+servers::reboot_id("dbserver1");

@@ -1,0 +1,1 @@
+agency.get("x");
