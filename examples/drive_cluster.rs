@@ -53,9 +53,8 @@ mod tests {
             .deadline(Duration::from_secs(60))
             .build()?;
         let followers = "
-            let agency = agency::current();
-            while !agency.health().healthy { sleep(0.05); }
-            agency.agents().len()";
+            while !agency::health().healthy { sleep(0.05); }
+            agency::agents().len()";
         assert_eq!(host.eval(followers)?.to_json()?, 3);
         assert!(cluster.servers()?.iter().all(|agent| agent.state == State::Running));
         Ok(())

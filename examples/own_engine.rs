@@ -12,9 +12,8 @@ use agencysh::{Host, LaunchOptions, Permissions};
 use rhai::Engine;
 
 const SCRIPT: &str = r#"
-    let agency = agency::current();
-    agency.set("Test/shards", planned_shards());
-    print(agency.get("Test/shards"));
+    agency::set("Test/shards", planned_shards());
+    print(agency::get("Test/shards"));
 "#;
 
 /// The engine of the harness, with a function of its own.

@@ -84,14 +84,14 @@ pub(crate) fn run(arangod: &[String]) -> Result<()> {
     let host = Host::builder().target(cluster).build()?;
     host.eval(
         r#"
-        agency::current().set("Shop/open", true);
-        let leader = cluster::current().leader();
+        agency::set("Shop/open", true);
+        let leader = cluster::leader();
         leader.kill();
-        assert(agency::current().get("Shop/open"));
+        assert(agency::get("Shop/open"));
 
         leader.restart();
         servers::rolling_restart();
-        assert(agency::current().get("Shop/open"));
+        assert(agency::get("Shop/open"));
         "#,
     )?;
     Ok(())

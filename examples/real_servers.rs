@@ -13,7 +13,7 @@ pub(crate) fn run(arangod: &str) -> Result<(), HostError> {
 
     // The write is retried until the other two agents have elected a leader.
     let host = Host::builder().target(cluster).build()?;
-    host.eval(r#"agency::current().set("Shop/open", true)"#)?;
+    host.eval(r#"agency::set("Shop/open", true)"#)?;
     assert_eq!(agency.get("Shop/open")?, Some(json!(true)));
     Ok(())
 }

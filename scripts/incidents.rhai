@@ -34,7 +34,7 @@ fn first_shard(collection) {
 
 /// The id of a DB-server that is none of these.
 fn other_server(servers) {
-    cluster::current().servers("dbserver").map(|server| server.id).find(|id| !servers.contains(id))
+    cluster::servers("dbserver").map(|server| server.id).find(|id| !servers.contains(id))
 }
 
 /// Asks to move the leader of an `orders` shard, and returns both servers.
@@ -44,25 +44,25 @@ fn move_orders() {
         database: "shop", collection: "orders", shard: shard.name,
         fromServer: shard.servers[0], toServer: other_server(shard.servers),
     };
-    arango::check(arango::post("/_db/_system/_admin/cluster/moveShard", move));
+    arango::post("/_db/_system/_admin/cluster/moveShard", move);
     move
 }
 
 fn clean_out(server) {
-    arango::check(arango::post("/_db/_system/_admin/cluster/cleanOutServer", #{ server: server }));
+    arango::post("/_db/_system/_admin/cluster/cleanOutServer", #{ server: server });
 }
 
 // Each incident returns its remedy.
 
 fn only_copy_lost() {
-    let server = cluster::current().find(first_shard("carts").servers[0]);
+    let server = cluster::find(first_shard("carts").servers[0]);
     server.kill();
     time::sleep(250);
     || server.restart()
 }
 
 fn failover() {
-    let server = cluster::current().find(other_server(first_shard("carts").servers));
+    let server = cluster::find(other_server(first_shard("carts").servers));
     server.kill();
     time::sleep(250);
     || server.restart()
@@ -71,33 +71,33 @@ fn failover() {
 fn move_hangs() {
     // The destination sends its heartbeats, but cannot fetch the documents.
     let shard = first_shard("orders");
-    cluster::current().cut(other_server(shard.servers), shard.servers[0]);
+    cluster::cut(other_server(shard.servers), shard.servers[0]);
     move_orders();
     time::sleep(970);
-    || cluster::current().heal()
+    || cluster::heal()
 }
 
 fn no_free_server() {
-    let server = cluster::current().find("DBServer0003").id;
+    let server = cluster::find("DBServer0003").id;
     clean_out(server);
     time::sleep(130);
     || {
-        cluster::current().add_dbserver();
+        cluster::add_dbserver();
         clean_out(server);
     }
 }
 
 fn maintenance_left_on() {
-    arango::check(arango::put("/_db/_system/_admin/cluster/maintenance", 86400));
+    arango::put("/_db/_system/_admin/cluster/maintenance", 86400);
     time::sleep(120);
     move_orders();
     time::sleep(970);
-    || agency::current().remove("Supervision/Maintenance")
+    || agency::remove("Supervision/Maintenance")
 }
 
 fn no_quorum() {
-    let leader = cluster::current().leader();
-    let lost = [leader, cluster::current().servers("agent").find(|agent| agent != leader)];
+    let leader = cluster::leader();
+    let lost = [leader, cluster::servers("agent").find(|agent| agent != leader)];
     for agent in lost {
         agent.kill();
     }

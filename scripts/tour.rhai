@@ -6,60 +6,58 @@
 //! An emulated cluster runs in this process; `--simulated=3,3,1` skips its waits. With `--topology FILE`, the tour uses
 //! the servers of a `cluster up` instead. It restarts the leading agent, and kills and restarts a DB-server.
 
-let agency = agency::current();
-let cluster = cluster::current();
 // An interrupted tour may have left its keys.
-agency.remove("Tour");
+agency::remove("Tour");
 
 heading("Servers");
-for server in cluster.servers() {
-    print(`  ${server.name}  ${server.endpoint}${if server == cluster.leader() { "  leader" } else { "" }}`);
+for server in cluster::servers() {
+    print(`  ${server.name}  ${server.endpoint}${if server == cluster::leader() { "  leader" } else { "" }}`);
 }
 
 heading("Set, get, remove");
-let index = agency.set("Tour/servers/alpha", #{ state: "GOOD", shards: ["s1", "s2"] });
-print(`  written at log index ${index}: alpha is ${agency.get("Tour/servers/alpha/state")}`);
-agency.remove("Tour/servers/alpha");
-assert::equal(agency.get("Tour/servers/alpha"), ());
+let index = agency::set("Tour/servers/alpha", #{ state: "GOOD", shards: ["s1", "s2"] });
+print(`  written at log index ${index}: alpha is ${agency::get("Tour/servers/alpha/state")}`);
+agency::remove("Tour/servers/alpha");
+assert::equal(agency::get("Tour/servers/alpha"), ());
 
 heading("Increment, compare and swap");
 for step in [1, 10, -3] {
-    agency.increment("Tour/counter", step);
+    agency::increment("Tour/counter", step);
 }
-print(`  1 + 10 - 3 = ${agency.get("Tour/counter")}`);
-print(`  from 8 to 9: ${agency.cas("Tour/counter", 8, 9)}; once more: ${agency.cas("Tour/counter", 8, 9)}`);
+print(`  1 + 10 - 3 = ${agency::get("Tour/counter")}`);
+print(`  from 8 to 9: ${agency::cas("Tour/counter", 8, 9)}; once more: ${agency::cas("Tour/counter", 8, 9)}`);
 
 heading("A transaction with a precondition");
 let operations = #{ "/arango/Tour/owner": "ann", "/arango/Tour/Version": #{ op: "increment" } };
 let preconditions = #{ "/arango/Tour/owner": #{ oldEmpty: true } };
 for attempt in ["first", "second"] {
-    let response = agency.write([[operations, preconditions]]);
+    let response = agency::write([[operations, preconditions]]);
     print(`  ${attempt} attempt applied: ${response.applied}, status ${response.code}`);
 }
 
 heading("Watch a path");
-agency.set("Tour/light", "red");
+agency::set("Tour/light", "red");
 let next = #{ red: "green", green: "off" };
-let is_off = agency.watch("Tour/light", |light| {
+let is_off = agency::watch("Tour/light", |light| {
     print(`  the light is ${light}`);
     if light == "off" { return true; }
     // Each change causes the next.
-    agency::current().set("Tour/light", next[light]);
+    agency::set("Tour/light", next[light]);
     false
 }, #{ timeout: 10 });
 assert(is_off, "the light is still on");
 
 heading("An election");
-let leader = cluster.leader();
+let leader = cluster::leader();
 leader.stop();
-agency.set("Tour/after", "written after the stop");
-print(`  ${leader} has stopped, and ${cluster.leader()} is the new leader`);
-assert::equal(agency.get("Tour/counter"), 9);
+agency::set("Tour/after", "written after the stop");
+print(`  ${leader} has stopped, and ${cluster::leader()} is the new leader`);
+assert::equal(agency::get("Tour/counter"), 9);
 leader.restart();
-cluster.wait_until_healthy();
-agency.remove("Tour");
+cluster::wait_until_healthy();
+agency::remove("Tour");
 
-if cluster.servers("dbserver").len() >= 3 && !cluster.servers("coordinator").is_empty() {
+if cluster::servers("dbserver").len() >= 3 && !cluster::servers("coordinator").is_empty() {
     show_log();
 
     use_new_database("1");
@@ -72,7 +70,7 @@ if cluster.servers("dbserver").len() >= 3 && !cluster.servers("coordinator").is_
 }
 
 heading("A dump");
-let archive = dump::agency(cluster, #{ output: fs::temp_dir() }).archive;
+let archive = dump::agency(cluster::current(), #{ output: fs::temp_dir() }).archive;
 print(`  ${fs::size(archive)} bytes with the tree and the log of each agent; "agencysh status FILE" reads such a file`);
 fs::remove_file(archive);
 
@@ -127,7 +125,7 @@ fn show_job(shard) {
 
 /// Creates a database for the tour, with a unique name.
 fn use_new_database(replication_version) {
-    let name = `tour${agency::current().unique_id()}`;
+    let name = `tour${agency::unique_id()}`;
     db::create_database(name, #{ replicationVersion: replication_version });
     db::use_database(name);
 }

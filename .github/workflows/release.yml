@@ -129,7 +129,7 @@ jobs:
           mkdir files
           tar -xzf packages/agencysh-[0-9]*-x86_64-linux.tar.gz --strip-components 1 -C files
           docker build --file xtask/package/Dockerfile --tag agencysh files
-          docker run --rm agencysh eval 'assert(fs::is_dir(fs::temp_dir())); agency::current().set("x", 1)'
+          docker run --rm agencysh eval 'assert(fs::is_dir(fs::temp_dir())); agency::set("x", 1)'
 
       - name: Push the image
         if: github.event_name == 'push'

@@ -9,5 +9,5 @@ fn test_documents_outlast_a_restart() {
 
 fn test_the_servers_are_those_of_the_harness() {
     let expected = if rig::mode() == "single" { 1 } else { 3 };
-    assert::equal(cluster::current().servers().len(), expected);
+    assert::equal(cluster::servers().len(), expected);
 }

@@ -4,13 +4,13 @@ import "assert" as assert;
 
 fn cluster() { #{ agents: 1 } }
 
-fn lock(owner) { agency::current().cas("Test/Lock", (), owner) }
+fn lock(owner) { agency::cas("Test/Lock", (), owner) }
 
-fn set_up() { agency::current().remove("Test/Lock"); }
+fn set_up() { agency::remove("Test/Lock"); }
 
 fn test_free_lock_is_acquired() {
     assert(lock("one"));
-    assert::equal(agency::current().get("Test/Lock"), "one");
+    assert::equal(agency::get("Test/Lock"), "one");
 }
 
 fn test_lock_is_exclusive() {
@@ -18,4 +18,4 @@ fn test_lock_is_exclusive() {
     assert(!lock("two"));
 }
 
-fn tear_down_all() { agency::current().remove("Test"); }
+fn tear_down_all() { agency::remove("Test"); }

@@ -8,8 +8,7 @@ if arguments.len() != 2 {
 let name = arguments[0];
 let number = parse_int(arguments[1]);
 
-let agency = agency::current();
 for i in 0..number {
-    agency.set(`Plan/Collections/${name}/s${i}`, #{ numberOfReplicas: 2 });
+    agency::set(`Plan/Collections/${name}/s${i}`, #{ numberOfReplicas: 2 });
 }
-print(`${name} has ${agency.get("Plan/Collections/" + name).len()} shards`);
+print(`${name} has ${agency::get("Plan/Collections/" + name).len()} shards`);

@@ -17,7 +17,7 @@ fn tear_down_all() {
 fn test_a_job_replaces_the_leader_of_a_log() {
     let log = logs::create(#{ writeConcern: 2 });
     let leaving = log.leader();
-    let joining = cluster::current().servers("dbserver").find(|server| server !in log.participants());
+    let joining = cluster::servers("dbserver").find(|server| server !in log.participants());
 
     let job = log.reconfigure(#{ add: [joining], remove: [leaving], leader: joining });
     job.wait_until_finished();

@@ -15,7 +15,7 @@ fn tear_down_all() {
 }
 
 fn test_a_failed_leader_is_replaced_and_removed() {
-    let leader = cluster::current().add_dbserver();
+    let leader = cluster::add_dbserver();
     let log = logs::create(#{ writeConcern: 2 }, #{ servers: [leader, "dbserver1", "dbserver2"], leader: leader });
     let index = log.append(#{ coins: 3 });
 
@@ -25,7 +25,7 @@ fn test_a_failed_leader_is_replaced_and_removed() {
     log.remove_participant(leader);
     leader.remove();
 
-    assert(leader !in cluster::current().servers());
+    assert(leader !in cluster::servers());
     assert::equal(log.entry(index).coins, 3);
     log.drop();
 }

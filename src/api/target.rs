@@ -20,10 +20,10 @@ use crate::{Cluster, HostError};
 /// let builder = Host::builder().permissions(Permissions::all());
 /// let host = builder.target(LaunchOptions::simulated(3, 2, 1)).seed(7).build()?;
 /// let status = host.eval(r#"
-///     let server = cluster::current().find("dbserver1");
+///     let server = cluster::find("dbserver1");
 ///     server.kill();
 ///     time::sleep(60);
-///     agency::current().get(`Supervision/Health/${server.id}/Status`)
+///     agency::get(`Supervision/Health/${server.id}/Status`)
 /// "#)?;
 /// assert_eq!(status.to_json()?, "FAILED");
 /// # Ok::<(), agencysh::HostError>(())

@@ -102,9 +102,9 @@ enum Command {
     /// The exit code is 1 for false and errors, 0 for all other values.
     #[command(after_help = examples(&[
         "eval '1 + 2'",
-        "eval --endpoint http://127.0.0.1:8531 'agency::current().leader()'",
-        "eval --json 'agency::current().get(\"Plan\")'",
-        "eval --dump dump.zip --at 15:09:23 'agency::current().get(\"Target/ToDo\")'",
+        "eval --endpoint http://127.0.0.1:8531 'agency::leader()'",
+        "eval --json 'agency::get(\"Plan\")'",
+        "eval --dump dump.zip --at 15:09:23 'agency::get(\"Target/ToDo\")'",
     ]))]
     #[command(add = shared_options::EVAL)]
     Eval {

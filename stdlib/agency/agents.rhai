@@ -3,8 +3,8 @@
 //!     let leader = agents::wait_until_ready();
 //!     assert(agents::elect_new_leader() != leader);
 //!
-//! A single agent is a `Server`, from `cluster.leader()` or `cluster.servers("agent")`. To hand the agents over to
-//! another process, pass `cluster.snapshot()` to `cluster::adopt`.
+//! A single agent is a `Server`, from `cluster::leader()` or `cluster::servers("agent")`. To hand the agents over to
+//! another process, pass `cluster::snapshot()` to `cluster::adopt`.
 
 import "<stdlib>/agency/support/election" as election;
 import "<stdlib>/agency/support/operation" as operation;
@@ -25,7 +25,7 @@ const WAIT_OPTIONS = #{
 /// arangosh equivalent: `agencyMgr.detectAgencyAlive(auth)`.
 ///
 /// ```rhai
-/// cluster::current().leader().restart();
+/// cluster::leader().restart();
 /// print(`the leader is now ${agents::wait_until_ready().name}`);
 /// ```
 fn wait_until_ready() { wait_until_ready(#{}) }
@@ -58,7 +58,7 @@ fn wait_until_ready(options) {
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.
 ///
 /// ```rhai
-/// let old_leader = cluster::current().leader();
+/// let old_leader = cluster::leader();
 /// assert(agents::elect_new_leader() != old_leader);
 /// ```
 fn elect_new_leader() { elect_new_leader(#{}) }

@@ -123,11 +123,11 @@ private fn draw_steps(cluster, faults, names, options) {
 /// Option `timeout: seconds`: without it, each wait may take 120 s.
 /// Option `cluster: Cluster`: the current one by default.
 /// Errors: those of `schedule` and `cluster.unknown_server`, before anything is changed; those of `server.restart`,
-/// `job.wait_until_finished` and `cluster.wait_until_healthy`.
+/// `job.wait_until_finished` and `cluster::wait_until_healthy`.
 ///
 /// ```rhai
 /// nemesis::run([#{ fault: "kill", server: "dbserver1", seconds: 0.5 }]);
-/// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
+/// assert::equal(cluster::find("dbserver1").health(), "GOOD");
 /// ```
 fn run(steps, work, options) {
     let options = errors::check_options(options, #{ timeout: "seconds", cluster: "Cluster" });

@@ -22,7 +22,7 @@ import "<stdlib>/agency/support/terms" as terms;
 /// `recovery::logs_of(collection: Collection | string, options?: map) -> array`
 ///
 /// Options of `agency/logs::all`.
-/// Errors: `log.unsupported` without replication version 2; those of `cluster.shards`.
+/// Errors: `log.unsupported` without replication version 2; those of `cluster::shards`.
 /// arangosh equivalent: `agencyMgr.getCollectionShardsAndLogs`.
 fn logs_of(collection) { logs_of(collection, #{}) }
 fn logs_of(collection, options) {

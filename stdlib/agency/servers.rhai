@@ -21,12 +21,12 @@ const ROLLING_RESTART_SECONDS = 3600;
 /// Option `force: boolean = false`: ends the mode and removes the lock of a hot backup, which may then be inconsistent.
 /// Option `wait: boolean = true`: returns when the supervision has changed its mode.
 /// Options of `revive_all`.
-/// Errors: `change.refused`; those of `agency.write` and `wait::poll`.
+/// Errors: `change.refused`; those of `agency::write` and `wait::poll`.
 /// arangosh equivalent: PUT `/_admin/cluster/maintenance`.
 ///
 /// ```rhai
 /// servers::set_maintenance(true);
-/// cluster::current().find("dbserver1").restart();
+/// cluster::find("dbserver1").restart();
 /// servers::set_maintenance(false);
 /// ```
 fn set_maintenance(on) { set_maintenance(on, #{}) }
@@ -67,7 +67,7 @@ fn set_maintenance(on, options) {
 ///
 /// ```rhai
 /// servers::rolling_restart(#{ roles: ["coordinator"] });
-/// assert(cluster::current().find("coordinator1").reboot_id() > 1);
+/// assert(cluster::find("coordinator1").reboot_id() > 1);
 /// ```
 fn rolling_restart() { rolling_restart(#{}) }
 fn rolling_restart(options) {
@@ -113,7 +113,7 @@ fn rolling_restart(options) {
 /// arangosh equivalent: `instanceManager.reStartInstance()`, `instanceManager.continueServerWaitOk()`.
 ///
 /// ```rhai
-/// let server = cluster::current().find("dbserver1");
+/// let server = cluster::find("dbserver1");
 /// server.kill();
 /// assert::equal(servers::revive_all(), [server]);
 /// ```

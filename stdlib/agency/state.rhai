@@ -5,7 +5,7 @@
 //!
 //!     state::update(#{ "Plan/Databases/shop/options/writeConcern": 2 }, #{ bump: ["Plan/Version"] });
 //!
-//! To read or write a single key, use the methods of `agency::current()`. Paths mean the same here as they do there.
+//! To read or write a single key, use `agency::get` and `agency::set`. Paths mean the same here as they do there.
 
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
@@ -29,12 +29,12 @@ const OPERATORS = [
 /// Option `cluster: Cluster`: the current one by default.
 /// Errors: `agency.precondition_failed`, whose context lists the failed paths in `failed`; `agency.not_applied` if the
 /// agency rejects an operation; `argument.invalid` for a path that has an empty key or is given twice; those of
-/// `agency.write`.
+/// `agency::write`.
 /// arangosh equivalent: `agencyMgr.set(…)` followed by `agencyMgr.increaseVersion(…)`.
 ///
 /// ```rhai
 /// state::update(#{ "Shop/owner": "Ada" }, #{ bump: ["Shop/Version"] });
-/// assert::equal(agency::current().get("Shop"), #{ owner: "Ada", Version: 1 });
+/// assert::equal(agency::get("Shop"), #{ owner: "Ada", Version: 1 });
 /// ```
 fn update(changes) { update(changes, #{}) }
 fn update(changes, options) {

@@ -218,7 +218,7 @@ fn a_large_get_mentions_tree_once() {
         .unwrap();
     let lines = lines.lock().unwrap();
     assert!(
-        matches!(&lines[..], [line] if line.contains("agency.tree")),
+        matches!(&lines[..], [line] if line.contains("agency::tree")),
         "{lines:?}"
     );
 }

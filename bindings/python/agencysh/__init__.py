@@ -7,7 +7,7 @@ simulates failures::
 
     with agencysh.Shell(launch={"backend": "embedded", "agents": 3}) as shell:
         shell.agency.set("Plan/Version", 1)
-        shell.eval('agency::current().increment("Plan/Version")')
+        shell.eval('agency::increment("Plan/Version")')
         assert shell.agency.get("Plan/Version") == 2
 
 The agency manager and ``db`` are attributes of a shell, as in ``shell.logs.create().leader().kill()``; see ``Handle``.

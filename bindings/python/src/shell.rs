@@ -215,7 +215,7 @@ impl Shell {
 
     /// Like `eval`, for asyncio: runs on another thread, as do Python functions; cancelling it ends this call alone::
     ///
-    ///     leader = await shell.eval_async("agency::current().leader()")
+    ///     leader = await shell.eval_async("agency::leader()")
     fn eval_async<'py>(slf: &Bound<'py, Self>, code: &str) -> PyResult<Bound<'py, PyAny>> {
         awaitable(slf, "eval", &PyTuple::new(slf.py(), [code])?)
     }

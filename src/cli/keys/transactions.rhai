@@ -52,11 +52,10 @@ fn change_lines(changes) {
 ///
 /// ```rhai
 /// import "<stdlib>/transactions" as transactions;
-/// let agency = agency::current();
 /// let file = fs::temp_dir() + "/undo.json";
-/// transactions::send(agency, [[#{ "Test/send": 1 }]], #{ undo: file });
-/// agency.write(json::parse(fs::read(file)));
-/// assert(!agency.exists("Test/send"));
+/// transactions::send(agency::current(), [[#{ "Test/send": 1 }]], #{ undo: file });
+/// agency::write(json::parse(fs::read(file)));
+/// assert(!agency::exists("Test/send"));
 /// ```
 fn send(agency, transactions) { send(agency, transactions, #{}) }
 fn send(agency, transactions, options) {

@@ -79,7 +79,7 @@ fn Job.wait_until_finished(options) {
 /// A job that has ended is unaffected, and one that is nearly done may still finish; check `state()` for the outcome.
 /// Option `wait: boolean = true`: returns when the job has ended.
 /// Option `timeout: seconds = 120`.
-/// Errors: `change.refused` for an open job of another type; those of `agency.write`, `read` and `wait::poll`.
+/// Errors: `change.refused` for an open job of another type; those of `agency::write`, `read` and `wait::poll`.
 fn Job.abort() { this.abort(#{}) }
 fn Job.abort(options) {
     let options = errors::check_options(options, #{

@@ -2,14 +2,14 @@
 //! Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 //!
 //! ```rhai
-//! let server = cluster::current().add_dbserver();
+//! let server = cluster::add_dbserver();
 //! assert::equal(server.bump_reboot_id(), 2);
 //! server.fail_at("SynchronizeShard::disable");
 //! assert::equal(server.fail_points(), ["SynchronizeShard::disable"]);
 //!
 //! server.kill();
 //! server.remove();
-//! assert(server !in cluster::current().servers());
+//! assert(server !in cluster::servers());
 //! ```
 
 import "<stdlib>/agency/support/operation" as operation;
@@ -24,7 +24,7 @@ const CHANGE_OPTIONS = #{ timeout: #{ type: "seconds", "default": 120 } };
 ///
 /// `server.reboot_id(options?: map) -> integer | ()`
 ///
-/// Errors: those of `agency.get`.
+/// Errors: those of `agency::get`.
 /// arangosh equivalent: `agencyMgr.getServerRebootId(serverId)`.
 fn Server.reboot_id() { this.reboot_id(#{}) }
 fn Server.reboot_id(options) {
@@ -37,7 +37,7 @@ fn Server.reboot_id(options) {
 /// `server.bump_reboot_id(options?: map) -> integer`
 ///
 /// Option `timeout: seconds = 120`.
-/// Errors: `cluster.unknown_server` if it has no reboot id; those of `agency.update`.
+/// Errors: `cluster.unknown_server` if it has no reboot id; those of `agency::update`.
 /// arangosh equivalent: `agencyMgr.bumpServerRebootId(serverId)`.
 fn Server.bump_reboot_id() { this.bump_reboot_id(#{}) }
 fn Server.bump_reboot_id(options) {
@@ -62,7 +62,7 @@ fn Server.bump_reboot_id(options) {
 /// The same rule applies as for the `server remove` command. It is not an error if the server has been removed already.
 /// The agency has no indexes, so this reads the whole tree once.
 /// Option `timeout: seconds = 120`.
-/// Errors: those of `wait::poll`, which name the obstacle; those of `agency.write`; `usage.role` for an agent.
+/// Errors: those of `wait::poll`, which name the obstacle; those of `agency::write`; `usage.role` for an agent.
 /// arangosh equivalent: `agencyMgr.removeServerFromAgency(serverId)`.
 fn Server.remove() { this.remove(#{}) }
 fn Server.remove(options) {

@@ -228,14 +228,14 @@ fn without_a_server_the_script_starts_and_its_first_request_fails() {
         "--endpoint",
         "tcp://127.0.0.1:1",
         "eval",
-        "arango::get(\"/x\").error_num",
+        "assert::throws(|| arango::get(\"/x\")).error_num",
     ]);
     assert_prints(&result, "2001\n");
 }
 
 #[test]
 fn options_configure_the_arango_functions() {
-    let code = "let sent = arango::get_raw(\"/_db/_system/_api/version\");
+    let code = "let sent = arango::response(`GET`, \"/_db/_system/_api/version\");
         print(arango::database(), arango::timeout(), arango::user(), arango::role(), type_of(sent.body))";
     let database = ["--server.database", "_system", "--timeout", "7.5", "--force-json"];
     let embedded = agencysh(&[&["--embedded=1"], &database[..], &["eval", code]].concat());
@@ -267,7 +267,7 @@ fn options_configure_the_arango_functions() {
 fn there_is_no_prompt_for_a_missing_password() {
     let code = "try { arango::reconnect(\"tcp://127.0.0.1:1\", #{ username: \"u\", warn: false }); } \
         catch (e) { print(e.error_num); }
-        print(arango::get_raw(\"/x\").error_num); print(term::read_line())";
+        print(assert::throws(|| arango::get(\"/x\")).error_num); print(term::read_line())";
     let args = ["--endpoint", "tcp://127.0.0.1:1", "--username", "u", "eval", code];
     let result = output_of(program().args(args).write_stdin("still there\n"));
     assert_eq!(

@@ -253,7 +253,8 @@ fn tools_beside_arangod_get_endpoint_and_credentials() {
         let read = ["--script", `print("found " + arango::get("/_api/collection/imported").name)`];
         print(c.run_tool("arangodump", read).output);
         print(c.run_tool("arangodump", read, #{ username: "ann", password: "pa55word" }).output);
-        let status = ["--script", `print("status " + arango::get("/_api/collection/imported").code)`];
+        let refused = `print("status " + assert::throws(|| arango::get("/_api/collection/imported")).code)`;
+        let status = ["--script", refused];
         print(c.run_tool("arangodump", status, #{ password: "wrong" }).output);
     "#;
     let options = format!("arangod: {:?}, jwt_secret_file: \"secret\"", PACKAGE.arangod);

@@ -700,11 +700,11 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
 fn documents_survive_the_kill_of_all_db_servers() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "2", "--coordinators", "1"]);
     cluster.eval(
-        r#"arango::check(arango::post_raw("/_api/database", #{ name: "logs", options: #{ replicationVersion: "2" } }));
+        r#"arango::post("/_api/database", #{ name: "logs", options: #{ replicationVersion: "2" } });
         for api in ["/_db/_system/_api", "/_db/logs/_api"] {
-            arango::check(arango::post_raw(`${api}/collection`, #{ name: "c", replicationFactor: 2 }));
-            arango::check(arango::post_raw(`${api}/document/c`, [#{ _key: "kept", n: 1 }, #{ _key: "removed" }]));
-            arango::check(arango::delete_raw(`${api}/document/c/removed`));
+            arango::post(`${api}/collection`, #{ name: "c", replicationFactor: 2 });
+            arango::post(`${api}/document/c`, [#{ _key: "kept", n: 1 }, #{ _key: "removed" }]);
+            arango::delete(`${api}/document/c/removed`);
         }"#,
     );
 

@@ -432,7 +432,7 @@ fn a_dash_is_stdin_for_set_and_stdout_for_dump() {
 fn all_functions_of_arango_have_the_same_user_and_the_same_numbers() {
     let server = MockServer::start(|_| json(200, r#"{"count": 2.0}"#));
     let script =
-        "for body in [arango::get(`/x`), arango::get_raw(`/x`).parsed_body, arango::request(`GET`, `/x`, ())] {
+        "for body in [arango::get(`/x`), arango::response(`GET`, `/x`).parsed_body, arango::request(`GET`, `/x`, ())] {
         print(body.count);
     }";
     assert_prints(&agencysh(&["--endpoint", &server.url, "eval", script]), "2\n2\n2\n");

@@ -56,7 +56,7 @@ fn get_endpoints() { js::get(global::OVERRIDES, "endpoints") ?? js::map(get_agen
 ///
 /// `agency_mgr::getStructure() -> Object`
 fn getStructure() {
-    let config = cluster::current().snapshot().agencyConfig;
+    let config = cluster::snapshot().agencyConfig;
     config.supervision = js::text(config.supervision);
     js::assign(js::omit(js::value(config), ["agentNames"]), global::OVERRIDES)
 }
@@ -87,7 +87,7 @@ fn detectAgencyAlive() { detectAgencyAlive(()) }
 fn detectAgencyAlive(auth) {
     if shouldBeCompleted() && !moreIsAlreadyRunning() {
         election::wait_for_common_leader(#{ cluster: cluster::current(), timeout: () }, ());
-        warn_on_error("cannot reset the log level", || cluster::current().set_log_level("agent", "agency", "info"));
+        warn_on_error("cannot reset the log level", || cluster::set_log_level("agent", "agency", "info"));
     }
 }
 
@@ -215,7 +215,7 @@ fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
 ///
 /// `agency_mgr::delaySupervisionFailoverActions(seconds: integer) -> ()`
 fn delaySupervisionFailoverActions(seconds) {
-    cluster::current().configure_agents(#{
+    cluster::configure_agents(#{
         supervision_delay_add_follower: seconds,
         supervision_delay_failed_follower: seconds,
     });
@@ -236,7 +236,7 @@ fn getServerRebootId(id) { getAt(`Current/ServersKnown/${js::text(id)}/rebootId`
 /// `agency_mgr::bumpServerRebootId(id: string) -> integer`
 ///
 /// Errors: `cluster.unknown_server`.
-fn bumpServerRebootId(id) { cluster::current().find(id).bump_reboot_id() }
+fn bumpServerRebootId(id) { cluster::find(id).bump_reboot_id() }
 
 /// Returns the entry of a server in `Current/DBServers`; undefined if there is none.
 ///
@@ -265,7 +265,7 @@ fn serverFailed(id) { checkServerHealth(id, "FAILED") }
 /// Errors: those of `server.remove`.
 fn removeServerFromAgency(id) {
     try {
-        cluster::current().find(id).remove();
+        cluster::find(id).remove();
     } catch (error) {
         let is_unknown = errors::normalize(error).kind == "cluster.unknown_server";
         if !is_unknown || servers::agency().exists(`Supervision/Health/${js::text(id)}`) { throw; }

@@ -118,7 +118,7 @@ fn stopServerWaitFailed(server) {
 fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
     let suspended = if js::is_nil(server) {
-        cluster::current().servers().filter(|server| server.state() in ["suspended", "unreachable"])
+        cluster::servers().filter(|server| server.state() in ["suspended", "unreachable"])
     } else {
         [servers::instance_of(server)].filter(|server| server.state() != "running")
     };
@@ -155,7 +155,7 @@ fn checkClusterAlive() {
 /// Stops all servers, and returns whether none has crashed or had to be killed.
 ///
 /// `instance_manager::shutdownInstance() -> boolean`
-fn shutdownInstance() { cluster::current().shutdown(#{ dump: false }).clean }
+fn shutdownInstance() { cluster::shutdown(#{ dump: false }).clean }
 
 /// Returns `status` true: servers without JavaScript have no garbage to collect.
 ///

@@ -68,16 +68,15 @@ mod natives {
     /// `ids` selects findings; `agencysh doc findings` lists them. Each finding is a map of `id`; `severity` (`error`,
     /// `warning`, `notice`); `impact` (`unavailable`, `blocked`, `degraded`, `note`, `leftover`); the sentences
     /// `consequence`, `cause`, `next_step` and `explanation`; `path` and `paths` in the agency; and `transaction`, the
-    /// fix as input for `agency.write`, or `()`. A fix applies only while the data on which it is based is unchanged.
+    /// fix as input for `agency::write`, or `()`. A fix applies only while the data on which it is based is unchanged.
     /// Errors: `argument.invalid` (number 10) for an unknown id.
     /// arangosh equivalent: the task `analyze` of ArangoDB's cluster maintenance tools.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Supervision/Shards/s17", "9001");
-    /// let finding = doctor::findings(model::read(agency), ["lock-stale"])[0];
+    /// agency::set("Supervision/Shards/s17", "9001");
+    /// let finding = doctor::findings(model::read(agency::current()), ["lock-stale"])[0];
     /// assert::equal(finding.consequence, "s17 can neither move nor fail over");
-    /// assert(agency.write(finding.transaction).applied);
+    /// assert(agency::write(finding.transaction).applied);
     /// ```
     fn findings(model: Model, ids: Option<Array>) -> Result<Dynamic> {
         let ids = strings(&ids.unwrap_or_default().into(), "an id")?;
@@ -98,12 +97,11 @@ mod natives {
     /// `collections` (such as `shop/orders`) and `jobs`.
     /// Option `timeout: seconds`: only for an agency; defaults to its client's timeout.
     /// Errors: `argument.type` (number 10); `doctor.no_log` if the leader's log cannot be read to its end; those of
-    /// `agency.read` and `dump.log`.
+    /// `agency::read` and `dump.log`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Supervision/Shards/s17", "9001");
-    /// let event = doctor::events(agency).find(|event| event.kind == "lock-stale");
+    /// agency::set("Supervision/Shards/s17", "9001");
+    /// let event = doctor::events(agency::current()).find(|event| event.kind == "lock-stale");
     /// assert::equal(event.text, "shard s17 is locked by job 9001, which is not running");
     /// ```
     fn events(run: &Run, source: Dynamic, options: CallOptions) -> Result<Dynamic> {

@@ -47,7 +47,7 @@ fn main(args) {
 
     let printed = 0;
     let code = 0;
-    let _has_ended = agency::current().watch(path, |value| {
+    let _has_ended = agency::watch(path, |value| {
         printed += 1;
         code = if program.is_empty() { print_line(value) } else { run(program, path, value) };
         // Returning true ends the watch. Without `--count`, `count` is `()` and is never reached.

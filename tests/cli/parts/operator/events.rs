@@ -10,7 +10,7 @@ use crate::support::{Folder, agencysh, agencysh_in, embedded};
 /// A DB-server fails and returns; then the leader of the agency ends.
 const INCIDENT: &str = r#"
     let c = cluster::current();
-    arango::check(arango::post("/_api/collection", #{ name: "orders", numberOfShards: 28, replicationFactor: 2 }));
+    arango::post("/_api/collection", #{ name: "orders", numberOfShards: 28, replicationFactor: 2 });
     time::sleep(10);
     let server = c.find("DBServer0002");
     server.kill();

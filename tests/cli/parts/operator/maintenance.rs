@@ -108,7 +108,7 @@ impl Cluster {
 
     fn create_collection(&self, name: &str, shards: u32, factor: u32) {
         let body = format!("#{{ name: \"{name}\", numberOfShards: {shards}, replicationFactor: {factor} }}");
-        let create = format!("arango::check(arango::post(\"/_api/collection\", {body}))");
+        let create = format!("arango::post(\"/_api/collection\", {body})");
         let created = output_of(program().args(["--endpoint", &self.url("coordinator1"), "eval", &create]));
         assert_eq!(created.code, Some(0), "{created:?}");
     }

@@ -164,7 +164,7 @@ fn progress_is_shown_on_a_terminal_only() {
         .args(["test", "--backend", "embedded", "--color", "never"]);
     let mut terminal = Terminal::spawn(command);
 
-    terminal.expect("[0 done] running for ");
+    terminal.expect("[0 of 1 done] running for ");
     terminal.expect(" s: a_test.rhai::test_waits");
     folder.file("go", "");
     terminal.expect("\r\x1b[Kok      a_test.rhai::test_waits");

@@ -1,7 +1,8 @@
 //! `agency`: the agency client for scripts.
 //!
-//! `agency::current()` and `agency::connect(…)` return an `Agency`, which has all other functions as methods.
-//! Paths are relative to `/arango` unless they start with `/`.
+//! `agency::current()` and `agency::connect(…)` return an `Agency`, which has all other functions as methods. The
+//! catalogue adds their short forms, such as `agency::get(…)`. Paths are relative to `/arango` unless they start with
+//! `/`.
 //!
 //! `connect` creates the client; `reading`, `writing` and `watching` have the methods.
 //!
@@ -73,7 +74,7 @@ pub fn within_timeout<T>(
     options.within_timeout(agency.control(), || operation(&agency.clone().with_timeout(timeout)))
 }
 
-/// Treats a map in the position of the optional agent as the options, as in `agency.config(#{ timeout: 5 })`.
+/// Treats a map in the position of the optional agent as the options, as in `agency::config(#{ timeout: 5 })`.
 fn agent_and_options(agent: Option<Dynamic>, options: CallOptions) -> Result<(Option<Dynamic>, CallOptions)> {
     match agent {
         Some(map) if map.is_map() => Ok((None, options.replaced_by(map)?)),
@@ -122,7 +123,7 @@ pub mod natives {
     /// Option `timeout: seconds = 30`: for one operation with all its retries.
     /// Option `connect_timeout: seconds = 5`.
     /// Option `discovery: boolean = true`: discovers the other agents; otherwise a redirect to one of them is an error.
-    /// Option `velocypack: boolean = false`: see `agency.with_velocypack`.
+    /// Option `velocypack: boolean = false`: see `agency::with_velocypack`.
     /// Option `jwt_secret: string`: signs the tokens.
     /// Option `jwt_secret_file: string`: a file with that secret, or a directory whose first file is used.
     /// Option `jwt_token: string`: a signed token; an empty one sends no credentials.
@@ -153,8 +154,8 @@ pub mod natives {
     /// Errors: `agency.no_target` (2001) when the run has none.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// assert::equal(agency.get("Plan/Databases/_system/name"), "_system");
+    /// let agencies = [agency::current(), agency::connect(#{ endpoints: agency::endpoints() })];
+    /// assert(agencies.all(|each| each.exists("Plan")));
     /// ```
     fn current(run: &Run) -> Result<Agency> {
         current_client(run)
@@ -169,10 +170,9 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/config`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// let config = agency.config();
+    /// let config = agency::config();
     /// print(`${config.leaderId} leads in term ${config.term}`);
-    /// assert::equal(agency.config(agency.leader()).configuration.id, agency.leader());
+    /// assert::equal(agency::config(agency::leader()).configuration.id, agency::leader());
     /// ```
     fn config(ctx: &Call, agency: &mut Agency, agent: Option<Dynamic>, options: CallOptions) -> Result<Dynamic> {
         let (agent, options) = agent_and_options(agent, options)?;
@@ -191,9 +191,8 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/state`, `dumpAgency`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/open", true);
-    /// assert::equal(agency.state().agency.arango.Shop, #{ open: true });
+    /// agency::set("Shop/open", true);
+    /// assert::equal(agency::state().agency.arango.Shop, #{ open: true });
     /// ```
     fn state(
         ctx: &Call,
@@ -217,7 +216,7 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.leader`.
     ///
     /// ```rhai
-    /// print(`the leader is ${agency::current().leader()}`);
+    /// print(`the leader is ${agency::leader()}`);
     /// ```
     fn leader(run: &Run, agency: &mut Agency, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(agency, &options, |agency| {
@@ -235,7 +234,7 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.agents`.
     ///
     /// ```rhai
-    /// for agent in agency::current().agents() {
+    /// for agent in agency::agents() {
     ///     print(agent);
     /// }
     /// ```
@@ -256,7 +255,7 @@ pub mod natives {
     /// Errors: as for `get`.
     ///
     /// ```rhai
-    /// let health = agency::current().health();
+    /// let health = agency::health();
     /// print(`the leader is ${health.leader_id}`);
     /// ```
     fn health(agency: &mut Agency, options: CallOptions) -> Result<Dynamic> {
@@ -283,10 +282,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.getAgency`, `agencyMgr.postAgency`, `agencyMgr.call`, `agencyMgr.getAnyAgent`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// let response = agency.request("POST", "/_api/agency/read", #{ json: [["/arango/Plan"]] });
+    /// let response = agency::request("POST", "/_api/agency/read", #{ json: [["/arango/Plan"]] });
     /// assert::equal(response.code, 200);
-    /// assert::equal(agency.request("GET", "/_api/agency/config", #{ agent: agency.leader() }).code, 200);
+    /// assert::equal(agency::request("GET", "/_api/agency/config", #{ agent: agency::leader() }).code, 200);
     /// ```
     fn request(
         ctx: &Call,
@@ -330,7 +328,7 @@ pub mod natives {
     /// JSON is the default. The format applies to all requests and responses, and changes no result.
     ///
     /// ```rhai
-    /// let agency = agency::current().with_velocypack(true);
+    /// let agency = agency::with_velocypack(true);
     /// let response = agency.request("GET", "/_api/agency/config");
     /// assert::equal(response.headers["content-type"], "application/x-velocypack");
     /// ```
@@ -345,7 +343,7 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.endpoints`, `agencyMgr.urls`.
     ///
     /// ```rhai
-    /// for endpoint in agency::current().endpoints() {
+    /// for endpoint in agency::endpoints() {
     ///     print(endpoint);
     /// }
     /// ```

@@ -31,7 +31,7 @@ fn read_maps(run: &Run, agency: &AgencyClient, paths: &[&str]) -> Result<Dynamic
 
     if bytes >= LARGE_RESPONSE_BYTES && run.extension::<TreeAdvised>().claim() {
         let advice = format!(
-            "{} has {} MiB, which are copied whenever the value is passed on; agency.tree(path) avoids that",
+            "{} has {} MiB, which are copied whenever the value is passed on; agency::tree(path) avoids that",
             paths.join(", "),
             bytes >> 20,
         );
@@ -57,9 +57,8 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.getFromPlan`, `/_api/agency/read`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop", #{ open: true, stock: 7, owner: "Ada" });
-    /// assert::equal(agency.read(["Shop/open", "Shop/stock"]).arango.Shop, #{ open: true, stock: 7 });
+    /// agency::set("Shop", #{ open: true, stock: 7, owner: "Ada" });
+    /// assert::equal(agency::read(["Shop/open", "Shop/stock"]).arango.Shop, #{ open: true, stock: 7 });
     /// ```
     fn read(run: &Run, agency: &mut AgencyClient, paths: Dynamic, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
@@ -75,18 +74,17 @@ pub mod natives {
     ///
     /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`. With a leading `/` it begins at the
     /// root, so that `/Plan/Version` has no value.
-    /// For a value that grows with the cluster, such as the Plan, use `agency.tree` unless you want to change it: Rhai
+    /// For a value that grows with the cluster, such as the Plan, use `agency::tree` unless you want to change it: Rhai
     /// copies a map whenever it is passed to a function or compared.
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
     /// (11). Their context has the operation as `op`, and the absolute path as `key`.
     /// arangosh equivalent: `agencyMgr.get`, `agencyMgr.getAt`, `agencyMgr.unWrapQueriedItem`, `readAgencyValueAt`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/stock", 7);
-    /// assert::equal(agency.get("Shop/stock"), 7);
-    /// assert::equal(agency.get("/arango/Shop"), #{ stock: 7 });
-    /// assert::equal(agency.get("Shop/owner"), ());
+    /// agency::set("Shop/stock", 7);
+    /// assert::equal(agency::get("Shop/stock"), 7);
+    /// assert::equal(agency::get("/arango/Shop"), #{ stock: 7 });
+    /// assert::equal(agency::get("Shop/owner"), ());
     /// ```
     fn get(run: &Run, agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
@@ -104,7 +102,7 @@ pub mod natives {
     /// Errors: as for `get`.
     ///
     /// ```rhai
-    /// let databases = agency::current().tree("Plan/Databases");
+    /// let databases = agency::tree("Plan/Databases");
     /// assert::equal(databases.keys(), ["_system"]);
     /// ```
     fn tree(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
@@ -124,7 +122,7 @@ pub mod natives {
     /// Errors: as for `read`.
     ///
     /// ```rhai
-    /// let tree = agency::current().read_tree(["Plan/Databases", "Current/Databases"]);
+    /// let tree = agency::read_tree(["Plan/Databases", "Current/Databases"]);
     /// assert::equal(tree.arango.Plan.Databases.keys(), ["_system"]);
     /// ```
     fn read_tree(agency: &mut AgencyClient, paths: Dynamic, options: CallOptions) -> Result<Dynamic> {
@@ -143,9 +141,8 @@ pub mod natives {
     /// Errors: as for `get`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// assert(agency.exists("Plan/Databases/_system"));
-    /// assert::equal(agency.exists("Plan/Databases/shop"), false);
+    /// assert(agency::exists("Plan/Databases/_system"));
+    /// assert::equal(agency::exists("Plan/Databases/shop"), false);
     /// ```
     fn exists(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<bool> {
         within_timeout(agency, &options, |agency| agency.exists(path).during("exists", path))

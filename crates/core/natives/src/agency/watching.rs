@@ -29,9 +29,8 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/poll`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// let index = agency.set("Shop/stock", 7);
-    /// let response = agency.poll(index, #{ timeout: 5 });
+    /// let index = agency::set("Shop/stock", 7);
+    /// let response = agency::poll(index, #{ timeout: 5 });
     /// assert::equal(response.log[0].index, index);
     /// ```
     fn poll(agency: &mut AgencyClient, index: INT, options: CallOptions) -> Result<Map> {
@@ -78,9 +77,8 @@ pub mod natives {
     /// Errors: `argument.invalid` if `changed` returns anything else; as for `get`; errors of `changed`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/open", true);
-    /// assert(agency.watch("Shop/open", |open| open == true, #{ timeout: 5 }));
+    /// agency::set("Shop/open", true);
+    /// assert(agency::watch("Shop/open", |open| open == true, #{ timeout: 5 }));
     /// ```
     fn watch(ctx: &Call, agency: &mut AgencyClient, path: &str, changed: FnPtr, options: CallOptions) -> Result<bool> {
         agency.watch(path, options.timeout()?.unwrap_or_default(), |value| {
@@ -108,9 +106,8 @@ pub mod natives {
     /// arangosh equivalent: `waitFor` loops with `sleep`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/stock", 7);
-    /// assert::equal(agency.wait_until("Shop/stock", |stock| stock > 2, #{ timeout: 5 }), 7);
+    /// agency::set("Shop/stock", 7);
+    /// assert::equal(agency::wait_until("Shop/stock", |stock| stock > 2, #{ timeout: 5 }), 7);
     /// ```
     fn wait_until(
         ctx: &Call,

@@ -59,12 +59,11 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.write`, `/_api/agency/write`, `writeTransaction`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
     /// let operations = #{ "Shop/owner": #{ "op": "set", "new": "Ada" } };
     /// let preconditions = #{ "Shop/owner": #{ oldEmpty: true } };
-    /// assert(agency.write([[operations, preconditions]]).applied);
+    /// assert(agency::write([[operations, preconditions]]).applied);
     /// // now the precondition fails
-    /// assert::equal(agency.write([[operations, preconditions]]).code, 412);
+    /// assert::equal(agency::write([[operations, preconditions]]).code, 412);
     /// ```
     fn write(agency: &mut AgencyClient, transactions: Array, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
@@ -92,11 +91,10 @@ pub mod natives {
     /// Errors: `argument.invalid` (10), and as for `get`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/stock", 7);
-    /// let preview = agency.preview([[#{ "Shop/stock": #{ "op": "increment" } }]]);
+    /// agency::set("Shop/stock", 7);
+    /// let preview = agency::preview([[#{ "Shop/stock": #{ "op": "increment" } }]]);
     /// assert::equal(preview.changes, [#{ path: "/arango/Shop/stock", before: 7, after: 8 }]);
-    /// assert::equal(agency.get("Shop/stock"), 7);
+    /// assert::equal(agency::get("Shop/stock"), 7);
     /// ```
     fn preview(agency: &mut AgencyClient, transactions: Array, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
@@ -119,9 +117,8 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.transact`, `/_api/agency/transact`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/stock", 6);
-    /// let response = agency.transact([[#{ "Shop/stock": #{ "op": "increment" } }], ["Shop/stock"]]);
+    /// agency::set("Shop/stock", 6);
+    /// let response = agency::transact([[#{ "Shop/stock": #{ "op": "increment" } }], ["Shop/stock"]]);
     /// assert::equal(response.results[1].arango.Shop.stock, 7);
     /// ```
     fn transact(agency: &mut AgencyClient, items: Array, options: CallOptions) -> Result<Map> {
@@ -141,9 +138,8 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/transient`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.transient([[#{ "/Shop/visitors": 3 }]]);
-    /// assert::equal(agency.transient([["/Shop/visitors"]])[0].Shop.visitors, 3);
+    /// agency::transient([[#{ "/Shop/visitors": 3 }]]);
+    /// assert::equal(agency::transient([["/Shop/visitors"]])[0].Shop.visitors, 3);
     /// ```
     fn transient(agency: &mut AgencyClient, items: Array, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
@@ -164,9 +160,8 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.set`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop", #{ open: true, stock: 7 });
-    /// assert::equal(agency.get("Shop/stock"), 7);
+    /// agency::set("Shop", #{ open: true, stock: 7 });
+    /// assert::equal(agency::get("Shop/stock"), 7);
     /// ```
     fn set(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
@@ -183,10 +178,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.remove`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop", #{ open: true, stock: 7 });
-    /// agency.remove("Shop/stock");
-    /// assert::equal(agency.get("Shop"), #{ open: true });
+    /// agency::set("Shop", #{ open: true, stock: 7 });
+    /// agency::remove("Shop/stock");
+    /// assert::equal(agency::get("Shop"), #{ open: true });
     /// ```
     fn remove(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
@@ -205,10 +199,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.increaseVersion`; `agencyMgr.casValue`, which returns the former value.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/stock", 7);
-    /// assert::equal(agency.increment("Shop/stock"), 8);
-    /// assert::equal(agency.increment("Shop/stock", -5), 3);
+    /// agency::set("Shop/stock", 7);
+    /// assert::equal(agency::increment("Shop/stock"), 8);
+    /// assert::equal(agency::increment("Shop/stock", -5), 3);
     /// ```
     fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
@@ -224,10 +217,9 @@ pub mod natives {
     /// arangosh equivalent: operator `push`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/queue", ["Ada"]);
-    /// agency.push("Shop/queue", "Bob");
-    /// assert::equal(agency.get("Shop/queue"), ["Ada", "Bob"]);
+    /// agency::set("Shop/queue", ["Ada"]);
+    /// agency::push("Shop/queue", "Bob");
+    /// assert::equal(agency::get("Shop/queue"), ["Ada", "Bob"]);
     /// ```
     fn push(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
@@ -244,10 +236,9 @@ pub mod natives {
     /// arangosh equivalent: operator `pop`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/queue", ["Ada", "Bob"]);
-    /// assert::equal(agency.pop("Shop/queue"), "Bob");
-    /// assert::equal(agency.get("Shop/queue"), ["Ada"]);
+    /// agency::set("Shop/queue", ["Ada", "Bob"]);
+    /// assert::equal(agency::pop("Shop/queue"), "Bob");
+    /// assert::equal(agency::get("Shop/queue"), ["Ada"]);
     /// ```
     fn pop(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
@@ -263,10 +254,9 @@ pub mod natives {
     /// arangosh equivalent: operator `prepend`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/queue", ["Ada"]);
-    /// agency.prepend("Shop/queue", "Bob");
-    /// assert::equal(agency.get("Shop/queue"), ["Bob", "Ada"]);
+    /// agency::set("Shop/queue", ["Ada"]);
+    /// agency::prepend("Shop/queue", "Bob");
+    /// assert::equal(agency::get("Shop/queue"), ["Bob", "Ada"]);
     /// ```
     fn prepend(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
@@ -283,10 +273,9 @@ pub mod natives {
     /// arangosh equivalent: operator `shift`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/queue", ["Ada", "Bob"]);
-    /// assert::equal(agency.shift("Shop/queue"), "Ada");
-    /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
+    /// agency::set("Shop/queue", ["Ada", "Bob"]);
+    /// assert::equal(agency::shift("Shop/queue"), "Ada");
+    /// assert::equal(agency::get("Shop/queue"), ["Bob"]);
     /// ```
     fn shift(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
@@ -305,10 +294,9 @@ pub mod natives {
     /// arangosh equivalent: operator `erase`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/queue", ["Ada", "Bob", "Ada"]);
-    /// agency.erase("Shop/queue", "Ada");
-    /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
+    /// agency::set("Shop/queue", ["Ada", "Bob", "Ada"]);
+    /// agency::erase("Shop/queue", "Ada");
+    /// assert::equal(agency::get("Shop/queue"), ["Bob"]);
     /// ```
     fn erase(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
@@ -324,10 +312,9 @@ pub mod natives {
     /// arangosh equivalent: operator `replace`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/queue", ["Ada", "Bob"]);
-    /// agency.replace("Shop/queue", "Ada", "Eve");
-    /// assert::equal(agency.get("Shop/queue"), ["Eve", "Bob"]);
+    /// agency::set("Shop/queue", ["Ada", "Bob"]);
+    /// agency::replace("Shop/queue", "Ada", "Eve");
+    /// assert::equal(agency::get("Shop/queue"), ["Eve", "Bob"]);
     /// ```
     fn replace(
         agency: &mut AgencyClient,
@@ -353,11 +340,10 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// assert(agency.cas("Shop/owner", (), "Ada"));
-    /// assert::equal(agency.cas("Shop/owner", "Bob", "Eve"), false);
-    /// assert(agency.cas("Shop/owner", "Ada", ()));
-    /// assert::equal(agency.exists("Shop/owner"), false);
+    /// assert(agency::cas("Shop/owner", (), "Ada"));
+    /// assert::equal(agency::cas("Shop/owner", "Bob", "Eve"), false);
+    /// assert(agency::cas("Shop/owner", "Ada", ()));
+    /// assert::equal(agency::exists("Shop/owner"), false);
     /// ```
     fn cas(
         agency: &mut AgencyClient,
@@ -385,9 +371,8 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.casValue` in a loop.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/price", 20);
-    /// assert::equal(agency.update("Shop/price", |price| price * 2), 40);
+    /// agency::set("Shop/price", 20);
+    /// assert::equal(agency::update("Shop/price", |price| price * 2), 40);
     /// ```
     fn update(
         ctx: &Call,
@@ -411,11 +396,10 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.uniqId`, `agencyMgr.nextUniqueLogId`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// let id = agency.unique_id();
+    /// let id = agency::unique_id();
     /// // reserves first, first + 1, ..., first + 9
-    /// let first = agency.unique_id(10);
-    /// assert(agency.unique_id() >= first + 10);
+    /// let first = agency::unique_id(10);
+    /// assert(agency::unique_id() >= first + 10);
     /// ```
     fn unique_id(agency: &mut AgencyClient, count: Option<INT>, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
@@ -433,9 +417,8 @@ pub mod natives {
     /// arangosh equivalent: `/_api/agency/inquire`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// let index = agency.write([[#{ "Shop/stock": 7 }, #{}, "delivery-1"]]).results[0];
-    /// assert::equal(agency.inquire(["delivery-1", "delivery-2"]), [index, 0]);
+    /// let index = agency::write([[#{ "Shop/stock": 7 }, #{}, "delivery-1"]]).results[0];
+    /// assert::equal(agency::inquire(["delivery-1", "delivery-2"]), [index, 0]);
     /// ```
     fn inquire(agency: &mut AgencyClient, ids: Dynamic, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {

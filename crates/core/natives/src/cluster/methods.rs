@@ -236,7 +236,7 @@ fn enable_maintenance(cluster: &Cluster, run: &Run) -> Result<bool> {
     Ok(false)
 }
 
-/// Builds the result of `cluster.shutdown`. A shutdown is clean if no server has crashed, had to be killed, or has
+/// Builds the result of `cluster::shutdown`. A shutdown is clean if no server has crashed, had to be killed, or has
 /// left a crash file.
 fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Result<Dynamic> {
     let backend = cluster.backend();
@@ -292,7 +292,7 @@ pub mod natives {
     /// arangosh equivalent: `global.instanceManager.agencyMgr`.
     ///
     /// ```rhai
-    /// let agency = cluster::current().agency();
+    /// let agency = cluster::agency();
     /// assert::equal(agency.get("Plan/DBServers").len(), 1);
     /// ```
     fn agency(cluster: &mut Cluster) -> Result<AgencyClient> {
@@ -310,13 +310,12 @@ pub mod natives {
     /// from the agency is omitted. While the agency is unusable because servers that a harness has listed are down,
     /// the last list applies.
     /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not
-    /// start; those of `agency.read` for the servers of a harness or behind an endpoint.
+    /// start; those of `agency::read` for the servers of a harness or behind an endpoint.
     /// arangosh equivalent: `agencyMgr.getDbServers`, `global.instanceManager.arangods`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// assert::equal(cluster.servers().len(), 5);
-    /// assert::equal(cluster.servers("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
+    /// assert::equal(cluster::servers().len(), 5);
+    /// assert::equal(cluster::servers("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
     /// ```
     fn servers(run: &Run, cluster: &mut Cluster, role: Option<&str>, options: CallOptions) -> Result<Array> {
         options.within_timeout(&run.control, || {
@@ -344,10 +343,9 @@ pub mod natives {
     /// arangosh equivalent: a loop over `global.instanceManager.arangods`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let dbserver = cluster.find("dbserver1");
-    /// assert::equal(cluster.find(dbserver.id).name, "dbserver1");
-    /// assert::equal(cluster.find("DBServer0001").name, "dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
+    /// assert::equal(cluster::find(dbserver.id).name, "dbserver1");
+    /// assert::equal(cluster::find("DBServer0001").name, "dbserver1");
     /// ```
     fn find(run: &Run, cluster: &mut Cluster, server: Dynamic, options: CallOptions) -> Result<ServerHandle> {
         options.within_timeout(&run.control, || ServerHandle::find(cluster, &identifier(&server)?))
@@ -357,13 +355,12 @@ pub mod natives {
     ///
     /// `cluster.leader(options?: map) -> Server`
     ///
-    /// Errors: those of `agency.leader`.
+    /// Errors: those of `agency::leader`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let former = cluster.leader();
+    /// let former = cluster::leader();
     /// former.kill();
-    /// assert(cluster.leader() != former);
+    /// assert(cluster::leader() != former);
     /// ```
     fn leader(cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
@@ -380,11 +377,11 @@ pub mod natives {
     /// `database`, `log_id` (`()` with replication version 1) and `cluster`, and the methods in `agencysh doc shard`,
     /// which read the agency at each call. A coordinator is asked for the id of the collection. If none names it
     /// promptly, all collections of the database are read.
-    /// Errors: `cluster.unknown_shard` (1203) when there is no such collection; those of `agency.read`.
+    /// Errors: `cluster.unknown_shard` (1203) when there is no such collection; those of `agency::read`.
     ///
     /// ```rhai
     /// db::create("orders", #{ numberOfShards: 2 });
-    /// let leaders = cluster::current().shards("orders").map(|shard| shard.leader().name);
+    /// let leaders = cluster::shards("orders").map(|shard| shard.leader().name);
     /// assert::equal(leaders, ["dbserver1", "dbserver1"]);
     /// ```
     fn shards(
@@ -408,11 +405,11 @@ pub mod natives {
     /// are not in sync are left out. A difference is reported once it has been stable for 3 s with no write in flight.
     /// Option `timeout: seconds`: without it, an inconclusive comparison is retried for 15 s.
     /// Errors: `cluster.not_compared` (4) if a shard keeps changing or has no leader, or if a server does not
-    /// answer; those of `cluster.shards`.
+    /// answer; those of `cluster::shards`.
     ///
     /// ```rhai
     /// db::create("orders").insert(#{ coins: 3 });
-    /// assert::equal(cluster::current().diverged_shards("orders"), []);
+    /// assert::equal(cluster::diverged_shards("orders"), []);
     /// ```
     fn diverged_shards(
         run: &Run,
@@ -433,11 +430,11 @@ pub mod natives {
     ///
     /// `collection.shard(key)` of the module `db` returns the shard of a document. Prefer that or `shards` on a large
     /// cluster, since this function searches the whole tree.
-    /// Errors: `cluster.unknown_shard` (1203); those of `agency.read`.
+    /// Errors: `cluster.unknown_shard` (1203); those of `agency::read`.
     ///
     /// ```rhai
     /// let name = db::create("orders").shard_of("first");
-    /// assert::equal(cluster::current().shard(name).collection, "orders");
+    /// assert::equal(cluster::shard(name).collection, "orders");
     /// ```
     fn shard(cluster: &mut Cluster, name: &str, options: CallOptions) -> Result<Shard> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
@@ -462,9 +459,8 @@ pub mod natives {
     /// Errors: as for `wait::poll`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// cluster.find("dbserver1").restart();
-    /// cluster.wait_until_healthy();
+    /// cluster::find("dbserver1").restart();
+    /// cluster::wait_until_healthy();
     /// ```
     fn wait_until_healthy(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<()> {
         if let Some(servers) = options.value("servers")? {
@@ -495,7 +491,7 @@ pub mod natives {
     /// lists what this run can do to servers, out of "kill", "stop", "restart", "suspend" and "resume".
     ///
     /// ```rhai
-    /// let can = cluster::current().capabilities();
+    /// let can = cluster::capabilities();
     /// assert(can.control && can.coordinator_api && can.collections);
     /// ```
     fn capabilities(run: &Run, cluster: &mut Cluster) -> Result<Dynamic> {
@@ -517,7 +513,7 @@ pub mod natives {
     /// Errors: `cluster.not_ours` (11) when another process has started the cluster; `cluster.start` (4).
     ///
     /// ```rhai
-    /// assert::equal(cluster::current().add_dbserver().name, "dbserver2");
+    /// assert::equal(cluster::add_dbserver().name, "dbserver2");
     /// ```
     fn add_dbserver(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
         options.within_timeout(&run.control, || {
@@ -541,12 +537,11 @@ pub mod natives {
     /// (10). On error, the network is unchanged.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let old = cluster.agency().leader();
-    /// cluster.partition([[old]]);
-    /// cluster.agency().set("Test/while_partitioned", 1);   // a new leader is elected
-    /// assert(cluster.agency().leader() != old);
-    /// cluster.heal();
+    /// let old = cluster::agency().leader();
+    /// cluster::partition([[old]]);
+    /// cluster::agency().set("Test/while_partitioned", 1);   // a new leader is elected
+    /// assert(cluster::agency().leader() != old);
+    /// cluster::heal();
     /// ```
     fn partition(run: &Run, cluster: &mut Cluster, groups: Array) -> Result<()> {
         let groups = groups.iter().map(server_names).collect::<Result<_>>()?;
@@ -562,13 +557,12 @@ pub mod natives {
     /// Errors: as for `partition`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let leader = cluster.leader();
-    /// for follower in cluster.servers("agent").filter(|agent| agent != leader) {
-    ///     cluster.cut(leader, follower);
+    /// let leader = cluster::leader();
+    /// for follower in cluster::servers("agent").filter(|agent| agent != leader) {
+    ///     cluster::cut(leader, follower);
     /// }
-    /// cluster.agency().set("Test/while_cut", 1);   // the followers miss its heartbeats, and elect another
-    /// assert(cluster.agency().leader() != leader.id);
+    /// cluster::agency().set("Test/while_cut", 1);   // the followers miss its heartbeats, and elect another
+    /// assert(cluster::agency().leader() != leader.id);
     /// ```
     fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
         let from = identifier(&from)?;
@@ -584,10 +578,9 @@ pub mod natives {
     /// Errors: as for `partition`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// cluster.delay("coordinator1", 0.2);
+    /// cluster::delay("coordinator1", 0.2);
     /// let start = time::now();
-    /// cluster.find("coordinator1").request("GET", "/_api/version");
+    /// cluster::find("coordinator1").request("GET", "/_api/version");
     /// assert(time::now() - start >= 0.2);
     /// ```
     fn delay(run: &Run, cluster: &mut Cluster, server: Dynamic, seconds: Dynamic) -> Result<()> {
@@ -605,10 +598,9 @@ pub mod natives {
     /// Errors: as for `partition`; `argument.invalid` (10) unless the probability is between 0 and 1.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// cluster.lose_responses("coordinator1");
-    /// assert::throws(|| cluster.find("coordinator1").request("GET", "/_api/version"), "http.closed");
-    /// cluster.heal();
+    /// cluster::lose_responses("coordinator1");
+    /// assert::throws(|| cluster::find("coordinator1").request("GET", "/_api/version"), "http.closed");
+    /// cluster::heal();
     /// ```
     fn lose_responses(run: &Run, cluster: &mut Cluster, server: Dynamic, probability: Option<Dynamic>) -> Result<()> {
         let probability = match probability {
@@ -628,10 +620,9 @@ pub mod natives {
     /// Errors: `cluster.wrong_state` after the shutdown of servers inside this process.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// cluster.partition([["dbserver1", "agent1"], ["coordinator1"]]);
-    /// cluster.heal();
-    /// assert(cluster.agency().exists("Plan"));
+    /// cluster::partition([["dbserver1", "agent1"], ["coordinator1"]]);
+    /// cluster::heal();
+    /// assert(cluster::agency().exists("Plan"));
     /// ```
     fn heal(run: &Run, cluster: &mut Cluster) -> Result<()> {
         inject_fault(run, cluster, Fault::Heal)
@@ -649,9 +640,8 @@ pub mod natives {
     /// arangosh equivalent: `global.instanceManager.checkInstanceAlive()`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// cluster.find("dbserver1").kill();
-    /// assert::equal(cluster.check_alive(), []);
+    /// cluster::find("dbserver1").kill();
+    /// assert::equal(cluster::check_alive(), []);
     /// ```
     fn check_alive(cluster: &mut Cluster) -> Result<Dynamic> {
         let mut crashes = crashes_json(cluster.crashes().map_err(cluster_error)?);
@@ -722,7 +712,7 @@ pub mod natives {
     /// arangosh equivalent: `instanceManager.getStructure()`, `instance.getStructure()`, `agencyMgr.getStructure()`.
     ///
     /// ```rhai
-    /// let taken = cluster::current().snapshot();
+    /// let taken = cluster::snapshot();
     /// assert::equal(taken.agencyConfig.agencySize, 3);
     /// let roles = taken.arangods.map(|server| server.instanceRole);
     /// assert::equal(roles.filter(|role| role != "agent"), ["dbserver", "coordinator"]);
@@ -748,10 +738,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.delaySupervisionFailoverActions(value)`, which stopped at the first failure.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let before = cluster.configure_agents(#{ supervision_delay_add_follower: 7 });
+    /// let before = cluster::configure_agents(#{ supervision_delay_add_follower: 7 });
     /// assert::equal(before.agent1.supervision_delay_add_follower, 0);
-    /// assert::equal(cluster.configure_agents(before).agent1.supervision_delay_add_follower, 7);
+    /// assert::equal(cluster::configure_agents(before).agent1.supervision_delay_add_follower, 7);
     /// ```
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map, options: CallOptions) -> Result<Map> {
         options.within_timeout(&run.control, || {
@@ -789,10 +778,9 @@ pub mod natives {
     /// arangosh equivalent: `instance.setLogLevel(level)` and PUT `/_admin/log/level`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let before = cluster.set_log_level("agent", "supervision", "debug");
+    /// let before = cluster::set_log_level("agent", "supervision", "debug");
     /// assert::equal(before.keys(), ["agent1", "agent2", "agent3"]);
-    /// cluster.set_log_level((), "supervision", before.agent1);
+    /// cluster::set_log_level((), "supervision", before.agent1);
     /// ```
     fn set_log_level(
         run: &Run,

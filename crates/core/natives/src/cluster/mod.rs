@@ -113,7 +113,7 @@ pub mod natives {
     /// `source` is the topology file of a `cluster up`, which also lets the script control its servers; or a map with
     /// `agents`, and optionally `dbservers` and `coordinators`: arrays of endpoints, or of maps as in a topology file,
     /// or with one `single` server in their place; or a snapshot (see
-    /// `cluster.snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
+    /// `cluster::snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
     /// suspended, stopped or started. No request is sent before the cluster is used. Certificates are verified. The
     /// trust settings default to those of the run, and so do the credentials if all servers belong to its target.
     /// The result of `instanceManager.getStructure()` in ArangoDB's test framework also counts as a snapshot.
@@ -124,11 +124,11 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.setFromStructure`, `instanceManager.setFromStructure(structure)`.
     ///
     /// ```rhai
-    /// let agent = cluster::current().find("agent1");
+    /// let agent = cluster::find("agent1");
     /// let adopted = cluster::adopt(#{ agents: [agent.endpoint] });
     /// assert::equal(adopted.backend, "attached");
     /// assert(!adopted.capabilities().control);
-    /// assert::equal(adopted.agency().leader(), cluster::current().leader());
+    /// assert::equal(adopted.agency().leader(), cluster::leader());
     /// ```
     fn adopt(run: &Run, source: Dynamic) -> Result<Cluster> {
         run.require(Permission::Processes)?;
@@ -163,11 +163,11 @@ pub mod natives {
     /// are the ones that this endpoint lists now: they have ids, health, requests and waits, but cannot be controlled.
     /// A single server is listed alone, with the role "single". If the process was started with a snapshot in
     /// `INSTANCEINFO` that has this endpoint and process ids, the result is that cluster, as from `cluster::adopt`.
-    /// Errors: `cluster.not_ours` (11) when the run has neither a cluster nor an agency; those of `agency.config`.
+    /// Errors: `cluster.not_ours` (11) when the run has neither a cluster nor an agency; those of `agency::config`.
     /// arangosh equivalent: `global.instanceManager`.
     ///
     /// ```rhai
-    /// assert::equal(cluster::current().find("agent1").role, "agent");
+    /// assert::equal(cluster::current(), cluster::leader().cluster);
     /// ```
     fn current(run: &Run) -> Result<Cluster> {
         run.control.check()?;

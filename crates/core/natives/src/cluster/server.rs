@@ -126,7 +126,7 @@ pub mod natives {
     /// arangosh equivalent: `instance.suspend()`.
     ///
     /// ```rhai
-    /// let dbserver = cluster::current().find("dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
     /// dbserver.suspend();
     /// assert::equal(dbserver.state(), "suspended");
     /// ```
@@ -142,7 +142,7 @@ pub mod natives {
     /// arangosh equivalent: `instance.resume()`.
     ///
     /// ```rhai
-    /// let dbserver = cluster::current().find("dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
     /// dbserver.suspend();
     /// dbserver.resume();
     /// assert::equal(dbserver.state(), "running");
@@ -161,7 +161,7 @@ pub mod natives {
     /// not need the call, and it has no effect on servers that agencysh has started.
     ///
     /// ```rhai
-    /// cluster::current().find("dbserver1").expect_down();
+    /// cluster::find("dbserver1").expect_down();
     /// ```
     fn expect_down(server: &mut ServerHandle) -> Result<()> {
         server.cluster().expect_down(server.name()).map_err(cluster_error)
@@ -178,10 +178,10 @@ pub mod natives {
     /// arangosh equivalent: `instance.killWithCoreDump()`, and signal 9 to its process.
     ///
     /// ```rhai
-    /// let dbserver = cluster::current().find("dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
     /// dbserver.kill();
     /// assert::equal(dbserver.state(), "stopped");
-    /// assert(agency::current().exists("Current/DBServers/" + dbserver.id));
+    /// assert(agency::exists("Current/DBServers/" + dbserver.id));
     /// ```
     fn kill(run: &Run, server: &mut ServerHandle, signal: Option<INT>, options: CallOptions) -> Result<()> {
         let number = signal.unwrap_or(Signal::SIGKILL as INT);
@@ -201,7 +201,7 @@ pub mod natives {
     /// running.
     ///
     /// ```rhai
-    /// let dbserver = cluster::current().find("dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
     /// dbserver.power_off();
     /// assert::equal(dbserver.state(), "stopped");
     /// dbserver.restart();
@@ -219,7 +219,7 @@ pub mod natives {
     /// arangosh equivalent: `instance.shutdownArangod(false)`.
     ///
     /// ```rhai
-    /// let dbserver = cluster::current().find("dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
     /// dbserver.stop();
     /// assert::equal(dbserver.state(), "stopped");
     /// ```
@@ -240,11 +240,11 @@ pub mod natives {
     /// arangosh equivalent: `instance.restartOneInstance(moreArgs)`.
     ///
     /// ```rhai
-    /// let dbserver = cluster::current().find("dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
     /// let before = dbserver.status();
     /// dbserver.restart();
     /// assert(dbserver.status().pid != before.pid && dbserver.port == before.port);
-    /// assert::equal(agency::current().get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
+    /// assert::equal(agency::get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
     /// ```
     fn restart(run: &Run, server: &mut ServerHandle, arguments: Option<Array>, options: CallOptions) -> Result<()> {
         let mut words = Vec::new();
@@ -260,11 +260,11 @@ pub mod natives {
     ///
     /// It is `()` for an agent, and for a server without a record. A server stays GOOD for some seconds after a fault;
     /// `server.wait_until_healthy` is not misled by that.
-    /// Errors: those of `agency.get`.
+    /// Errors: those of `agency::get`.
     /// arangosh equivalent: `agencyMgr.checkServerHealth`.
     ///
     /// ```rhai
-    /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
+    /// assert::equal(cluster::find("dbserver1").health(), "GOOD");
     /// ```
     fn health(server: &mut ServerHandle, options: CallOptions) -> Result<Dynamic> {
         within_timeout(&server.cluster().agency().map_err(cluster_error)?, &options, |agency| {
@@ -290,7 +290,7 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.serverFailed`.
     ///
     /// ```rhai
-    /// let dbserver = cluster::current().find("dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
     /// dbserver.suspend();
     /// dbserver.wait_until_failed();
     /// ```
@@ -320,7 +320,7 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.serverHealthy`.
     ///
     /// ```rhai
-    /// let dbserver = cluster::current().find("dbserver1");
+    /// let dbserver = cluster::find("dbserver1");
     /// dbserver.restart();
     /// dbserver.wait_until_healthy();
     /// ```
@@ -339,7 +339,7 @@ pub mod natives {
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
     ///
     /// ```rhai
-    /// assert::equal(cluster::current().find("agent1").state(), "running");
+    /// assert::equal(cluster::find("agent1").state(), "running");
     /// ```
     fn state(server: &mut ServerHandle) -> Result<String> {
         Ok(server.observed_status()?.state.to_string())
@@ -351,13 +351,13 @@ pub mod natives {
     ///
     /// `pid` is `()` once the server has been stopped; servers inside this process have placeholder pids starting at
     /// 2147483648. `exit_status` is `()`, or a map with `exit` or `signal`. `arguments` is the command line. Unknown
-    /// values are `()`. The map also has the properties that are listed at `cluster.servers`, without `cluster` and
+    /// values are `()`. The map also has the properties that are listed at `cluster::servers`, without `cluster` and
     /// `short_name`.
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
     /// arangosh equivalent: `instance.getStructure()`, `instance.status()`.
     ///
     /// ```rhai
-    /// let status = cluster::current().find("agent1").status();
+    /// let status = cluster::find("agent1").status();
     /// assert::equal(status.state, "running");
     /// assert::equal(status.exit_status, ());
     /// ```
@@ -382,7 +382,7 @@ pub mod natives {
     /// Errors: `cluster.no_log` (2) when the file is unknown or cannot be read.
     ///
     /// ```rhai
-    /// print(cluster::current().find("agent1").log_tail(10));
+    /// print(cluster::find("agent1").log_tail(10));
     /// ```
     fn log_tail(run: &Run, server: &mut ServerHandle, max_lines: INT) -> Result<String> {
         let Some(path) = server.status()?.log_file else {
@@ -417,7 +417,7 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.getAnyAgent(agent, path, method, body)`, which followed redirects.
     ///
     /// ```rhai
-    /// let agent = cluster::current().find("agent1");
+    /// let agent = cluster::find("agent1");
     /// let response = agent.request("GET", "/_api/agency/config");
     /// assert::equal(response.code, 200);
     /// assert::equal(json::parse(response.body).configuration.id, agent.id);

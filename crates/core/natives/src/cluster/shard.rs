@@ -128,7 +128,7 @@ pub mod natives {
     ///
     /// A server that has just failed is the leader until the failover, see `shard.wait_for_failover`.
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; `cluster.no_leader` (4) during an
-    /// election with replication version 2; those of `agency.read`.
+    /// election with replication version 2; those of `agency::read`.
     ///
     /// ```rhai
     /// let shard = db::create("orders").shard("first");
@@ -150,7 +150,7 @@ pub mod natives {
     /// `shard.followers(options?: map) -> array`
     ///
     /// Each is a `Server`.
-    /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; those of `agency.read`.
+    /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; those of `agency::read`.
     ///
     /// ```rhai
     /// let shard = db::create("orders", #{ replicationFactor: 3 }).shard("first");
@@ -216,7 +216,7 @@ pub mod natives {
     ///
     /// Each server must be healthy as for `server.wait_until_healthy`, so that after a fault this waits until the
     /// server is back or has been replaced. No job may be changing the shard.
-    /// Each call waits for new heartbeats, so for many shards, call `cluster.wait_until_healthy` once.
+    /// Each call waits for new heartbeats, so for many shards, call `cluster::wait_until_healthy` once.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `shard.wait_for_failover`.
     ///

@@ -1,4 +1,4 @@
-//! Body of `cluster.snapshot`: a cluster as a plain map, from which `cluster::adopt` restores it.
+//! Body of `cluster::snapshot`: a cluster as a plain map, from which `cluster::adopt` restores it.
 //!
 //! The map describes the cluster at its top level, and each server, or *instance*, in the array `arangods`. Its keys
 //! follow the instance manager of ArangoDB's test framework, which is why a few, such as `tcpdump`, are constant.

@@ -185,11 +185,10 @@ pub mod natives {
     /// coordinator; `argument.invalid` (10) for another program; `permission.processes` (11).
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
     /// let path = fs::temp_dir() + "/dump";
-    /// let dump = cluster.run_tool("arangodump", ["--output-directory", path], #{ timeout: 60 });
+    /// let dump = cluster::run_tool("arangodump", ["--output-directory", path], #{ timeout: 60 });
     /// print(dump.output);
-    /// cluster.run_tool("arangorestore", ["--input-directory", path]);
+    /// cluster::run_tool("arangorestore", ["--input-directory", path]);
     /// ```
     fn run_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
@@ -202,18 +201,17 @@ pub mod natives {
     ///
     /// `cluster.start_tool(tool: string, args: array, options?: map) -> map`
     ///
-    /// `tool` and `args` are those of `cluster.run_tool`.
-    /// Returns `tool` and `pid`; pass this map to `cluster.wait_tool` or `cluster.stop_tool`, which check whether the
+    /// `tool` and `args` are those of `cluster::run_tool`.
+    /// Returns `tool` and `pid`; pass this map to `cluster::wait_tool` or `cluster::stop_tool`, which check whether the
     /// tool succeeded. A tool that is still running is killed at the end of the test file or the run, even if this
     /// process is killed.
     /// Options of `run_tool` only `server`, `username` and `password`.
-    /// Errors: those of `cluster.run_tool`, except `cluster.tool_failed` and `cluster.tool_timeout`.
+    /// Errors: those of `cluster::run_tool`, except `cluster.tool_failed` and `cluster.tool_timeout`.
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let load = cluster.start_tool("arangobench", ["--test-case", "document", "--duration", 60]);
-    /// cluster.find("dbserver1").restart();
-    /// print(cluster.wait_tool(load).output);
+    /// let load = cluster::start_tool("arangobench", ["--test-case", "document", "--duration", 60]);
+    /// cluster::find("dbserver1").restart();
+    /// print(cluster::wait_tool(load).output);
     /// ```
     fn start_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
@@ -227,15 +225,14 @@ pub mod natives {
     ///
     /// `cluster.wait_tool(started: map, options?: map) -> map`
     ///
-    /// `started` is the result of `cluster.start_tool`. The result is that of `cluster.run_tool`.
+    /// `started` is the result of `cluster::start_tool`. The result is that of `cluster::run_tool`.
     /// Options of `run_tool` only `timeout` and `check`.
     /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4); `argument.invalid` (10) for a tool whose result
     /// has been returned before; `permission.processes` (11).
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let load = cluster.start_tool("arangobench", ["--requests", 1000]);
-    /// assert::equal(cluster.wait_tool(load, #{ timeout: 60 }).exit, 0);
+    /// let load = cluster::start_tool("arangobench", ["--requests", 1000]);
+    /// assert::equal(cluster::wait_tool(load, #{ timeout: 60 }).exit, 0);
     /// ```
     fn wait_tool(run: &Run, _cluster: &mut Cluster, started: Map, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
@@ -248,17 +245,16 @@ pub mod natives {
     ///
     /// `cluster.stop_tool(started: map, options?: map) -> map`
     ///
-    /// `started` is the result of `cluster.start_tool`. Returns the map of `cluster.run_tool`; its `stopped` is true if
-    /// the tool was still running. arangobench reports failed requests only when it finishes, so use `wait_tool`
-    /// to check its result.
+    /// `started` is the result of `cluster::start_tool`. Returns the map of `cluster::run_tool`; its `stopped` is true
+    /// if the tool was still running. arangobench reports failed requests only when it finishes, so use `wait_tool` to
+    /// check its result.
     /// Option `check: boolean = true`: if false, even a tool that has failed before this call gives a result.
     /// Errors: `cluster.tool_failed` (4); `argument.invalid` (10) for a tool whose result has been returned before;
     /// `permission.processes` (11).
     ///
     /// ```rhai
-    /// let cluster = cluster::current();
-    /// let load = cluster.start_tool("arangobench", ["--duration", 600]);
-    /// let result = cluster.stop_tool(load);
+    /// let load = cluster::start_tool("arangobench", ["--duration", 600]);
+    /// let result = cluster::stop_tool(load);
     /// assert(result.stopped || result.exit == 0);
     /// ```
     fn stop_tool(run: &Run, _cluster: &mut Cluster, started: Map, options: CallOptions) -> Result<Map> {

@@ -42,7 +42,7 @@ const PAGER: &str = "`:page` in the REPL shows a value page by page";
 const TELEMETRY: &str = "telemetry is never sent";
 const MAINTAINERS: &str = "it exists only in builds for ArangoDB's maintainers";
 const LOG_PARTS: &str = "`logs::create(config, options)` builds these parts itself";
-const SERVER_STATES: &str = "the `state()` of each of `cluster.servers()`";
+const SERVER_STATES: &str = "the `state()` of each of `cluster::servers()`";
 const MARKS: &str = "`agencysh test --marks`";
 const SERVER_ONLY: &str = "it exists only in the server; in arangosh it was undefined";
 
@@ -120,7 +120,7 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ("agencyMgr.getParticipantsObjectForServers", Alternative(LOG_PARTS)),
     (
         "agencyMgr.isDBServerInCurrent",
-        Alternative("`agency.exists(\"Current/DBServers/\" + server.id)`"),
+        Alternative("`agency::exists(\"Current/DBServers/\" + server.id)`"),
     ),
     ("agencyMgr.moreIsAlreadyRunning", Alternative(SERVER_STATES)),
     ("agencyMgr.registerAgencyTestBegin", Alternative(MARKS)),

@@ -176,7 +176,7 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// for path in env::args() {
-    ///     print(agency::current().get(path));
+    ///     print(agency::get(path));
     /// }
     /// ```
     fn args(run: &Run) -> Result<Array> {

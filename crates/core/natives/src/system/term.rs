@@ -108,7 +108,7 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// term::write("waiting for a leader ... ");
-    /// agency::current().leader();
+    /// agency::leader();
     /// term::write("done\n");
     /// ```
     fn write(run: &Run, text: &str) -> Result<()> {

@@ -97,7 +97,7 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// let start = time::monotonic();
-    /// agency::current().get("Plan");
+    /// agency::get("Plan");
     /// print(`the read took ${time::monotonic() - start} s`);
     /// ```
     fn monotonic(run: &Run) -> Result<FLOAT> {
@@ -204,7 +204,7 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// time::set_deadline(60);
-    /// agency::current().get("Plan");
+    /// agency::get("Plan");
     /// time::clear_deadline();
     /// ```
     fn set_deadline(run: &Run, seconds: Dynamic) -> Result<bool> {
@@ -238,7 +238,7 @@ pub(crate) mod natives {
     /// arangosh equivalent: `internal.SetGlobalExecutionDeadlineTo(seconds)` before and after the call.
     ///
     /// ```rhai
-    /// let plan = time::with_deadline(5, || agency::current().get("Plan"));
+    /// let plan = time::with_deadline(5, || agency::get("Plan"));
     /// assert::equal(plan.Databases.keys(), ["_system"]);
     /// ```
     fn with_deadline(ctx: &Call, run: &Run, seconds: Dynamic, action: FnPtr) -> Result<Dynamic> {

@@ -102,7 +102,7 @@ fn of_collection(database, collection) {
     let name = servers::agency().get(`Plan/Collections/${database}/${collection}/name`) ?? `${collection}`;
     let shards = [];
     try {
-        shards = cluster::current().shards(name, database);
+        shards = cluster::shards(name, database);
     } catch (error) {
         if errors::normalize(error).kind != "cluster.unknown_shard" {
             throw;

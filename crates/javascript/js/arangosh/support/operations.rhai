@@ -3,7 +3,7 @@
 //! ```rhai
 //! import "<stdlib>/arangosh/support/operations" as operations;
 //! operations::post(agency::current(), "write", [[#{ "arango/Shop/stock": 7 }]]);
-//! assert::equal(agency::current().get("Shop/stock"), 7);
+//! assert::equal(agency::get("Shop/stock"), 7);
 //! ```
 
 /// Sends a body to an operation such as "read" or "write", and returns the parsed response.
@@ -11,7 +11,7 @@
 /// `operations::post(agency: Agency, operation: string, body: array) -> any`
 ///
 /// Errors: `argument.invalid` without a body; `agency.precondition_failed`, `agency.not_applied`, `agency.forbidden`,
-/// `agency.bad_request`, and those of `agency.write`.
+/// `agency.bad_request`, and those of `agency::write`.
 fn post(agency, operation, body) {
     if body == () {
         throw errors::of_kind("argument.invalid", `'${operation}' needs a body; [["/"]] reads the whole tree`);

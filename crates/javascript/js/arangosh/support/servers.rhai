@@ -18,7 +18,7 @@ const BUILD = cell::create(());
 /// Returns the agency of the run's cluster.
 ///
 /// `servers::agency() -> Agency`
-fn agency() { cluster::agency(cluster::current()) }
+fn agency() { cluster::agency() }
 
 /// Returns `global.instanceManager`: that of the test framework, or else ours.
 ///
@@ -48,14 +48,14 @@ fn with_role(role) {
 /// `servers::instance_of(server: any) -> Server`
 ///
 /// Errors: `cluster.unknown_server`.
-fn instance_of(server) { cluster::current().find(if type_of(server) == "string" { server } else { server.name }) }
+fn instance_of(server) { cluster::find(if type_of(server) == "string" { server } else { server.name }) }
 
 /// Finds the instance that `arango` is connected to.
 ///
 /// `servers::current_instance() -> Server`
 ///
 /// Errors: `cluster.unknown_server`.
-fn current_instance() { cluster::current().find(http::endpoint_to_url(arango::endpoint())) }
+fn current_instance() { cluster::find(http::endpoint_to_url(arango::endpoint())) }
 
 /// Lists the instances that match a role and a server, both optional.
 ///
@@ -152,10 +152,9 @@ private fn build_details() {
     build.get()
 }
 
-/// Lists all servers. Unlike `cluster.servers`, arangosh keeps those that have been removed from the agency.
+/// Lists all servers. Unlike `cluster::servers`, arangosh keeps those that have been removed from the agency.
 private fn all_instances() {
-    let cluster = cluster::current();
-    cluster::snapshot(cluster).arangods.map(|server| cluster::find(cluster, server.name))
+    cluster::snapshot().arangods.map(|server| cluster::find(server.name))
 }
 
 /// Like `requests::raw`, but repeats a refused request as the superuser, to whom arangod reserves some routes.

@@ -356,12 +356,11 @@ pub mod natives {
     /// timeout.
     ///
     /// ```rhai
-    /// let agency = agency::current();
     /// let options = #{ output: fs::temp_dir(), test: "test_it" };
-    /// assert(dump::if_not_yet(agency, "test_failed", options).archive.ends_with(".zip"));
-    /// assert::equal(dump::if_not_yet(agency, "test_failed", options), ());
+    /// assert(dump::if_not_yet(agency::current(), "test_failed", options).archive.ends_with(".zip"));
+    /// assert::equal(dump::if_not_yet(agency::current(), "test_failed", options), ());
     /// options.dump_agency_on_error = false;
-    /// assert::equal(dump::if_not_yet(agency, "forced", options), ());
+    /// assert::equal(dump::if_not_yet(agency::current(), "forced", options), ());
     /// ```
     fn if_not_yet(run: &Run, agency: Dynamic, reason: &str, options: CallOptions) -> Result<Dynamic> {
         dump_if_not_yet(run, &agency, DumpReason::parse(reason)?, &options)

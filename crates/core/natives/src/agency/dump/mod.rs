@@ -105,10 +105,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.dumpAgency()`, which overwrites earlier dumps.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Test/password", "sesame");
+    /// agency::set("Test/password", "sesame");
     /// let directory = fs::temp_dir();
-    /// let taken = dump::agency(agency, #{ output: directory, reason: "to see" });
+    /// let taken = dump::agency(agency::current(), #{ output: directory, reason: "to see" });
     /// assert::equal(taken.archive, `${directory}/agencydump_${cluster::current().number}.zip`);
     /// assert(taken.errors.is_empty() && "agencyPlan_agent1.json" in taken.files);
     /// assert::equal(dump::open(taken).tree().arango.Test.password, "***");
@@ -129,8 +128,7 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.dumpAgent(agent, path, method, name, dir)`, once for each file.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// let taken = dump::agent(agency, agency.leader(), #{ output: fs::temp_dir(), format: "json" });
+    /// let taken = dump::agent(agency::current(), agency::leader(), #{ output: fs::temp_dir(), format: "json" });
     /// assert::equal(taken.files.len(), 4);
     /// assert(fs::exists(taken.archive + "/manifest.json"));
     /// ```
@@ -222,7 +220,7 @@ pub mod natives {
     /// Errors: `agency.unknown_agent` (number 10), `dump.missing` (14), `dump.malformed` (37).
     ///
     /// ```rhai
-    /// agency::current().set("Test/tree", 7);
+    /// agency::set("Test/tree", 7);
     /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// assert::equal(dump::open(taken.archive).tree("agent1").arango.Test.tree, 7);
     /// ```
@@ -241,7 +239,7 @@ pub mod natives {
     /// ```rhai
     /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// let config = dump::open(taken.archive).config();
-    /// assert::equal(config.leaderId, agency::current().leader());
+    /// assert::equal(config.leaderId, agency::leader());
     /// ```
     fn config(run: &Run, dump: &mut Dump, agent: Option<Dynamic>) -> Result<Dynamic> {
         let agent = agent.as_ref().map(identifier).transpose()?;
@@ -257,7 +255,7 @@ pub mod natives {
     /// Errors: those of `tree`.
     ///
     /// ```rhai
-    /// agency::current().set("Test/log", 7);
+    /// agency::set("Test/log", 7);
     /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// let log = dump::open(taken.archive).log();
     /// assert("/arango/Test/log" in log[-1].request);

@@ -326,7 +326,7 @@ pub mod natives {
     ///
     /// `model::read(source: Agency | Cluster | Dump | map, paths?: array, options?: map) -> Model`
     ///
-    /// A map is a tree with `arango` in it, such as the result of `agency.read`. If the leader cannot be read, another
+    /// A map is a tree with `arango` in it, such as the result of `agency::read`. If the leader cannot be read, another
     /// agent's copy of the tree is used.
     /// If `paths` are given, only these are read from an agency. The rest does not count as missing: a method that
     /// needs it raises `model.not_read`, and the map of a server, shard or log lacks the keys that depend on it. If
@@ -334,7 +334,7 @@ pub mod natives {
     /// A `Cluster` is read only from the leader, always with the state of its DB-servers and coordinators, and without
     /// that of its agents. A server that is known to be down is BAD, even before the supervision has noticed. For the
     /// path of one collection, shard or log in the Plan, the entries on which its state depends are read as well.
-    /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
+    /// Errors: `argument.type` (number 10); those of `agency::health`, `agency::read` and `dump.tree`.
     ///
     /// ```rhai
     /// let cluster = model::read(agency::current());
@@ -397,7 +397,7 @@ pub mod natives {
     /// `model::wait_for(cluster: Cluster, paths: array, check: function, options?: map) -> ()`
     ///
     /// The model is that of `model::read(cluster, paths)`, but without the time. A log in it has a `problem` until its
-    /// leader and a quorum have sent a heartbeat during the wait. The waits of a log are built on this function.
+    /// leader and a quorum have sent a heartbeat during the wait.
     /// Option `timeout: seconds = 120`.
     /// Option `heartbeats: boolean = true`: without them, a log is judged by its records alone.
     /// Option `label: string = "the cluster"`: completes "waiting for …" in errors.
@@ -465,19 +465,19 @@ pub mod natives {
     /// "own_maintenance_on" and "own_maintenance_off" leave the maintenance of other clients alone. Both take its end
     /// as `until`, in whole Unix seconds by the cluster's clock. The `database` and `collection_id` of a shard are
     /// optional, and save a search of the whole tree. Without `from`, the leader moves.
-    /// Option `job_id: integer`: a result of `agency.unique_id`. Without it, a new job conflicts with every client that
+    /// Option `job_id: integer`: a result of `agency::unique_id`. Without it, a new job conflicts with every client
+    /// that
     ///   takes an id.
     /// Option `wait: boolean = false`: waits while the change is refused, as `wait::poll` does.
     /// Option `label: string = "the change"`: completes "waiting for …" in errors.
     /// Option `timeout: seconds`: defaults to the client's timeout, or to 120 for such a wait.
     /// Errors: `change.refused` if the command would refuse it; `usage.name` for an unknown server, shard or open job;
     /// `agency.conflict` if conflicts use up the timeout, and `wait.timeout` if a wait does; `argument.invalid` (number
-    /// 10); those of `agency.write`.
+    /// 10); those of `agency::write`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Target/HotBackup/Create", "2999-01-01T00:00:00Z");
-    /// assert::throws(|| model::apply(agency, #{ type: "maintenance_on", seconds: 60 }), "change.refused");
+    /// agency::set("Target/HotBackup/Create", "2999-01-01T00:00:00Z");
+    /// assert::throws(|| model::apply(agency::current(), #{ type: "maintenance_on", seconds: 60 }), "change.refused");
     /// ```
     fn apply(run: &Run, agency: Dynamic, change: Map, options: CallOptions) -> Result<Dynamic> {
         let agency = agency
@@ -536,7 +536,7 @@ pub mod natives {
     /// Option `agent: string`: whose tree to read from the dump; the leader's by default.
     /// Option `fallback: string = "/"`: the path to read if none is given.
     /// Option `timeout: seconds`: defaults to the client's timeout.
-    /// Errors: `usage.dump`, `usage.at`, `usage.agent`; those of `agency.read`.
+    /// Errors: `usage.dump`, `usage.at`, `usage.agent`; those of `agency::read`.
     ///
     /// ```rhai
     /// let read = model::read_paths(["Plan/Version"]);
@@ -597,7 +597,7 @@ pub mod natives {
     ///
     /// `model.preconditions() -> map`
     ///
-    /// They are keyed by absolute path, as `agency.write` takes them. Each answer adds the values from which it was
+    /// They are keyed by absolute path, as `agency::write` takes them. Each answer adds the values from which it was
     /// derived, and a diagnosis adds all that was read. The time, the agents and the state of a server's process are
     /// not in the tree, and so cannot be required.
     ///
@@ -685,7 +685,7 @@ pub mod natives {
     ///
     /// `model.agents() -> map`
     ///
-    /// It has `leader_id` and `agents` as in the result of `agency.health`, and `supervision_disabled`. A dump of the
+    /// It has `leader_id` and `agents` as in the result of `agency::health`, and `supervision_disabled`. A dump of the
     /// tree alone has no agents.
     ///
     /// ```rhai

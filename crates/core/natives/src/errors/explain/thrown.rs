@@ -77,9 +77,9 @@ fn thrown_text(value: &Dynamic) -> String {
 pub fn hint_for(kind: &str) -> Option<&'static str> {
     Some(match kind {
         "agency.unreachable" => "is an agent running there?",
-        "agency.no_leader" => "is a majority of the agents running? agency.health() shows each of them",
+        "agency.no_leader" => "is a majority of the agents running? agency::health() shows each of them",
         "agency.unauthorized" => "connect with the agents' JWT secret",
-        "agency.unknown_outcome" => "agency.inquire(ids) returns the outcome once the agency is available again",
+        "agency.unknown_outcome" => "agency::inquire(ids) returns the outcome once the agency is available again",
         "agency.operation_failed" => {
             "does the operation match the type of the value at the path? keys must not contain '/'"
         }

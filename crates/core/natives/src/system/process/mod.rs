@@ -301,7 +301,7 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_EXIT`, `process.exit(code)`, `internal.exit(code)`.
     ///
     /// ```rhai
-    /// let failed_jobs = agency::current().get("Target/Failed") ?? #{};
+    /// let failed_jobs = agency::get("Target/Failed") ?? #{};
     /// process::exit(if failed_jobs.is_empty() { 0 } else { 1 });
     /// ```
     fn exit(ctx: &Call, code: Option<INT>) -> EngineResult<Dynamic> {

@@ -376,9 +376,9 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// let file = fs::temp_file();
-    /// fs::write(file, `agency::current().set(env::args()[0], true);`);
+    /// fs::write(file, `agency::set(env::args()[0], true);`);
     /// process::wait_for_script(process::start_script(file, #{ args: ["Shop/open"] }).pid);
-    /// assert::equal(agency::current().get("Shop/open"), true);
+    /// assert::equal(agency::get("Shop/open"), true);
     /// ```
     fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;

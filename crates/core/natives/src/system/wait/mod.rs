@@ -98,10 +98,9 @@ pub mod natives {
     /// arangosh equivalent: `agencyMgr.waitFor(check, maxTries, onError)`.
     ///
     /// ```rhai
-    /// let agency = agency::current();
-    /// agency.set("Shop/stock", 7);
+    /// agency::set("Shop/stock", 7);
     /// wait::poll(|| {
-    ///     let stock = agency.get("Shop/stock");
+    ///     let stock = agency::get("Shop/stock");
     ///     if stock >= 5 { true } else { `only ${stock} in stock` }
     /// }, #{ label: "a delivery", timeout: 30 });
     /// ```
@@ -129,7 +128,7 @@ pub mod natives {
     /// Errors: as for `wait::poll`.
     ///
     /// ```rhai
-    /// let agent = cluster::current().find("agent1");
+    /// let agent = cluster::find("agent1");
     /// let response = wait::retry(|| agent.request("GET", "/_api/version"), #{ attempts: 5 });
     /// assert::equal(response.code, 200);
     /// ```

@@ -133,7 +133,7 @@ pub(crate) mod natives {
     ///
     /// ```rhai
     /// for key in ["Plan", "Current", "Target"] {
-    ///     assert::soft(|| assert(agency::current().exists(key), key));
+    ///     assert::soft(|| assert(agency::exists(key), key));
     /// }
     /// ```
     fn soft(ctx: &Call, run: &Run, action: FnPtr) -> Result<bool> {

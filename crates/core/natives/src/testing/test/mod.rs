@@ -344,7 +344,7 @@ pub(crate) mod natives {
     /// Errors: `test.skipped`, always: it ends the test.
     ///
     /// ```rhai
-    /// if !cluster::current().capabilities().control {
+    /// if !cluster::capabilities().control {
     ///     test::skip("these servers cannot be stopped");
     /// }
     /// ```
@@ -379,7 +379,7 @@ pub(crate) mod natives {
     /// Errors: outside of tests, `error` itself is thrown.
     ///
     /// ```rhai
-    /// for server in cluster::current().servers().filter(|server| server.state() != "running") {
+    /// for server in cluster::servers().filter(|server| server.state() != "running") {
     ///     test::note_failure(`${server.name} is ${server.state()}`);
     /// }
     /// ```
