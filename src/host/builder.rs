@@ -133,7 +133,7 @@ impl HostBuilder {
         self
     }
 
-    /// Sets whether `arango` initially uses JSON instead of VelocyPack.
+    /// Sets whether `arango` initially requests responses in JSON instead of VelocyPack.
     pub fn force_json(mut self, on: bool) -> Self {
         self.target_settings.connection.force_json = on;
         self

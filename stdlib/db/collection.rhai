@@ -185,7 +185,7 @@ fn Collection.properties(changes, options) {
 fn Collection.shards() { this.shards(#{}) }
 fn Collection.shards(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    cluster::shards(cluster::current(), this.name, this.database, options)
+    cluster::shards(this.name, this.database, options)
 }
 
 /// Lists the shards with a follower that counts as in sync, but whose documents differ from the leader's.
@@ -198,7 +198,7 @@ fn Collection.shards(options) {
 fn Collection.diverged_shards() { this.diverged_shards(#{}) }
 fn Collection.diverged_shards(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    cluster::diverged_shards(cluster::current(), this.name, this.database, options)
+    cluster::diverged_shards(this.name, this.database, options)
 }
 
 /// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and wait methods.
@@ -214,7 +214,7 @@ fn Collection.shard(document, options) {
         let name = collection.shard_of(document);
         // The shards of a smart edge collection belong to hidden collections, so they take a search.
         let own = collection.shards(options).find(|shard| shard.name == name);
-        own ?? cluster::shard(cluster::current(), name, options)
+        own ?? cluster::shard(name, options)
     })
 }
 

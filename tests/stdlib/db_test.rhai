@@ -145,7 +145,7 @@ fn test_cursors_read_through_all_batches() {
 fn test_dispose_deletes_the_cursor_in_the_server() {
     let cursor = shell::_query(#{ query: "FOR n IN 1..5 RETURN n" }, #{ batchSize: 2 });
     cursor.dispose();
-    assert::equal(arango::post("/_api/cursor/" + cursor._id, ()).errorNum, 1600);
+    assert::equal(arango::response("POST", "/_api/cursor/" + cursor._id).error_num, 1600);
     cursor.dispose();
 }
 

@@ -131,7 +131,7 @@ pub(crate) struct ConnectionArgs {
     #[arg(long, value_name = "NAME", env = "AGENCYSH_DATABASE", alias = "server.database")]
     #[arg(value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub(crate) database: Option<String>,
-    /// Make the `arango` functions send and accept JSON instead of VelocyPack
+    /// Make the `arango` functions request responses in JSON instead of VelocyPack
     #[arg(long, env = "AGENCYSH_FORCE_JSON")]
     pub(crate) force_json: bool,
     /// Timeout for connecting to a server [default: 5]

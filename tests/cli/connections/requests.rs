@@ -30,19 +30,19 @@ const CALLS: &[&str] = &[
     "cluster::adopt(#{ agents: [url] }).find(`agent1`).request(`PUT`, path)",
     "arango::reconnect(url, #{ force: true, warn: false })",
     "arango::get(path)",
-    "arango::get_raw(path, overriding)",
-    "arango::head(path)",
-    "arango::head_raw(path)",
+    "arango::get(path, #{ headers: overriding })",
+    "arango::response(`GET`, path, (), #{ headers: overriding })",
+    "arango::response(`HEAD`, path)",
     "arango::options(path, ())",
-    "arango::options_raw(path, ())",
+    "arango::response(`OPTIONS`, path, ())",
     "arango::delete(path)",
-    "arango::delete_raw(path)",
+    "arango::response(`DELETE`, path)",
     "arango::post(path, #{})",
-    "arango::post_raw(`http://service/_api/query`, #{})",
+    "arango::response(`POST`, `http://service/_api/query`, #{})",
     "arango::put(path, #{})",
-    "arango::put_raw(path, #{})",
+    "arango::response(`PUT`, path, #{})",
     "arango::patch(path, #{})",
-    "arango::patch_raw(path, #{})",
+    "arango::response(`PATCH`, path, #{})",
     "arango::request(`PUT`, path, ())",
     "arango::request_raw(`PUT`, path, ())",
     "arango::send_file(path, `upload`)",
@@ -55,8 +55,8 @@ const CALLS: &[&str] = &[
 ];
 
 /// The functions of `http`, `arango` and `net` that connect to no server.
-const LOCAL: &str = "check database document_key drop_handle endpoint endpoint_to_url find_free_port handle \
-    has_credentials ip_version is_compressed parameters percent_encode port_free protocol set_compress set_database \
+const LOCAL: &str = "database drop_handle endpoint endpoint_to_url find_free_port handle \
+    ip_version is_compressed percent_encode port_free protocol set_compress set_database \
     set_force_json set_timeout timeout udp_port_free use_handle user";
 
 fn recorder() -> MockServer {

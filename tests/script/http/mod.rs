@@ -373,7 +373,7 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
     use agencysh_client::http::Endpoint;
 
     let url = start_tls(|_| respond(200, &[], "hi"));
-    let script = "arango::reconnect(url, #{ jwt_token: `T`, arangosh_defaults: true }); arango::get_raw(`/x`)";
+    let script = "arango::reconnect(url, #{ jwt_token: `T`, arangosh_defaults: true }); arango::response(`GET`, `/x`)";
     assert_eq!(
         eval_response(&url, script)["code"].as_int(),
         Ok(200),
@@ -387,7 +387,7 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
         .build()
         .unwrap();
     let error = host
-        .eval("let r = arango::get_raw(`/x`); [r.error_num, r.error_message]")
+        .eval("let error = assert::throws(|| arango::get(`/x`)); [error.error_num, error.message]")
         .unwrap();
     let error = error.to_json().unwrap();
     assert_eq!(error[0], 2001);

@@ -57,7 +57,7 @@ fn int(map: &Map, key: &str) -> i64 {
 
 /// Spec: A1
 #[test]
-fn a_raw_response_has_the_parsed_and_the_original_body() {
+fn a_response_has_the_parsed_and_the_original_body() {
     let value = json!({"a": [1, 2.5, null]});
     let sent = value.clone();
     let server = server(move |request| match request.target.as_str() {
@@ -68,27 +68,27 @@ fn a_raw_response_has_the_parsed_and_the_original_body() {
     });
 
     let engine = connected_engine(&server);
-    let response = map(&engine, "arango::post_raw(`/json`, ())");
+    let response = map(&engine, "arango::response(`POST`, `/json`, ())");
     assert_eq!((int(&response, "code"), response["error"].as_bool()), (200, Ok(false)));
     assert_eq!(response["body"].to_string(), value.to_string());
     assert!(!response.contains_key("error_num") && !response.contains_key("error_message"));
     let content_type = response["headers"].as_map_ref().unwrap()["content-type"].to_string();
     assert!(content_type.starts_with("application/json"), "{content_type}");
 
-    let response = map(&engine, "arango::post_raw(`/packed`, ())");
+    let response = map(&engine, "arango::response(`POST`, `/packed`, ())");
     let bytes = agencysh_store::vpack::encode(&value.into());
     assert_eq!(response["body"].clone().into_blob().unwrap(), bytes);
 
     for path in ["/json", "/packed"] {
         engine.assert_true(&format!(
-            "json::equal(arango::post_raw(`{path}`, ()).parsed_body, #{{ a: [1, 2.5, ()] }})"
+            "json::equal(arango::response(`POST`, `{path}`, ()).parsed_body, #{{ a: [1, 2.5, ()] }})"
         ));
     }
 
-    engine.assert_true("let r = arango::get_raw(`/text`); r.body == `words` && r.parsed_body == ()");
-    engine.assert_true("let r = arango::get_raw(`/empty`); !(`body` in r) && !(`parsed_body` in r)");
+    engine.assert_true("let r = arango::response(`GET`, `/text`); r.body == `words` && r.parsed_body == ()");
+    engine.assert_true("let r = arango::response(`GET`, `/empty`); !(`body` in r) && !(`parsed_body` in r)");
     engine.assert_true("arango::get(`/text`) == `words` && arango::get(`/json`).a[0] == 1");
-    engine.assert_true("let r = arango::get(`/empty`); r.code == 200 && !r.error && r.len() == 2");
+    engine.assert_true("arango::get(`/empty`) == ()");
 }
 
 const CONFLICT: &str = r#"{"error":true,"code":412,"errorNum":1200,"errorMessage":"conflict"}"#;
@@ -102,7 +102,7 @@ fn an_error_body_sets_number_and_message_without_an_exception() {
     });
     let engine = connected_engine(&server);
 
-    let response = map(&engine, "arango::put_raw(`/x`, #{ a: 1 })");
+    let response = map(&engine, "arango::response(`PUT`, `/x`, #{ a: 1 })");
     assert_eq!((int(&response, "code"), int(&response, "error_num")), (412, 1200));
     assert_eq!(response["error"].as_bool(), Ok(true));
     assert_eq!(response["error_message"].to_string(), "conflict");
@@ -110,51 +110,58 @@ fn an_error_body_sets_number_and_message_without_an_exception() {
         int(response["parsed_body"].as_map_ref().as_deref().unwrap(), "errorNum"),
         1200
     );
-    engine.assert_true("let r = arango::head_raw(`/bare`); r.error && r.error_num == 503");
-    engine.assert_true("arango::head_raw(`/bare`).error_message == `Service Unavailable`");
+    engine.assert_true("let r = arango::response(`HEAD`, `/bare`); r.error && r.error_num == 503");
+    engine.assert_true("arango::response(`HEAD`, `/bare`).error_message == `Service Unavailable`");
 }
 
 /// Spec: A3
 #[test]
-fn a_verb_returns_the_error_body_and_check_raises_it() {
+fn each_verb_throws_the_error_of_the_server() {
     let body = r#"{"error":true,"code":404,"errorNum":1203,"errorMessage":"not here"}"#;
     let server = server(move |_| respond_json(404, body));
     let engine = connected_engine(&server);
-    engine.assert_true("let r = arango::get(`/x`); r.error && r.errorNum == 1203 && r.code == 404");
+    std::fs::write(engine.directory.path().join("f"), "{}").unwrap();
 
-    for script in [
-        "arango::check(arango::get(`/x`))",
-        "arango::check(arango::get_raw(`/x`))",
+    for call in [
+        "request(`GET`, `/x`, ()",
+        "get(`/x`",
+        "delete(`/x`, ()",
+        "options(`/x`, ()",
+        "patch(`/x`, #{}",
+        "post(`/x`, #{}",
+        "put(`/x`, #{}",
+        "send_file(`/x`, dir + `/f`",
     ] {
-        let error = engine.error(script);
-        assert_eq!((int(&error, "error_num"), int(&error, "code")), (1203, 404), "{script}");
+        let error = engine.error(&format!("arango::{call})"));
+        assert_eq!((int(&error, "error_num"), int(&error, "code")), (1203, 404), "{call}");
         assert_eq!(error["message"].to_string(), "not here");
         assert_eq!(error["name"].to_string(), "ArangoError");
         assert_eq!(error["kind"].to_string(), "arango.error");
-        assert!(error["context"].as_map_ref().unwrap().contains_key("response"));
+
+        let options = "#{ unless: [1203], database: `shop`, query: #{ n: 1 }, headers: #{ a: 2 } }";
+        engine.assert_true(&format!("arango::{call}, {options}) == ()"));
+        let request = api_requests(&server).pop().unwrap();
+        assert_eq!((&*request.target, request.header("a")), ("/_db/shop/x?n=1", Some("2")));
     }
-
-    let error = engine.error("arango::check(())");
-    assert_eq!((int(&error, "error_num"), int(&error, "code")), (4, 500));
-
-    let error = engine.error("arango::check(#{ error: true, errorNum: 17, errorMessage: `t` })");
-    assert_eq!(
-        (error["name"].to_string(), error["message"].to_string()),
-        ("TypeError".to_owned(), "t".to_owned())
-    );
-    assert!(error["error_num"].is_unit() && error["code"].is_unit());
-    assert_eq!(engine.error_num("arango::check(#{ error: true })"), 1);
 }
 
 /// Spec: A4
 #[test]
-fn check_returns_the_result_without_error_and_keeps_its_argument() {
-    let engine = TestEngine::new();
-    engine.assert_true(
-        "let r = #{ error: false, code: 200, x: 1 }; let c = arango::check(r);
-         `error` in r && !(`error` in c) && c.x == 1 && c.code == 200",
-    );
-    engine.assert_true("arango::check([1]) == [1] && arango::check(`text`) == `text` && arango::check(0) == 0");
+fn options_in_the_wrong_place_send_nothing() {
+    let server = server(|_| respond_json(200, "{}"));
+    let engine = connected_engine(&server);
+
+    for call in [
+        "delete(`/x`, #{ database: `shop`, timout: 1 })",
+        "request(`DELETE`, `/x`, #{ transaction: `7` })",
+        "response(`GET`, `/x`, #{ headers: #{ a: 1 } })",
+        "get(`/x`, #{ \"if-match\": 1 })",
+    ] {
+        assert_eq!(engine.error_num(&format!("arango::{call}")), 10, "{call}");
+    }
+    assert!(api_requests(&server).is_empty());
+
+    engine.exec("arango::post(`/x`, #{ query: `RETURN 1` }); arango::delete(`/x`, #{ name: 1 })");
 }
 
 /// Responds to one request and closes the listener.
@@ -182,35 +189,32 @@ fn respond_once(listener: TcpListener) -> JoinHandle<()> {
 
 /// Spec: A5
 #[test]
-fn an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
+fn an_unreachable_server_is_an_error_and_works_again_when_it_is_back() {
     let address = format!("127.0.0.1:{}", reserve_ports(1));
     let first = respond_once(TcpListener::bind(&address).unwrap());
     let engine = TestEngine::new();
     engine.exec(&format!("arango::reconnect(`tcp://{address}`, #{{ jwt_token: `T` }})"));
     first.join().unwrap();
 
-    let response = map(&engine, "arango::get_raw(`/x`)");
-    assert_eq!((int(&response, "code"), int(&response, "error_num")), (0, 2001));
-    assert_eq!(response["error"].as_bool(), Ok(true));
-
-    let message = response["error_message"].to_string();
     let refused = format!("failed with #{}", nix::errno::Errno::ECONNREFUSED as i32);
-    assert!(
-        message.contains("Could not connect to") && message.contains(&refused),
-        "{message}"
-    );
+    for call in ["arango::get(`/x`)", "arango::response(`GET`, `/x`)"] {
+        let error = engine.error(call);
+        assert_eq!(
+            (int(&error, "error_num"), error["kind"].to_string().as_str()),
+            (2001, "arango.unreachable")
+        );
+        assert!(error["code"].is_unit(), "there was no response");
 
-    engine.assert_true("let r = arango::get(`/x`); r.error && r.error_num == 2001 && r.code == 500");
+        let message = error["message"].to_string();
+        assert!(
+            message.contains("Could not connect to") && message.contains(&refused),
+            "{message}"
+        );
+    }
     engine.assert_true("!arango::is_connected()");
-    let error = engine.error("arango::check(arango::get_raw(`/x`))");
-    assert_eq!(
-        (int(&error, "error_num"), error["kind"].to_string().as_str()),
-        (2001, "arango.unreachable")
-    );
-    assert!(error["code"].is_unit(), "there was no response");
 
     let second = respond_once(TcpListener::bind(address).unwrap());
-    assert_eq!(int(&map(&engine, "arango::get_raw(`/x`)"), "code"), 200);
+    assert_eq!(int(&map(&engine, "arango::response(`GET`, `/x`)"), "code"), 200);
     second.join().unwrap();
 }
 
@@ -225,11 +229,11 @@ fn a_request_is_retried_only_before_it_was_sent() {
     });
 
     let engine = connected_engine(&server);
-    engine.assert_true("arango::get_raw(`/last`).code == 200");
+    engine.assert_true("arango::response(`GET`, `/last`).code == 200");
     wait_until("the server closes the connection", || {
         server.has_closed_last_connection()
     });
-    engine.assert_true("arango::post_raw(`/next`, `x`).code == 200");
+    engine.assert_true("arango::response(`POST`, `/next`, `x`).code == 200");
 
     let requests = api_requests(&server);
     assert_eq!(
@@ -241,21 +245,13 @@ fn a_request_is_retried_only_before_it_was_sent() {
     );
     assert_ne!(requests[0].connection, requests[1].connection);
 
-    for verb in [
-        "post_raw(`/swallow`, `x`)",
-        "put_raw(`/swallow`, `x`)",
-        "get_raw(`/swallow`)",
-    ] {
+    for verb in ["post(`/swallow`, `x`)", "put(`/swallow`, `x`)", "get(`/swallow`)"] {
         // This makes the next request use an existing connection.
-        engine.assert_true("arango::get_raw(`/warm`).code == 200");
+        engine.assert_true("arango::response(`GET`, `/warm`).code == 200");
         let before = api_requests(&server).len();
-        let response = map(&engine, &format!("arango::{verb}"));
-        assert_eq!(
-            (int(&response, "code"), int(&response, "error_num")),
-            (0, 2001),
-            "{verb}"
-        );
-        assert_eq!(response["error_message"].to_string(), "Connection closed by remote");
+        let error = engine.error(&format!("arango::{verb}"));
+        assert_eq!(int(&error, "error_num"), 2001, "{verb}");
+        assert_eq!(error["message"].to_string(), "Connection closed by remote");
         assert_eq!(api_requests(&server).len(), before + 1, "{verb}");
     }
 }
@@ -393,8 +389,8 @@ fn without_a_server_the_first_request_raises_2001() {
     let host = Host::builder().build().unwrap();
     let outcome = host.eval(
         "let seen = [];
-         for f in [|| arango::get(`/x`), || arango::post_raw(`/x`, 1), || arango::handle(), || arango::endpoint(),
-                   || arango::version()] {
+         for f in [|| arango::get(`/x`), || arango::response(`POST`, `/x`, 1), || arango::handle(),
+                   || arango::endpoint(), || arango::version()] {
              try { f.call(); } catch (e) { seen.push(e.error_num); seen.push(e.kind); }
          }
          arango::set_timeout(5); arango::set_force_json(true); arango::set_compress(true);
@@ -410,7 +406,7 @@ fn without_a_server_the_first_request_raises_2001() {
 
 /// Spec: A9
 #[test]
-fn strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
+fn strings_are_sent_unchanged_and_values_as_json() {
     let server = server(|_| respond_json(200, "{}"));
     let engine = connected_engine(&server);
 
@@ -418,7 +414,8 @@ fn strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
         "arango::post(`/x`, `{ \"a\" :1}`); arango::patch(`/x`, #{ a: [1] });
          arango::set_force_json(true); arango::put(`/x`, #{ a: [1] }); arango::delete(`/x`, [1]);
          let raw = blob(2, 255); arango::options(`/x`, raw); arango::post(`/x`, ());
-         arango::post(`/x`, `x`, #{ \"Content-Type\": `text/x`, Accept: `a/b`, \"X-N\": 5 }); arango::delete(`/x`)",
+         arango::post(`/x`, `x`, #{ headers: #{ \"Content-Type\": `text/x`, Accept: `a/b`, \"X-N\": 5 } });
+         arango::delete(`/x`)",
     );
 
     let requests = api_requests(&server);
@@ -426,11 +423,7 @@ fn strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     assert_eq!(sent(0), (Some("application/json"), "{ \"a\" :1}"));
     assert_eq!(requests[0].header("accept"), Some("application/x-velocypack"));
     assert_eq!(requests[1].header("accept"), Some("application/x-velocypack"));
-    assert_eq!(sent(1).0, Some("application/x-velocypack"));
-    assert_eq!(
-        agencysh_store::vpack::decode(&requests[1].bytes).unwrap(),
-        json!({"a": [1]}).into()
-    );
+    assert_eq!(sent(1), (Some("application/json"), "{\"a\":[1]}"));
     assert_eq!(sent(2), (Some("application/json"), "{\"a\":[1]}"));
     assert_eq!(requests[2].header("accept"), Some("application/json"));
     assert_eq!((requests[3].method.as_str(), sent(3).1), ("DELETE", "[1]"));
@@ -448,8 +441,11 @@ fn strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     assert_eq!((requests[7].method.as_str(), sent(7).1), ("DELETE", ""));
 
     assert_eq!(engine.error_num("arango::post(`/x`, |x| x)"), 10);
-    assert_eq!(engine.error_num("arango::get(`/x`, #{ \"a b\": 1 })"), 10);
-    assert_eq!(engine.error_num(r#"arango::get("/x", #{ a: "b\r\nc: d" })"#), 10);
+    assert_eq!(engine.error_num("arango::get(`/x`, #{ headers: #{ \"a b\": 1 } })"), 10);
+    assert_eq!(
+        engine.error_num(r#"arango::get("/x", #{ headers: #{ a: "b\r\nc: d" } })"#),
+        10
+    );
 }
 
 /// Spec: A9
@@ -458,7 +454,7 @@ fn files_are_sent_unchanged() {
     let server = server(|_| respond_json(200, "{}"));
     let engine = connected_engine(&server);
     std::fs::write(engine.directory.path().join("f"), [0, 159, 13, 10]).unwrap();
-    engine.exec("arango::send_file(`/x`, dir + `/f`); arango::send_file(`/x`, dir + `/f`, #{ a: 1 })");
+    engine.exec("arango::send_file(`/x`, dir + `/f`); arango::send_file(`/x`, dir + `/f`, #{ headers: #{ a: 1 } })");
 
     let requests = api_requests(&server);
     assert_eq!(
@@ -503,12 +499,11 @@ fn a_slow_request_is_408_after_the_timeout() {
     let attempt = |timeout: Duration| {
         engine.exec(&format!("arango::set_timeout({})", timeout.as_secs_f64()));
         let begin = Instant::now();
-        let raw = map(&engine, "arango::get_raw(`/x`)");
+        let of_response = engine.error_num("arango::response(`GET`, `/x`)");
         assert!(begin.elapsed() < Duration::from_secs(30), "{:?}", begin.elapsed());
-        let parsed = map(&engine, "arango::post(`/x`, 1)");
-        [raw, parsed].map(|response| (int(&response, "code"), int(&response, "error_num")))
+        [of_response, engine.error_num("arango::post(`/x`, 1)")]
     };
-    assert_eq_with_doubled_timeout(200, attempt, [(0, 408), (500, 408)]);
+    assert_eq_with_doubled_timeout(200, attempt, [408, 408]);
 
     engine.assert_true("arango::set_timeout(0); arango::timeout() == 86400.0");
     for invalid in ["-1", "0.0 / 0.0", "`1`"] {
@@ -554,8 +549,9 @@ fn compression_is_requested_only_when_enabled() {
 fn redirects_are_responses() {
     let server = server(|_| crate::server::redirect(307, "/elsewhere"));
     let engine = connected_engine(&server);
-    engine
-        .assert_true("let r = arango::get_raw(`/x`); r.code == 307 && !r.error && r.headers.location == `/elsewhere`");
+    engine.assert_true(
+        "let r = arango::response(`GET`, `/x`); r.code == 307 && !r.error && r.headers.location == `/elsewhere`",
+    );
     assert_eq!(api_requests(&server).len(), 1);
 }
 

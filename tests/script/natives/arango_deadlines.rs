@@ -17,19 +17,18 @@ fn arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
 
     for checked in [
         "get(`/x`)",
-        "head(`/x`)",
         "delete(`/x`)",
         "post(`/x`, 1)",
         "put(`/x`, 1)",
         "patch(`/x`, 1)",
         "options(`/x`, 1)",
-        "get_raw(`/x`)",
-        "head_raw(`/x`)",
-        "delete_raw(`/x`)",
-        "post_raw(`/x`, 1)",
-        "put_raw(`/x`, 1)",
-        "patch_raw(`/x`, 1)",
-        "options_raw(`/x`, 1)",
+        "response(`GET`, `/x`)",
+        "response(`HEAD`, `/x`)",
+        "response(`DELETE`, `/x`)",
+        "response(`POST`, `/x`, 1)",
+        "response(`PUT`, `/x`, 1)",
+        "response(`PATCH`, `/x`, 1)",
+        "response(`OPTIONS`, `/x`, 1)",
         "send_file(`/x`, `/etc/hostname`)",
         "reconnect(`tcp://127.0.0.1:1`)",
         "timeout()",
@@ -51,7 +50,7 @@ fn arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
     assert!(api_requests(&server).is_empty());
     engine.assert_true(
         "let h = arango::handle(); arango::set_compress(false);
-         arango::user() == `root` && arango::use_handle(h) && arango::drop_handle(h) && arango::check(1) == 1",
+         arango::user() == `root` && arango::use_handle(h) && arango::drop_handle(h)",
     );
 }
 
@@ -94,8 +93,8 @@ fn blocked_requests_end_at_a_deadline_or_an_interrupt() {
     let reconnect = |server: &MockServer| format!("try {{ arango::reconnect(`{}`) }} catch {{ }}", server.url);
     let scripts = [
         "arango::get(`/x`)".to_owned(),
-        "arango::post_raw(`/trickle`, 1)".to_owned(),
-        "arango::get_raw(`/head`)".to_owned(),
+        "arango::response(`POST`, `/trickle`, 1)".to_owned(),
+        "arango::response(`GET`, `/head`)".to_owned(),
         "arango::get(`/large`)".to_owned(),
         "http::get(`/x`)".to_owned(),
         reconnect(&login),

@@ -87,7 +87,8 @@ fn a_rejected_login_fails_a_reconnect_and_is_the_response_to_a_request() {
     };
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], auth);
     let host = Host::builder().target(target).build().unwrap();
-    let outcome = host.eval("let r = arango::get_raw(`/x`); [r.code, r.error_message, arango::user()]");
+    let outcome =
+        host.eval("let error = assert::throws(|| arango::get(`/x`)); [error.code, error.message, arango::user()]");
     assert_eq!(outcome.unwrap().to_json().unwrap(), json!([401, "wrong password", "u"]));
     assert!(
         authorizations(&server).is_empty(),
@@ -111,7 +112,7 @@ fn after_a_401_the_next_request_logs_in_again() {
         _ => respond_json(200, "1"),
     });
     let engine = connected_engine(&server);
-    engine.assert_true("arango::get_raw(`/forgotten`).code == 401 && arango::get(`/x`) == 1");
+    engine.assert_true("arango::response(`GET`, `/forgotten`).code == 401 && arango::get(`/x`) == 1");
     assert_eq!(logins(&server).len(), 2);
 }
 
@@ -153,7 +154,7 @@ fn a_token_takes_precedence_over_a_secret_and_headers_over_all() {
     let engine = TestEngine::new();
     engine.exec(&format!(
         "arango::reconnect(`{}`, #{{ jwt_token: `T`, jwt_secret: `s`, username: `u` }});
-         arango::get(`/x`, #{{ Authorization: `own` }})",
+         arango::get(`/x`, #{{ headers: #{{ Authorization: `own` }} }})",
         server.url
     ));
     assert_eq!(authorizations(&server), ["bearer T", "own"]);
@@ -181,7 +182,7 @@ fn a_hanging_login_ends_at_the_timeout_of_the_request() {
         let seconds = timeout.as_secs_f64();
         let begin = Instant::now();
         let outcome = host.eval(&format!(
-            "arango::set_timeout({seconds}); arango::get_raw(`/x`).error_num"
+            "arango::set_timeout({seconds}); assert::throws(|| arango::get(`/x`)).error_num"
         ));
         assert!(begin.elapsed() < Duration::from_secs(30), "{:?}", begin.elapsed());
         outcome.unwrap().to_json().unwrap()

@@ -31,8 +31,6 @@ pub enum RequestBody {
     Text(String),
     /// Sent unchanged, without a default media type.
     Bytes(Vec<u8>),
-    /// Encoded as VelocyPack or JSON, depending on the settings.
-    Value(Json),
 }
 
 /// An HTTP request to an ArangoDB server.
@@ -85,8 +83,6 @@ impl ServerRequest {
             RequestBody::None => (None, Vec::new()),
             RequestBody::Text(text) => (Some(JSON), text.into_bytes()),
             RequestBody::Bytes(bytes) => (None, bytes),
-            RequestBody::Value(value) if settings.force_json => (Some(JSON), value.to_string().into_bytes()),
-            RequestBody::Value(value) => (Some(VELOCYPACK), vpack::encode_ordered(&value)),
         };
 
         let mut headers = self.headers;

@@ -9,7 +9,7 @@ pub struct SharedConnectionSettings {
     pub timeout: Duration,
     /// Connect timeout.
     pub connect_timeout: Duration,
-    /// True if bodies are JSON instead of VelocyPack.
+    /// True if responses are requested in JSON instead of VelocyPack.
     pub force_json: bool,
     /// `Some(true)` asks for compressed responses, and `Some(false)` turns off all compression. With `None`, only
     /// requests are compressed, according to `compress_from_bytes`.

@@ -60,13 +60,13 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
     },
     FunctionGroup {
         namespace: "arango",
-        functions: &["delete", "delete_raw", "patch", "patch_raw", "put", "put_raw"],
+        functions: &["delete", "patch", "put"],
         always: &[AgencyWrites],
         sometimes: &[Processes],
     },
     FunctionGroup {
         namespace: "arango",
-        functions: &["post", "post_raw", "request", "request_raw"],
+        functions: &["post", "request", "request_raw", "response"],
         always: &[],
         sometimes: &[AgencyWrites, Processes],
     },

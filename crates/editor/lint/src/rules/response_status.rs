@@ -37,7 +37,7 @@ pub(super) fn check(member: Node<'_>) -> Option<Diagnostic> {
 fn is_response(value: Node<'_>, depth: usize) -> bool {
     match value.built_in_call() {
         Some((Some("http"), _)) => return true,
-        Some((Some("arango"), name)) => return name.ends_with("_raw"),
+        Some((Some("arango"), name)) => return ["request_raw", "response"].contains(&name),
         // `server.request` and `agency.request` take a method and a path, unlike arangosh's `request`.
         Some((None, "request")) => return value.arguments().len() >= 2,
         _ => {}
@@ -65,7 +65,7 @@ mod tests {
             "warning.response_status",
             &[
                 r#"fn f(server) { let response = server.request("GET", "/"); response.status == 200 }"#,
-                r#"fn fetch() { arango::get_raw("/") } fetch().statusCode"#,
+                r#"fn fetch() { arango::response("GET", "/") } fetch().statusCode"#,
                 r#"http::get("u").json"#,
             ],
         );

@@ -1,4 +1,4 @@
-//! Functions for the current server: connecting, properties and settings; and `arango::check`.
+//! Functions for the current server: connecting, properties and settings.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,8 @@ use agencysh_runtime::argument;
 use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
 
-use super::{ArangoTarget, error, to_number_and_message, to_script_error};
+use super::ArangoTarget;
+use super::error::{to_script_error, to_transport_error};
 use crate::cluster::connection_settings::{self, settings_error};
 use crate::cluster::target::TargetAccess;
 
@@ -201,7 +202,8 @@ pub mod natives {
             Ok(_) => Ok(true),
             Err(ConnectionError::Rejected { .. }) => Ok(false),
             // A transport error means "not connected"; the end of the run is still raised.
-            Err(error) => to_number_and_message(error, "/").map(|_| false),
+            Err(ConnectionError::Http(error)) => to_transport_error(error, "/", None).map(|_| false),
+            Err(error) => Err(to_script_error(error, "/", None)),
         }
     }
 
@@ -309,7 +311,7 @@ pub mod natives {
         Ok(())
     }
 
-    /// Sets whether all connections of the run send and request JSON instead of VelocyPack.
+    /// Sets whether all connections of the run request responses in JSON instead of VelocyPack.
     ///
     /// `arango::set_force_json(on: boolean) -> ()`
     ///
@@ -318,7 +320,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// arango::set_force_json(true);
-    /// assert::equal(json::parse(arango::get_raw("/_api/version").body).server, "arango");
+    /// assert::equal(json::parse(arango::response("GET", "/_api/version").body).server, "arango");
     /// ```
     fn set_force_json(run: &Run, on: bool) -> Result<()> {
         run.control.check()?;
@@ -358,40 +360,6 @@ pub mod natives {
             .connections
             .change_settings(|settings| settings.compress = Some(on));
         Ok(())
-    }
-
-    /// Returns a result without its `error` member, or raises it if it is an error.
-    ///
-    /// `arango::check(result: any) -> any`
-    ///
-    /// `result` is what a verb such as `arango::get` or `arango::get_raw` returned; it is not modified.
-    /// Errors: `arango.error` with the server's number and status; `arango.timeout`, `arango.unreachable` and other
-    /// transport errors for a request without a response; `arango.type` (TypeError) for number 17; `arango.no_result`
-    /// (4, code 500) for `()`. The result is in `context.response`.
-    /// arangosh equivalent: `arangosh.checkRequestResult(result)`.
-    ///
-    /// ```rhai
-    /// assert::equal(arango::check(arango::get("/_api/version")).server, "arango");
-    /// try {
-    ///     arango::check(arango::get("/_api/collection/orders"));
-    /// } catch (error) {
-    ///     print(`error ${error.error_num}: ${error.message}`);
-    /// }
-    /// ```
-    fn check(result: Dynamic) -> Result<Dynamic> {
-        if result.is_unit() {
-            let error = NativeError::internal("arango.no_result", "there is no result to check");
-            return Err(error.with_code(500));
-        }
-        let Some(mut map) = result.read_lock::<Map>().map(|map| map.clone()) else {
-            return Ok(result);
-        };
-        if error::is_error(&map) {
-            return Err(error::to_error(&map));
-        }
-
-        map.remove("error");
-        Ok(map.into())
     }
 
     /// Connects to another server and makes it the current one; the previous connection stays available by its handle.

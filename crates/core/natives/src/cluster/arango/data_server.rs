@@ -16,7 +16,6 @@ use serde_json::Value;
 
 use super::ArangoTarget;
 use super::error::to_script_error;
-use super::requests::to_failed_request;
 use crate::agency::current_client;
 use crate::cluster::Clusters;
 use crate::cluster::target::{TargetAccess, TargetSettings};
@@ -54,7 +53,7 @@ pub(crate) fn connection(run: &Run) -> Result<Arc<Connection>> {
     let request = ServerRequest::new("GET", ROLE_PATH);
     let response = match current.send(request, target.connections.settings(), &run.control) {
         Ok(response) => response,
-        Err(error) => return Err(to_failed_request(error, ROLE_PATH)?.into_error()),
+        Err(error) => return Err(to_script_error(error, ROLE_PATH, None)),
     };
     // A server that is starting or overloaded, or a gateway that cannot reach it, is asked again next time.
     if matches!(response.status, 408 | 429 | 500 | 502..=504) {

@@ -1,13 +1,13 @@
 //! `arango`: requests to the current server of the run, as with arangosh's `arango` object.
 //!
 //! At first this is the server that the run was started with; `arango::reconnect` selects another one.
-//! Functions named after HTTP methods return the body; their `_raw` variants return the complete response.
+//! `request` and the verbs return the body of a response or throw, and `response` returns a response of any status.
 
-pub mod api;
 pub mod connections;
 pub(crate) mod data_server;
 mod error;
 pub mod requests;
+pub mod verbs;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -17,7 +17,7 @@ use agencysh_client::connection::{
 };
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
-use error::{to_number_and_message, to_script_error};
+use error::to_script_error;
 
 /// Returns the options of the run's first connection when a script first uses it.
 pub type ArangoConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> + Send + Sync>;

@@ -1,72 +1,53 @@
-//! Functions named after HTTP methods.
+//! `arango::request` and `arango::response`, on which the verbs, `db` and the modules of `arangosh` are built.
 
-use agencysh_client::connection::{ConnectionError, RequestBody, ResponseContent, ServerRequest, ServerResponse};
-use agencysh_runtime::Destination;
+use std::cell::RefCell;
+
+use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, ServerResponse, with_database};
+use agencysh_runtime::convert::{AsJson, OrderedJson};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::{Destination, into_plain};
 use agencysh_store::json::MAX_EXACT_INTEGER;
 use serde_json::Value;
 
-use super::error::{specific_kind_of, to_error};
-use super::{ArangoTarget, data_server, to_number_and_message};
-use crate::system::fs;
+use super::error::to_script_error;
+use super::{ArangoTarget, data_server};
+use crate::LIBRARY;
+use crate::system::http::{HTTP_METHODS, percent_encoded};
 
-type Headers = Option<Map>;
+const MAX_KEY_BYTES: usize = 254;
 
-/// The `code` in the result of a request that got no response, and so has no HTTP status.
-const NO_STATUS: INT = 0;
+/// Sends a request, and fails if there is no response.
+fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerResponse> {
+    let Some(method) = HTTP_METHODS.into_iter().find(|known| *known == method) else {
+        bail!(
+            "'{method}' is not an HTTP method; use one of {}",
+            HTTP_METHODS.join(", ")
+        );
+    };
 
-/// Sends a request and returns the body of the response, or a map with the status if the body is empty.
-fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
-    let mut response = response_of(run, method, path, body, headers)?;
-    if let Some(body) = response.remove("parsed_body").or_else(|| response.remove("body")) {
-        return Ok(body);
+    reject_options_as_body(method, body)?;
+
+    let mut path = match options.string("database")? {
+        Some(database) => with_database(&database, path),
+        None => path.to_owned(),
+    };
+    for (name, value) in string_pairs(options, "query")? {
+        let separator = if path.contains('?') { '&' } else { '?' };
+        path += &format!("{separator}{}={}", percent_encoded(&name), percent_encoded(&value));
     }
 
-    response.remove("headers");
-    response.remove("message");
-    // Unlike their `_raw` variants, these functions report a missing response as 500.
-    if response["code"].as_int() == Ok(NO_STATUS) {
-        response.insert("code".into(), Dynamic::from_int(500));
+    let mut request = ServerRequest::new(method, &path).body(request_body(body)?);
+    if let Some(id) = options.string("transaction")? {
+        request = request.header("x-arango-trx-id", id);
     }
-    Ok(response.into())
-}
-
-/// Sends a request and returns the complete response.
-fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
-    let mut request = ServerRequest::new(method, path).body(request_body(&body)?);
-    for (name, value) in headers.unwrap_or_default() {
-        request = request.header(&name, value.to_string());
+    for (name, value) in string_pairs(options, "headers")? {
+        request = request.header(&name, value);
     }
-
-    match send(run, request, false)? {
-        Ok(response) => convert_response(run, response, |response| to_map(response, to_value)),
-        Err(failure) => Ok(failure.result),
-    }
-}
-
-/// A request without a response.
-pub(super) struct FailedRequest {
-    /// The map that a script gets instead of a response.
-    pub(super) result: Map,
-    /// The kind of the HTTP client's error, which distinguishes a refused connection from a lost one.
-    pub(super) cause: &'static str,
-}
-
-impl FailedRequest {
-    pub(super) fn into_error(self) -> NativeError {
-        to_error(&self.result).with_context("transport", self.cause)
-    }
+    send(run, request, options.is_set("avoid_agents")?)
 }
 
 /// Sends a request to the current server, or with `avoids_agents` to the one that [`data_server`] chooses.
-///
-/// The inner error is a transport failure, which the caller may return to the script as a value. The outer error is
-/// always thrown: the request is invalid or not permitted, there is no current server, or the run has to end.
-pub(super) fn send(
-    run: &Run,
-    request: ServerRequest,
-    avoids_agents: bool,
-) -> Result<std::result::Result<ServerResponse, FailedRequest>> {
+fn send(run: &Run, request: ServerRequest, avoids_agents: bool) -> Result<ServerResponse> {
     let head = request.head();
     run.check_request(&head, Destination::PathOnServer)?;
     run.control.check()?;
@@ -77,33 +58,15 @@ pub(super) fn send(
         target.current(&run.control)?
     };
 
-    match connection.send(request, target.connections.settings(), &run.control) {
-        Ok(response) => Ok(Ok(response)),
-        Err(error) => {
-            data_server::forget_coordinator(run);
-            Ok(Err(to_failed_request(error, &head.url)?))
-        }
-    }
-}
-
-/// Describes a transport failure in the shape of a response. Any other error is passed on.
-pub(super) fn to_failed_request(error: ConnectionError, path: &str) -> Result<FailedRequest> {
-    let kind = specific_kind_of(&error);
-    let cause = match &error {
-        ConnectionError::Http(error) => error.kind(),
-        other => other.kind(),
-    };
-    let (error_num, message) = to_number_and_message(error, path)?;
-    let mut map = error_map(NO_STATUS, error_num, &message);
-    if let Some(kind) = kind {
-        map.insert("error_kind".into(), kind.into());
-    }
-    map.insert("headers".into(), Map::new().into());
-    Ok(FailedRequest { result: map, cause })
+    let sent = connection.send(request, target.connections.settings(), &run.control);
+    sent.map_err(|error| {
+        data_server::forget_coordinator(run);
+        to_script_error(error, &head.url, None)
+    })
 }
 
 /// Converts a large response on a thread that can be abandoned, since the deadline may pass meanwhile.
-pub(super) fn convert_response<T: Send + 'static>(
+fn convert_response<T: Send + 'static>(
     run: &Run,
     response: ServerResponse,
     convert: fn(ServerResponse) -> T,
@@ -114,21 +77,8 @@ pub(super) fn convert_response<T: Send + 'static>(
     Ok(convert(response))
 }
 
-/// Strings and blobs are sent as they are. For other values, the connection chooses between JSON and VelocyPack.
-pub(super) fn request_body(value: &Dynamic) -> Result<RequestBody> {
-    Ok(if value.is_unit() {
-        RequestBody::None
-    } else if let Some(text) = value.read_lock::<ImmutableString>() {
-        RequestBody::Text(text.to_string())
-    } else if let Some(blob) = value.read_lock::<Blob>() {
-        RequestBody::Bytes(blob.clone())
-    } else {
-        RequestBody::Value(to_json(value)?)
-    })
-}
-
 /// Converts a parsed body for a script.
-pub(super) fn to_value(mut parsed: Value) -> Dynamic {
+fn to_value(mut parsed: Value) -> Dynamic {
     make_integers(&mut parsed);
     from_json(parsed)
 }
@@ -150,9 +100,17 @@ fn make_integers(value: &mut Value) {
     }
 }
 
-/// Builds the result of a `_raw` function. `convert` produces its member `parsed_body`.
-pub(super) fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) -> Map {
-    let mut map = status(&response);
+/// Builds the result of `arango::response`. `convert` produces its member `parsed_body`.
+fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) -> Map {
+    let mut map = map_of([
+        ("code", INT::from(response.status).into()),
+        ("error", response.is_error().into()),
+    ]);
+    if response.is_error() {
+        map.insert("error_num".into(), response.error_num().into());
+        map.insert("error_message".into(), response.error_message().to_owned().into());
+    }
+
     map.insert("message".into(), response.reason.into());
     map.insert("headers".into(), headers_map(response.headers));
     if let Some(parsed) = response.parsed {
@@ -167,280 +125,230 @@ pub(super) fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) ->
     map
 }
 
-/// The members of a result that say whether the request has succeeded.
-fn status(response: &ServerResponse) -> Map {
-    let code = INT::from(response.status);
-    if response.is_error() {
-        error_map(code, response.error_num(), response.error_message())
-    } else {
-        map_of([("code", code.into()), ("error", false.into())])
+/// Fails for `arango::delete(path, #{ database: "shop" })` and the like, which would lose their options silently.
+fn reject_options_as_body(method: &str, body: &Dynamic) -> Result<()> {
+    let Ok(members) = body.as_map_ref() else { return Ok(()) };
+    if !["DELETE", "GET", "HEAD"].contains(&method) {
+        return Ok(());
+    }
+
+    let options = LIBRARY.options("arango::request");
+    ensure!(
+        !members
+            .keys()
+            .any(|key| options.iter().any(|option| option.name == key)),
+        "these options are in the place of the body: pass () before them, or send such a body as a string"
+    );
+    Ok(())
+}
+
+/// Returns the members of an option as strings, without those that are `()` or null.
+fn string_pairs(options: &CallOptions, option: &str) -> Result<Vec<(String, String)>> {
+    let Some(given) = options.value(option)? else {
+        return Ok(Vec::new());
+    };
+
+    let mut pairs = Vec::new();
+    let members = into_plain(given.clone());
+    ensure!(
+        members.is_map() || members.is_unit(),
+        "the option '{option}' must be a map"
+    );
+    for (name, value) in members.try_cast::<Map>().unwrap_or_default() {
+        let value = into_plain(value);
+        ensure!(
+            !value.is_map() && !value.is_array(),
+            "'{name}' must be a string, a number or a boolean"
+        );
+        if !value.is_unit() {
+            pairs.push((name.into(), value.to_string()));
+        }
+    }
+    Ok(pairs)
+}
+
+/// Strings and blobs are sent as they are, and other values as JSON.
+fn request_body(body: &Dynamic) -> Result<RequestBody> {
+    if body.is_unit() {
+        return Ok(RequestBody::None);
+    }
+    if let Ok(text) = body.as_immutable_string_ref() {
+        return Ok(RequestBody::Text(text.to_string()));
+    }
+    if let Ok(bytes) = body.as_blob_ref() {
+        return Ok(RequestBody::Bytes(bytes.clone()));
+    }
+
+    // serde passes on only a message, so the error for a value without a JSON form is kept here.
+    let not_json = RefCell::new(None);
+    let text = serde_json::to_string(&AsJson::new(body, &not_json)).unwrap_or_default();
+    match not_json.into_inner() {
+        Some(error) => Err(error),
+        None => Ok(RequestBody::Text(text)),
     }
 }
 
-fn error_map(code: INT, error_num: INT, message: &str) -> Map {
-    map_of([
-        ("code", code.into()),
-        ("error", true.into()),
-        ("error_num", error_num.into()),
-        ("error_message", message.to_owned().into()),
-    ])
+/// Returns the parsed body of a response if there is one, and otherwise its text or bytes.
+fn body_of(response: ServerResponse) -> Dynamic {
+    match (response.parsed, response.content) {
+        (Some(parsed), _) => to_value(parsed),
+        (None, ResponseContent::Text(text)) => text.into(),
+        (None, ResponseContent::Bytes(bytes)) => Dynamic::from_blob(bytes),
+        (None, ResponseContent::Empty) => Dynamic::UNIT,
+    }
+}
+
+fn camel_case(name: &str) -> String {
+    let mut words = name.split('_');
+    let mut joined = words.next().unwrap_or_default().to_owned();
+    for mut letters in words.map(str::chars) {
+        joined.extend(letters.next().map(|first| first.to_ascii_uppercase()));
+        joined.extend(letters);
+    }
+    joined
+}
+
+/// Fails for a redirect or a web page in place of a response of ArangoDB's API.
+fn reject_diversion(response: &ServerResponse) -> Result<()> {
+    let Some(message) = response.diversion() else {
+        return Ok(());
+    };
+    Err(NativeError::arango("arango.bad_response", ErrorCode::Internal, message).with_code(response.status.into()))
 }
 
 #[natives("arango")]
 pub mod natives {
-    /// Sends a GET request to the current server and returns the body of the response.
+    /// Sends a request to the current server, and returns the body of a successful response.
     ///
-    /// `arango::get(path: string, headers?: map) -> any`
+    /// `arango::request(method: string, path: string, body?: any, options?: map) -> any`
     ///
-    /// `path` is relative to the current database unless it begins with `/_db/`. The result is the parsed value for
-    /// JSON and VelocyPack, else a string or blob, whatever the status. For an empty body it is a map with `code` and
-    /// `error`. When the request fails it is a map with `code` 500, `error` true, `error_message` and `error_num`: 408
-    /// timeout, 2001 not connected or closed, 2002 not written, 2003 not read, 2000 other. If TLS fails, it also has
-    /// `error_kind`, such as `http.tls`. The default user and whole numbers are as for `arango::request`.
-    /// Here, in the other requests and in arangosh's `db`, only a status from 400 on counts as an error.
-    /// Errors: `arango.no_connection` (2001); `deadline.script` (36); `argument.invalid` (10) for a body without a JSON
-    /// form; `http.bad_request`, `http.bad_url` for invalid headers and paths; `arango.bad_response` (600) for a
-    /// response whose JSON or VelocyPack is invalid.
-    /// arangosh equivalent: `arango.GET`.
+    /// `path` is relative to the current database unless it begins with `/_db/`. A `body` that is a string or a blob is
+    /// sent as it is, and any other value but `()` as JSON. The result is the parsed value for JSON and VelocyPack,
+    /// `()` for an empty body, and else a string or a blob. A number without a fraction is an integer. Without
+    /// credentials, the user is `root` with an empty password. The request is never retried.
+    /// Option `database: string`: the current one by default.
+    /// Option `transaction: string`: the id of a stream transaction.
+    /// Option `query: any`: a map of parameters; those that are `()` are left out.
+    /// Option `headers: any`: a map, as for `query`.
+    /// Option `avoid_agents: boolean = false`: if the current server says that it is an agent, a coordinator of the
+    ///   run's cluster gets the request. Without one, this raises `arango.no_coordinator`. `db` sets this option.
+    /// Option `unless: array`: the error numbers for which the result is `()`.
+    /// Errors: `arango.error` with the server's number, for a status from 400 on; `arango.timeout` (408),
+    /// `arango.unreachable` (2001) and other transport errors, whose `context.transport` is a kind such as
+    /// `http.closed`; `arango.bad_response` for a redirect, a web page, or invalid JSON or VelocyPack;
+    /// `arango.no_connection` (2001); `argument.invalid` (10) for a body without a JSON form; `http.bad_request` and
+    /// `http.bad_url` for invalid headers and paths.
+    /// arangosh equivalent: `arangosh.checkRequestResult(arango.POST(path, body))`.
     ///
     /// ```rhai
-    /// assert::equal(arango::get("/_api/version").server, "arango");
-    /// // an error is returned, not thrown
-    /// assert::equal(arango::get("/_api/collection/orders").code, 404);
+    /// let query = #{ query: #{ details: true } };
+    /// assert::equal(arango::request("GET", "/_api/version", (), query).server, "arango");
+    /// assert::equal(arango::request("GET", "/_api/collection/orders", (), #{ unless: [1203] }), ());
     /// ```
-    fn get(run: &Run, path: &str, headers: Headers) -> Result<Dynamic> {
-        body_of(run, "GET", path, Dynamic::UNIT, headers)
+    fn request(run: &Run, method: &str, path: &str, body: Option<Dynamic>, options: CallOptions) -> Result<Dynamic> {
+        let response = exchange(run, method, path, &body.unwrap_or_default(), &options)?;
+        reject_diversion(&response)?;
+        if !response.is_error() {
+            return convert_response(run, response, body_of);
+        }
+
+        let number = response.error_num();
+        let unless = options.value("unless")?.and_then(|numbers| numbers.as_array_ref().ok());
+        if unless.is_some_and(|numbers| numbers.iter().any(|known| known.as_int() == Ok(number))) {
+            return Ok(Dynamic::UNIT);
+        }
+        Err(NativeError::arango("arango.error", number, response.error_message()).with_code(response.status.into()))
     }
 
-    /// Sends a HEAD request to the current server and returns the status, like `arango::get`.
+    /// Sends a request to the current server, and returns the complete response, whatever its status.
     ///
-    /// `arango::head(path: string, headers?: map) -> any`
+    /// `arango::response(method: string, path: string, body?: any, options?: map) -> map`
     ///
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.HEAD`.
+    /// The arguments are those of `arango::request`. Returns `code`, `error` (true from 400 on), `message` (the reason
+    /// phrase) and `headers` in lower case. Unless the body is empty, there is `body` as it was sent, and `parsed_body`
+    /// for JSON and VelocyPack. An error also has `error_num` and `error_message`, from the body or else from the
+    /// status line. A redirect is not followed.
+    /// Options of `request` except `unless`.
+    /// Errors: those of `arango::request`, apart from those for a status or a web page.
+    /// arangosh equivalent: `arango.GET_RAW`, `arango.HEAD`, `arango.HEAD_RAW`, `arango.POST_RAW`, `arango.PUT_RAW`,
+    /// `arango.PATCH_RAW`, `arango.DELETE_RAW`, `arango.OPTIONS_RAW`.
     ///
     /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert::equal(arango::head("/_api/document/orders/17").code, 404);
+    /// let response = arango::response("GET", "/_api/collection/orders");
+    /// assert::equal([response.code, response.error_num], [404, 1203]);
+    /// assert::equal(arango::response("GET", "/_api/version").parsed_body.server, "arango");
     /// ```
-    fn head(run: &Run, path: &str, headers: Headers) -> Result<Dynamic> {
-        body_of(run, "HEAD", path, Dynamic::UNIT, headers)
+    fn response(run: &Run, method: &str, path: &str, body: Option<Dynamic>, options: CallOptions) -> Result<Map> {
+        let response = exchange(run, method, path, &body.unwrap_or_default(), &options)?;
+        convert_response(run, response, |response| to_map(response, to_value))
     }
 
-    /// Sends a DELETE request to the current server and returns the body of the response.
+    /// Like `arango::response`, for the modules of `arangosh`.
     ///
-    /// `arango::delete(path: string, body?: any, headers?: map) -> any`
+    /// `arango::request_raw(method: string, path: string, body: any, options?: map) -> map`
     ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.DELETE`.
+    /// Internal: arangosh's modules send their requests with it.
+    /// `parsed_body` is still to be converted by `js::value`. A map would have lost the order of its members.
+    /// A redirect or a web page is an error only if `/_api/version` has one too, as behind a gateway's sign-in page.
+    /// Option `api: boolean = false`: the path belongs to ArangoDB's API, so that either is always an error.
+    /// Options of `request` except `unless`.
+    /// Errors: those of `arango::request`, apart from `arango.error`.
     ///
     /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert::equal(arango::delete("/_api/collection/orders").code, 200);
+    /// assert::equal(arango::request_raw("GET", "/_api/collection/orders", ()).error_num, 1203);
     /// ```
-    fn delete(run: &Run, path: &str, body: Option<Dynamic>, headers: Headers) -> Result<Dynamic> {
-        body_of(run, "DELETE", path, body.unwrap_or_default(), headers)
+    fn request_raw(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
+        let response = exchange(run, method, path, &body, &options)?;
+        // A server has redirects and pages of its own. Only a gateway diverts the request for the version, too.
+        if options.is_set("api")? {
+            reject_diversion(&response)?;
+        } else if response.diversion().is_some() {
+            reject_diversion(&exchange(run, "GET", "/_api/version", &Dynamic::UNIT, &options)?)?;
+        }
+        Ok(to_map(response, |parsed| Dynamic::from(OrderedJson(parsed.into()))))
     }
 
-    /// Sends a POST request to the current server and returns the body of the response, like `arango::get`.
+    /// Returns the key in `KEY` or `NAME/KEY`, percent-encoded for the path of a request.
     ///
-    /// `arango::post(path: string, body: any, headers?: map) -> any`
+    /// `arango::document_key(collection: string, id: any) -> string`
     ///
-    /// `body`: a string is sent as it is, as JSON unless a header states another type; a blob as it is; `()` as an
-    /// empty body; any other value as VelocyPack, or as JSON after `arango::set_force_json(true)`. The request is never
-    /// retried.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.POST`.
+    /// Internal: `db` builds its paths with it.
+    /// A key has 1 to 254 ASCII letters, digits and characters of `_-:.@()+,=;$!*'%`.
+    /// Errors: `arango.error` with 1205 for any other value, and with 1213 if `NAME` is not `collection`.
     ///
     /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert::equal(arango::post("/_api/document/orders", #{ _key: "17", coins: 3 })._id, "orders/17");
+    /// assert::equal(arango::document_key("orders", "orders/no:17"), "no%3A17");
     /// ```
-    fn post(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
-        body_of(run, "POST", path, body, headers)
+    fn document_key(collection: &str, id: Dynamic) -> Result<String> {
+        // A value of another type becomes the empty string, which is rejected below.
+        let id = id.into_immutable_string().unwrap_or_default();
+        let (name, key) = id.split_once('/').unwrap_or((collection, &id));
+
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte);
+        let bad_request = |code: ErrorCode| NativeError::arango("arango.error", code, code.message()).with_code(400);
+        if key.is_empty() || key.len() > MAX_KEY_BYTES || !key.bytes().all(is_allowed) {
+            return Err(bad_request(ErrorCode::ArangoDocumentHandleBad));
+        }
+        if name != collection {
+            return Err(bad_request(ErrorCode::ArangoCrossCollectionRequest));
+        }
+        Ok(percent_encoded(key))
     }
 
-    /// Sends a PUT request to the current server and returns the body of the response.
+    /// Converts the keys of a map to ArangoDB's spelling: `returnNew` for `return_new`.
     ///
-    /// `arango::put(path: string, body: any, headers?: map) -> any`
+    /// `arango::parameters(given: map) -> map`
     ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.PUT`.
-    ///
-    /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert::equal(arango::put("/_api/collection/orders/properties", #{ waitForSync: true }).waitForSync, true);
-    /// ```
-    fn put(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
-        body_of(run, "PUT", path, body, headers)
-    }
-
-    /// Sends a PATCH request to the current server and returns the body of the response.
-    ///
-    /// `arango::patch(path: string, body: any, headers?: map) -> any`
-    ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.PATCH`.
+    /// Internal: `db` passes its options on with it.
+    /// Members that are `()` are left out, and so is `timeout`, which is not meant for the server.
     ///
     /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
-    /// arango::patch("/_api/document/orders/17", #{ paid: true });
-    /// assert::equal(arango::get("/_api/document/orders/17").paid, true);
+    /// assert::equal(arango::parameters(#{ return_new: true, silent: (), timeout: 5 }), #{ returnNew: true });
     /// ```
-    fn patch(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
-        body_of(run, "PATCH", path, body, headers)
-    }
-
-    /// Sends an OPTIONS request to the current server and returns the body of the response.
-    ///
-    /// `arango::options(path: string, body: any, headers?: map) -> any`
-    ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.OPTIONS`.
-    ///
-    /// ```rhai
-    /// print(arango::options("/_api/version", ()));
-    /// ```
-    fn options(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
-        body_of(run, "OPTIONS", path, body, headers)
-    }
-
-    /// Sends a GET request to the current server and returns the complete response.
-    ///
-    /// `arango::get_raw(path: string, headers?: map) -> map`
-    ///
-    /// Arguments are those of `arango::get`. Returns `code` (0 without a response), `error` (true for 400 and above),
-    /// `message` (the reason phrase), `headers` in lower case, `parsed_body` for JSON and VelocyPack, `body` as it was
-    /// sent, and for errors `error_num` and `error_message`, from the body or else from the status line.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.GET_RAW`.
-    ///
-    /// ```rhai
-    /// let response = arango::get_raw("/_api/version");
-    /// assert::equal(response.code, 200);
-    /// assert::equal(response.parsed_body.server, "arango");
-    /// ```
-    fn get_raw(run: &Run, path: &str, headers: Headers) -> Result<Map> {
-        response_of(run, "GET", path, Dynamic::UNIT, headers)
-    }
-
-    /// Sends a HEAD request to the current server and returns the complete response, like `arango::get_raw`.
-    ///
-    /// `arango::head_raw(path: string, headers?: map) -> map`
-    ///
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.HEAD_RAW`.
-    ///
-    /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
-    /// assert::equal(arango::head_raw("/_api/document/orders/17").code, 200);
-    /// ```
-    fn head_raw(run: &Run, path: &str, headers: Headers) -> Result<Map> {
-        response_of(run, "HEAD", path, Dynamic::UNIT, headers)
-    }
-
-    /// Sends a DELETE request to the current server and returns the complete response, like `arango::get_raw`.
-    ///
-    /// `arango::delete_raw(path: string, body?: any, headers?: map) -> map`
-    ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.DELETE_RAW`.
-    ///
-    /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert::equal(arango::delete_raw("/_api/collection/orders").code, 200);
-    /// ```
-    fn delete_raw(run: &Run, path: &str, body: Option<Dynamic>, headers: Headers) -> Result<Map> {
-        response_of(run, "DELETE", path, body.unwrap_or_default(), headers)
-    }
-
-    /// Sends a POST request to the current server and returns the complete response, like `arango::get_raw`.
-    ///
-    /// `arango::post_raw(path: string, body: any, headers?: map) -> map`
-    ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.POST_RAW`.
-    ///
-    /// ```rhai
-    /// assert::equal(arango::post_raw("/_api/collection", `{"name": "orders"}`).code, 200);
-    /// ```
-    fn post_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
-        response_of(run, "POST", path, body, headers)
-    }
-
-    /// Sends a PUT request to the current server and returns the complete response, like `arango::get_raw`.
-    ///
-    /// `arango::put_raw(path: string, body: any, headers?: map) -> map`
-    ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.PUT_RAW`.
-    ///
-    /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// assert::equal(arango::put_raw("/_api/collection/orders/properties", #{ waitForSync: true }).code, 200);
-    /// ```
-    fn put_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
-        response_of(run, "PUT", path, body, headers)
-    }
-
-    /// Sends a PATCH request to the current server and returns the complete response, like `arango::get_raw`.
-    ///
-    /// `arango::patch_raw(path: string, body: any, headers?: map) -> map`
-    ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.PATCH_RAW`.
-    ///
-    /// ```rhai
-    /// arango::post("/_api/collection", #{ name: "orders" });
-    /// arango::post("/_api/document/orders", #{ _key: "17", coins: 3 });
-    /// let headers = #{ "if-match": "an-old-revision" };
-    /// assert::equal(arango::patch_raw("/_api/document/orders/17", #{ paid: true }, headers).code, 412);
-    /// ```
-    fn patch_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
-        response_of(run, "PATCH", path, body, headers)
-    }
-
-    /// Sends an OPTIONS request to the current server and returns the complete response, like `arango::get_raw`.
-    ///
-    /// `arango::options_raw(path: string, body: any, headers?: map) -> map`
-    ///
-    /// Arguments are those of `arango::post`.
-    /// Errors: as for `arango::get`.
-    /// arangosh equivalent: `arango.OPTIONS_RAW`.
-    ///
-    /// ```rhai
-    /// print(arango::options_raw("/_api/version", ()).headers);
-    /// ```
-    fn options_raw(run: &Run, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
-        response_of(run, "OPTIONS", path, body, headers)
-    }
-
-    /// Sends a POST request with the content of a file and returns the body of the response.
-    ///
-    /// `arango::send_file(path: string, file: string, headers?: map) -> any`
-    ///
-    /// `path` and `headers` are those of `arango::get`. No content type is sent unless `headers` has one.
-    /// Errors: those of `fs::read_blob` and `arango::get`, including `permission.files` (error number 11).
-    /// arangosh equivalent: `arango.SEND_FILE`.
-    ///
-    /// ```rhai
-    /// let path = fs::temp_dir() + "/collection.json";
-    /// fs::write(path, `{"name": "orders"}`);
-    /// assert::equal(arango::send_file("/_api/collection", path).name, "orders");
-    /// ```
-    fn send_file(run: &Run, path: &str, file: &str, headers: Option<Map>) -> Result<Dynamic> {
-        run.control.check()?;
-        let body = Dynamic::from_blob(fs::read_blob(run, file)?);
-        post(run, path, body, headers)
+    fn parameters(given: Map) -> Result<Map> {
+        let sent = given
+            .into_iter()
+            .filter(|(name, value)| !value.is_unit() && name != "timeout");
+        Ok(sent.map(|(name, value)| (camel_case(&name).into(), value)).collect())
     }
 }
