@@ -95,14 +95,25 @@ pub(crate) fn names() -> Vec<String> {
     known
 }
 
-/// Documentation of all built-in functions and of the public modules of the standard library.
+/// The documentation of the built-in functions and of the public modules of the standard library.
+struct Reference {
+    listed: Vec<NativeDoc>,
+    internal: Vec<NativeDoc>,
+}
+
+static REFERENCE: LazyLock<Reference> = LazyLock::new(|| {
+    let modules = CATALOGUE.public_module_names().into_iter();
+    let scripted = modules.flat_map(|module| CATALOGUE.module_reference(module));
+    let docs = CATALOGUE.built_in_reference().iter().chain(scripted);
+
+    let docs = docs.map(|doc| CATALOGUE.short_form(doc).unwrap_or_else(|| doc.clone()));
+    let (internal, listed) = docs.partition(|doc| doc.is_internal);
+    Reference { listed, internal }
+});
+
+/// The functions that users call. A method that has a short form appears only in that form.
 pub(crate) fn functions() -> &'static [NativeDoc] {
-    static DOCS: LazyLock<Vec<NativeDoc>> = LazyLock::new(|| {
-        let modules = CATALOGUE.public_module_names().into_iter();
-        let scripted = modules.flat_map(|module| CATALOGUE.module_reference(module));
-        CATALOGUE.built_in_reference().iter().chain(scripted).cloned().collect()
-    });
-    &DOCS
+    &REFERENCE.listed
 }
 
 /// The functions for hand-written scripts: all but those that exist for the translations of `port`.
@@ -143,12 +154,36 @@ pub(crate) fn text(name: Option<&str>) -> Option<String> {
     let all = docs.iter().chain(language_reference());
     let members: Vec<&NativeDoc> = all.filter(|doc| is_member(doc, name)).collect();
     if !members.is_empty() {
-        return Some(summaries(&members) + properties(name).as_str());
+        return Some(summaries(&members) + short_forms_note(name).as_str() + properties(name).as_str());
     }
 
     describe_matches(&language_matches(name))
-        .or_else(|| describe_matches(&arangosh_names::find(docs, name)))
+        .or_else(|| describe_matches(&function_matches(name)))
         .or_else(|| unmapped_name_text(name))
+}
+
+/// Finds our functions by any of their names, or by a part of one. An internal function needs its whole name.
+fn function_matches(name: &str) -> Vec<&'static NativeDoc> {
+    let name = name.trim_end_matches("()");
+    let is_named = |doc: &&NativeDoc| doc.full_name() == name || doc.signature.callee == name;
+    if let Some(doc) = REFERENCE.internal.iter().find(is_named) {
+        return vec![doc];
+    }
+
+    // `agency.get` is listed as `agency::get`.
+    let name = match name.split_once('.') {
+        Some((namespace, method)) if CATALOGUE.has_short_forms(namespace) => format!("{namespace}::{method}"),
+        _ => name.to_owned(),
+    };
+    let listed = arangosh_names::find(functions(), &name);
+    if !listed.is_empty() {
+        return listed;
+    }
+
+    let internal = REFERENCE.internal.iter();
+    internal
+        .filter(|doc| doc.name == name || arangosh_names::replaced_names(doc).contains(&name.as_str()))
+        .collect()
 }
 
 /// Finds Rhai's own functions by name. A bare name also finds the built-in functions of the same name.
@@ -193,6 +228,17 @@ fn handle_of(doc: &NativeDoc) -> Option<&'static HandleType> {
         return None;
     }
     handle::type_named(doc.signature.receiver()?)
+}
+
+/// The paragraph on how the functions of a namespace with short forms relate to methods; empty for other namespaces.
+pub(crate) fn short_forms_note(namespace: &str) -> String {
+    if !CATALOGUE.has_short_forms(namespace) {
+        return String::new();
+    }
+    format!(
+        "\nA function that acts on the run's {namespace} is also a method of any other:\n\
+         `{namespace}::leader()` means `{namespace}::current().leader()`.\n"
+    )
 }
 
 /// The paragraph about the properties of the type of handles that is called `name`; empty if there are none.

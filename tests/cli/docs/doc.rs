@@ -23,7 +23,7 @@ fn assert_pages(pages: &[(&str, &str)]) {
 fn a_method_is_found_under_both_of_its_names() {
     let method = agencysh(&["doc", "agency.cas"]).stdout;
     assert_eq!(method, agencysh(&["doc", "agency::cas"]).stdout);
-    for part in ["agency.cas(", "Errors: ", "arangosh equivalent: ", "Example:"] {
+    for part in ["agency::cas(", "Errors: ", "arangosh equivalent: ", "Example:"] {
         assert_contains(&method, part);
     }
 }
@@ -50,6 +50,26 @@ fn the_declared_options_are_listed() {
     ] {
         let text = agencysh(&["doc", function]).stdout;
         assert!(text.contains(line) && !text.contains("Option `"), "{text}");
+    }
+}
+
+#[test]
+fn an_internal_function_is_found_by_its_name_but_not_listed() {
+    for name in [
+        "arango::request_raw",
+        "request_raw",
+        "model.target_problem",
+        "getOptions",
+    ] {
+        assert_contains(&agencysh(&["doc", name]).stdout, "Internal: ");
+    }
+    for list in [
+        &["doc"][..],
+        &["doc", "arango"],
+        &["doc", "request"],
+        &["doc", "request_r"],
+    ] {
+        assert!(!agencysh(list).stdout.contains("request_raw"), "{list:?}");
     }
 }
 
@@ -88,7 +108,7 @@ fn namespaces_and_the_whole_reference_are_listed() {
 fn similar_names_are_suggested() {
     for (name, near) in [
         ("fs::raed", "fs::read"),
-        ("agency.incremnt", "agency.increment"),
+        ("agency.incremnt", "agency::increment"),
         ("SYS_DOWNLAOD", "SYS_DOWNLOAD"),
         ("cyrpto", "crypto"),
     ] {
@@ -186,8 +206,8 @@ fn each_method_of_the_agency_manager_is_found_with_and_without_its_object() {
     }
 
     assert_pages(&[
-        ("getAt", "agency.get("),
-        ("uniqId", "agency.unique_id("),
+        ("getAt", "agency::get("),
+        ("uniqId", "agency::unique_id("),
         ("FS_READ", "fs::read("),
         ("JS_ArangoError", "errors::make("),
         ("correctTimeoutToExecutionDeadline", "time::deadline_remaining("),

@@ -118,6 +118,7 @@ impl Workspace {
         let catalogue = self.host.catalogue();
         let functions = catalogue
             .function_docs(module)
+            .filter(|doc| !doc.is_internal)
             .map(|doc| native_candidate(doc, CompletionItemKind::Function));
         let constants = catalogue.constants(module).into_iter().flatten();
         functions
@@ -182,7 +183,9 @@ fn members(
         sort_text: Some(format!("0{key}")),
         ..plain_candidate(key, CompletionItemKind::Field)
     });
-    let methods = methods(catalogue, receiver_type.as_deref()).into_iter();
+    let methods = methods(catalogue, receiver_type.as_deref())
+        .into_iter()
+        .filter(|doc| !doc.is_internal);
     let methods = methods.map(|doc| native_candidate(doc, CompletionItemKind::Method));
     let own = index.functions().map(|function| CompletionCandidate {
         sort_text: Some(format!("~{}", function.name)),

@@ -21,7 +21,7 @@ Translated scripts also use [`js`](../js.md) and the [modules of arangosh](../ar
 
 ## Built-in namespaces
 
-These need no import. A signature with a dot, such as `agency.get(…)`, denotes a method.";
+These need no import. A signature with a dot, such as `server.kill()`, denotes a method.";
 
 const RESTRICTED_INTRODUCTION: &str = "\
 ## Restricted functions
@@ -77,7 +77,7 @@ fn namespace_page(namespace: &str) -> MarkdownPage {
     if let Some(summary) = CATALOGUE.summary(namespace) {
         page = MarkdownPage::new(&path(namespace), "the doc comments of the built-in functions");
         page.block(&format!("# `{namespace}`"));
-        page.paragraph(summary);
+        page.paragraph(format!("{summary}{}", doc::short_forms_note(namespace)).trim_end());
     } else {
         page = MarkdownPage::new(&path(namespace), &format!("the doc comments in {namespace}.rhai"));
         page.block(&format!("# `{namespace}`"));

@@ -51,10 +51,11 @@ impl Handle for SharedWriter {
 /// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 #[natives("writer")]
 pub mod natives {
-    /// Starts writing documents in the background; `collection.start_writer()` checks its collection and calls this.
+    /// Starts writing documents in the background.
     ///
     /// `writer::start(database: string, collection: string, options?: map) -> Writer`
     ///
+    /// Internal: `collection.start_writer` uses it.
     /// The writer keeps its rate while requests hang, with up to 64 in flight but only one for each key, and never
     /// retries. It uses the coordinators of the current server's cluster in turn, or else only that server. It runs
     /// until `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time passes. Its

@@ -29,6 +29,9 @@ pub struct NativeDoc {
     pub example_test: String,
     /// True for methods of a value, false for functions of the namespace.
     pub is_method: bool,
+    /// Whether it only serves our own modules, which a line that begins with `Internal:` says. It can be called and
+    /// looked up, but lists and completion omit it.
+    pub is_internal: bool,
 }
 
 impl NativeDoc {
@@ -138,6 +141,7 @@ impl NativeDoc {
             if text.starts_with('#') {
                 continue;
             }
+            doc.is_internal |= text.starts_with("Internal:");
             if let Some(rest) = text.strip_prefix("Errors:") {
                 part = &mut doc.errors;
                 text = rest.trim_start();

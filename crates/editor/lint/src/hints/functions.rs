@@ -380,12 +380,15 @@ fn other_name_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
 fn module_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let (module, written) = call.name.rsplit_once("::")?;
     let prefix = format!("{module}::");
-    let functions: BTreeSet<&str> = names
+    let mut functions: BTreeSet<&str> = names
         .functions()
         .filter_map(|name| name.strip_prefix(&prefix))
         .collect();
     if functions.is_empty() || functions.contains(written) {
         return None;
+    }
+    for internal in names.catalogue().function_docs(module).filter(|doc| doc.is_internal) {
+        functions.remove(internal.name.as_str());
     }
 
     // If the module has the first word, only the rest is compared: `list_dir` is not close to `is_dir`, nor is

@@ -396,6 +396,7 @@ pub mod natives {
     ///
     /// `model::wait_for(cluster: Cluster, paths: array, check: function, options?: map) -> ()`
     ///
+    /// Internal: the manager's waits use it.
     /// The model is that of `model::read(cluster, paths)`, but without the time. A log in it has a `problem` until its
     /// leader and a quorum have sent a heartbeat during the wait.
     /// Option `timeout: seconds = 120`.
@@ -457,6 +458,7 @@ pub mod natives {
     ///
     /// `model::apply(agency: Agency, change: map, options?: map) -> string | ()`
     ///
+    /// Internal: the agency manager makes its changes with it.
     /// `jobs`, `servers::set_maintenance` and `server.remove` are built on this function, and wait for the effect, too.
     /// The `type` of a change is "move_shard" with `shard`, `from` and `to`; "clean_out" or "remove_server" with
     /// `server`; "resign" with `server` and `undo_moves`; "abort_job" with `id`; "maintenance_on" with `seconds`; or
@@ -529,6 +531,7 @@ pub mod natives {
     ///
     /// `model::read_paths(arguments: array, options?: map) -> map`
     ///
+    /// Internal: the commands for keys use it.
     /// The first or the last of the `arguments` may be a dump instead of a path. Returns the `paths`, a `tree` that
     /// contains at least these paths, and `gap`: `()`, or why the tree is an agent's own copy, which may be stale.
     /// Option `dump: string`: a file.
@@ -615,6 +618,7 @@ pub mod natives {
     ///
     /// `model.election_problem(database: string, id: integer) -> string | ()`
     ///
+    /// Internal: `log.bump_term` uses it.
     /// Errors: `model.not_read`.
     ///
     /// ```rhai
@@ -632,6 +636,7 @@ pub mod natives {
     ///
     /// `model.target_problem(database: string, target: map, leader: string | ()) -> string | ()`
     ///
+    /// Internal: the methods of a log use it.
     /// `leader` is the id of a server that has to take over.
     /// Errors: `model.not_read`.
     ///

@@ -167,6 +167,7 @@ pub mod natives {
     ///
     /// `arango::has_credentials() -> boolean`
     ///
+    /// Internal: arangosh's `arango` uses it.
     /// Errors: `arango.no_connection` (2001).
     ///
     /// ```rhai

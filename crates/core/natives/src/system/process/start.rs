@@ -475,6 +475,7 @@ pub(crate) mod natives {
     ///
     /// `process::arangod_version() -> map | ()`
     ///
+    /// Internal: arangosh's modules use it.
     /// The result is `()` if there is no such file. arangosh knows its build without the permission to start
     /// programs, so this also works with `--no-local-exec`. Once the program has succeeded, it is not started again,
     /// and `pid` is 0.

@@ -391,6 +391,7 @@ pub(crate) mod natives {
     ///
     /// `test::unsupported(inherited: array) -> array`
     ///
+    /// Internal: jsunity uses it.
     /// Both arrays hold noun phrases, such as "POST /_api/view". If several tests share data that the first of them
     /// prepares, pass its result on to the others, so that they are reported as unsupported, too.
     ///
@@ -442,10 +443,11 @@ pub(crate) mod natives {
             .while_loading(|loading| loading.added.push(suite))
     }
 
-    /// Makes `agencysh test` run tests at this point in the script, and waits for them. jsunity uses it.
+    /// Makes `agencysh test` run tests at this point in the script, and waits for them.
     ///
     /// `test::await_suite(name: string, tests: array, hooks: map) -> map`
     ///
+    /// Internal: jsunity uses it.
     /// The arguments are those of `add_suite`, whose tests run after the last statement. Returns how many tests have
     /// `passed` and `failed`. Their time does not count towards the time limit of the statements.
     /// Errors: `test.not_loading`; `argument.invalid`.
@@ -472,6 +474,7 @@ pub(crate) mod natives {
     ///
     /// `test::in_phase(name: string) -> boolean`
     ///
+    /// Internal: translated suites use it.
     /// A test file that calls this with a literal `name` is run once more before its tests. In "getOptions" it
     /// returns a map of options for its servers. In "runSetup" it prepares data and returns; then the servers restart.
     /// Other commands have no phases: the result is false, with a warning.
@@ -501,10 +504,11 @@ pub(crate) mod natives {
             .is_some_and(|loading| loading.phase == phase))
     }
 
-    /// Runs tests now, with their hooks in the order of `agencysh test`. jsunity uses it.
+    /// Runs tests now, with their hooks in the order of `agencysh test`.
     ///
     /// `test::run_suite(tests: array, hooks: map, report: function, options?: map) -> map`
     ///
+    /// Internal: jsunity uses it.
     /// `tests` and `hooks` are as for `add_suite`. `report` is called after each test with a map of `name`, `verdict`
     /// ("passed", "failed" or "skipped"), `skip_reason`, `failures`, and the seconds `set_up`, `duration` and
     /// `tear_down`. A failure is a map of `phase` (the name of a hook, or "test") and `error`, the thrown value. When
@@ -532,6 +536,7 @@ pub(crate) mod natives {
     ///
     /// `test::run_file(file: string, options?: map) -> map`
     ///
+    /// Internal: arangosh's test runners use it.
     /// The file has the permissions and limits of this run, and ends at its deadline. It shares no variables or
     /// connections with the script. Its output is printed after each test.
     /// Returns `tests`, the `failures` outside of tests, and the `skip_reason` of the file. A test is described as for
@@ -585,6 +590,7 @@ pub(crate) mod natives {
     ///
     /// `test::classify(path: string) -> map`
     ///
+    /// Internal: arangosh's test runners use it.
     /// `file` is the path itself, or the port to which it forwards, and the other keys describe that file. `kind` is
     /// "script", "module", "test", "suite", "spec" or "uncertain". `runs_as_spec` says whether it gets the functions of
     /// mocha, and `runs_itself` whether running it as a script runs all its tests. A file that cannot be read counts as
@@ -621,6 +627,7 @@ pub(crate) mod natives {
     ///
     /// `test::functions() -> array`
     ///
+    /// Internal: jsunity uses it.
     /// Each one is a map with `name`, `function`, `parameters` (their number) and `title`. The title is the first line
     /// of the function's comment if it is a name in backquotes (``/// `testName` ``), else `()`.
     /// While the script imports, requires or loads another file, they are those of that file.
