@@ -99,3 +99,10 @@ fn each_method_of_an_agency_or_a_cluster_has_a_short_form() {
         }
     }
 }
+
+#[test]
+fn javascript_can_require_each_module_of_the_manager_that_is_in_the_prelude() {
+    let paths = CATALOGUE.prelude().map(|(_, path)| path);
+    let of_manager: Vec<&str> = paths.filter(|path| path.starts_with("agency/")).collect();
+    assert_eq!(of_manager, agencysh_js::loader::lookup::MANAGER_MODULES);
+}

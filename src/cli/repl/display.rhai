@@ -44,9 +44,14 @@ fn cursor(kind, handle) {
 ///
 /// The map has `rows` and two lists of row keys: `names` identify a handle, and `columns` describe its state.
 fn states(kind, handles) {
+    // JavaScript has each of our handles inside an object.
+    if !kind.starts_with("arangosh/") {
+        handles = js::plain(handles);
+    }
+
     switch kind {
         "Server" => servers(handles),
-        "arangosh/server" => servers(handles.map(|server| cluster::current().find(server.name))),
+        "arangosh/server" => servers(handles.map(|server| cluster::find(server.name))),
         "Shard" => shards(handles),
         "Log" => logs(handles),
         "arangosh/replicated_log" => logs(handles.map(|of| store::log_handle(cluster::current(), of._dbName, of._id))),

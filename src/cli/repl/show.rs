@@ -116,6 +116,7 @@ pub(super) fn is_opaque(value: &Dynamic) -> bool {
 
 /// Returns the type of a handle, or the module that has its methods; `None` for data.
 fn kind_of(session: &ReplSession, value: &Dynamic) -> Option<String> {
+    let value = &inspection::handle(value).unwrap_or_else(|| value.clone());
     match session.type_name(value) {
         // These have no state to show.
         "Agency" | "Cell" | "Cluster" | "Writer" => None,

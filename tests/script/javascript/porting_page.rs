@@ -91,7 +91,8 @@ fn names_in_tables(separator: &str) -> BTreeSet<String> {
 fn all_functions_in_the_tables_exist() {
     let mut docs = CATALOGUE.built_in_reference().to_vec();
     docs.extend(CATALOGUE.modules_reference().cloned());
-    let known: BTreeSet<String> = docs.into_iter().map(|doc| doc.signature.callee).collect();
+    let listed = docs.into_iter().map(|doc| CATALOGUE.short_form(&doc).unwrap_or(doc));
+    let known: BTreeSet<String> = listed.map(|doc| doc.signature.callee).collect();
 
     let handles = ["agency.", "cluster.", "job.", "log.", "server."];
     let mut named = names_in_tables(".");

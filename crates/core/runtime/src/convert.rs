@@ -160,6 +160,7 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
             HandleContent::Null => Value::Null,
             HandleContent::Text(text) => text.as_str().into(),
             HandleContent::Bytes(bytes) => bytes.into(),
+            HandleContent::Wrapped(handle) => to_json_within(&handle, below)?,
             HandleContent::Elements(items) => array_to_json(&items, below)?,
             HandleContent::Members(members) => {
                 object_to_json(members.iter().map(|(key, value)| (key.as_str(), value)), below)?

@@ -21,6 +21,8 @@ pub enum HandleContent {
     Text(ImmutableString),
     /// Binary data: what Rhai calls a blob.
     Bytes(Vec<u8>),
+    /// One of the host's [handles](crate::handle), such as a server, for which this data only stands.
+    Wrapped(Dynamic),
     /// The elements of a list.
     Elements(Vec<Dynamic>),
     /// The members of an object, in the order in which JSON has them.
@@ -169,6 +171,7 @@ fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic 
         HandleContent::Null => Dynamic::UNIT,
         HandleContent::Text(text) => text.into(),
         HandleContent::Bytes(bytes) => Dynamic::from_blob(bytes),
+        HandleContent::Wrapped(handle) => handle,
         HandleContent::Elements(elements) => {
             let elements = elements.iter().map(|element| to_plain_within(element, enclosing));
             elements.collect::<Array>().into()

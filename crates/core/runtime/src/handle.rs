@@ -33,6 +33,8 @@ pub struct HandleType {
     pub built_in_methods: Vec<(&'static str, usize)>,
     /// Returns the text with which a value of this type is printed.
     pub label: fn(&Dynamic) -> Option<String>,
+    /// Returns whether two values of this type refer to the same thing; false if that cannot be found out.
+    pub is_same: fn(&Dynamic, &Dynamic) -> bool,
     /// Returns the [`Self::key_property`] of a value of this type, if it is known.
     pub key: fn(&Dynamic) -> Option<Dynamic>,
 }

@@ -188,6 +188,7 @@ impl<'d> ValuePrinter<'d> {
                 self.write_list(members, [&open, "}"], depth, out);
             }
             HandleContent::Bytes(bytes) => out.push_str(&Dynamic::from_blob(bytes).to_string()),
+            HandleContent::Wrapped(handle) => self.write(&handle, depth, out),
             HandleContent::Null => out.push_str("null"),
             HandleContent::Text(text) => out.push_str(&text),
         }

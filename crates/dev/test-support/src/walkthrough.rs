@@ -122,8 +122,14 @@ fn apply_diff(path: &Path, diff: &str) {
     let new = diff_side(diff, '-');
 
     let text = std::fs::read_to_string(path).unwrap();
-    assert_eq!(text.matches(&old).count(), 1, "occurrences of\n{old}in\n{text}");
-    std::fs::write(path, text.replace(&old, &new)).unwrap();
+    // A line with an ellipsis stands for all lines up to the first occurrence of those after it.
+    let (first, last) = old.split_once('…').unwrap_or((&old, ""));
+    let first = first.trim_end_matches(' ');
+    assert_eq!(text.matches(first).count(), 1, "occurrences of\n{first}in\n{text}");
+
+    let (before, rest) = text.split_once(first).unwrap();
+    let (_, after) = rest.split_once(last).unwrap();
+    std::fs::write(path, [before, &new, after].concat()).unwrap();
 }
 
 /// The state that a shell keeps from one command to the next.

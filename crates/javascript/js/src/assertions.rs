@@ -12,6 +12,7 @@ use rhai::{Array, Dynamic, EvalAltResult};
 use crate::collections::collection::own_entries;
 use crate::functions::function::call;
 use crate::objects::class::is_instance;
+use crate::objects::handles::handle_in;
 use crate::objects::methods::call_method;
 use crate::objects::object::JsObject;
 use crate::values::coercion::{to_number, to_string, truthy, type_of};
@@ -43,6 +44,10 @@ impl FlatText {
     }
 
     fn add(&mut self, ctx: &Call, value: &Dynamic, depth: usize) -> Result<()> {
+        // A wrapper has no keys, so all would be equal.
+        if let Some(handle) = handle_in(value) {
+            return self.add(ctx, &handle, depth);
+        }
         let Some(object) = JsObject::of(value) else {
             // A function is an object without keys.
             if !is_function(value) {

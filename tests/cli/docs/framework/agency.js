@@ -1,19 +1,24 @@
-// A manager that, unlike the bundled one, keeps its keys below a root of its own.
+// A manager that, unlike the bundled one, knows its team.
 class Manager {
   constructor(options) {
-    this.root = options.root;
+    this.team = options.team;
   }
   getStructure() {
-    return { root: this.root };
+    return { team: this.team };
   }
   set(path, value) {
-    arango.POST("/_api/agency/write", [[{ [`${this.root}/${path}`]: value }]]);
+    arango.POST("/_api/agency/write", [[{ [`arango/${path}`]: value }]]);
   }
   getAt(path) {
-    const [tree] = arango.POST("/_api/agency/read", [[this.root]]);
-    return _.get(tree[this.root], path.split("/"));
+    const [tree] = arango.POST("/_api/agency/read", [["arango"]]);
+    return _.get(tree.arango, path.split("/"));
+  }
+  casValue(key, deltaValue) {
+    const before = this.getAt(key);
+    this.set(key, before + deltaValue);
+    return before;
   }
 }
 
 exports.Manager = Manager;
-exports.addDefaults = (options) => { options.root = "team"; };
+exports.addDefaults = (options) => { options.team = "shop"; };

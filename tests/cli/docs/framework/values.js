@@ -1,6 +1,6 @@
 jsunity.run(() => ({
-  testRoot() {
-    assertEqual("team", require("@arangodb/test-helper").getInstanceInfo().agencyMgr.getStructure().root);
+  testTeam() {
+    assertEqual("shop", require("@arangodb/test-helper").getInstanceInfo().agencyMgr.getStructure().team);
   },
 }));
 return jsunity.done();

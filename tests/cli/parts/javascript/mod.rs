@@ -5,6 +5,7 @@ mod files;
 mod half_ported;
 mod limits;
 mod loading;
+mod manager;
 mod natives;
 mod own_manager;
 mod port;

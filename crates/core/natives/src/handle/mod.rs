@@ -265,6 +265,10 @@ fn describe<T: Handle>() -> HandleType {
         usage,
         built_in_methods,
         label: |value| Some(value.read_lock::<T>()?.label()),
+        is_same: |left, right| match (left.read_lock::<T>(), right.read_lock::<T>()) {
+            (Some(left), Some(right)) => left.is_same(&right).unwrap_or(false),
+            _ => false,
+        },
         key: |value| value.read_lock::<T>()?.key(),
     }
 }

@@ -77,6 +77,13 @@ impl<'a> LinkedFunction<'a> {
         &self.file
     }
 
+    /// Returns whether the built-in function has been called by the file that has this function.
+    pub fn is_in_calling_file(&self) -> bool {
+        self.caller
+            .as_ref()
+            .is_some_and(|caller| Arc::ptr_eq(caller, &self.file))
+    }
+
     /// The [number](crate::language::Translation::original_function) of the function that it was translated from.
     pub fn original_function(&self) -> Option<usize> {
         // The overloads with fewer parameters only call the last one.

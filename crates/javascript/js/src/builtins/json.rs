@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::builtins::{buffer, date};
 use crate::collections::collection;
 use crate::functions::function::{call, get_property, invoke};
+use crate::objects::handles::handle_in;
 use crate::objects::inheritance::unwrapped;
 use crate::objects::object::{JsObject, ObjectKind, new_array, new_object};
 use crate::objects::properties;
@@ -152,6 +153,9 @@ impl<'a> JsonWriter<'a> {
     }
 
     fn write(&mut self, value: &Dynamic) -> Result<()> {
+        if let Some(handle) = handle_in(value) {
+            return self.write(&handle);
+        }
         let Some(object) = JsObject::of(value) else {
             self.text.push_str(&primitive_to_json(value, self.keeps_all_digits));
             return Ok(());

@@ -14,6 +14,7 @@ use crate::functions::native::Native;
 use crate::loader::arangosh_module::{self, ArangoshModule};
 use crate::loader::translation::function_origin;
 use crate::objects::class::{Class, call_built_in_class, class_of};
+use crate::objects::handles;
 use crate::objects::methods::call_method;
 use crate::objects::object::{Accessor, JsObject, ObjectKind};
 use crate::objects::properties;
@@ -33,6 +34,11 @@ pub(crate) enum Function {
     Native(Native),
     /// A method of a class of JavaScript, such as `Array.prototype.slice`.
     Method(BuiltinMethod),
+    /// A method of one of the host's handles, such as `log.append`.
+    OfHandle {
+        handle: Dynamic,
+        name: &'static str,
+    },
     /// A function of JavaScript that this library lacks, by its path. Calling it aborts the run.
     Missing(String),
     /// `function.bind(this, ...arguments)`
@@ -54,7 +60,7 @@ impl Function {
     pub(crate) fn name(&self) -> ImmutableString {
         match self {
             Self::Class(class) => class.name.clone(),
-            Self::BuiltInClass(name) => (*name).into(),
+            Self::BuiltInClass(name) | Self::OfHandle { name, .. } => (*name).into(),
             Self::Native(native) => native.name().into(),
             Self::Missing(path) => path.rsplit('.').next().unwrap_or_default().into(),
             Self::Method(method) => method.name.into(),
@@ -94,6 +100,7 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
         }
         Some(Function::Native(native)) => native.call(ctx, arguments.into_iter().map(to_js).collect()),
         Some(Function::Method(method)) => method.call(ctx, this.unwrap_or(&Dynamic::UNIT), &arguments),
+        Some(Function::OfHandle { handle, name }) => handles::call_method(ctx, handle.clone(), name, &arguments),
         Some(Function::Missing(path)) => {
             let message = format!("{path} has no translation: use the functions that `agencysh doc js` lists");
             Err(error::unsupported(ctx, &message))
@@ -174,9 +181,7 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
             collect_rest(&mut arguments, fixed);
         }
         let mut this = receiver_for(ctx, pointer, &linked, this)?;
-        return linked
-            .call(ctx, this.as_mut(), arguments.into_iter().map(to_js))
-            .map(to_js);
+        return handles::call_linked(ctx, linked, this.as_mut(), arguments);
     }
 
     // This is a built-in function, or a function in an engine of the embedding program.

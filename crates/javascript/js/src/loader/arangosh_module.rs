@@ -39,7 +39,7 @@ const CONVERSION_FUNCTION: &str = "assigned";
 const REST_PARAMETER: &str = "rest";
 
 /// The methods that JavaScript gives to all objects and functions.
-const INHERITED_METHODS: [&str; 8] = [
+pub(crate) const INHERITED_METHODS: [&str; 8] = [
     "apply",
     "bind",
     "call",
@@ -149,7 +149,7 @@ fn module_path(file: &File) -> Option<&str> {
 }
 
 /// Returns whether a file is below `arangosh/`.
-pub(super) fn follows_conventions(file: &File) -> bool {
+pub(crate) fn follows_conventions(file: &File) -> bool {
     module_path(file).is_some()
 }
 

@@ -5,7 +5,7 @@
 //! 1. our module of that name, unless it is only a *fallback*;
 //! 2. the result of an earlier `require` in this run;
 //! 3. a file or a package in each of the directories that `Lookup::bases` returns;
-//! 4. our fallback, which stands in for a module of ArangoDB that is not installed.
+//! 4. our fallback, which stands in for a module of ArangoDB that is not installed, or a module of the agency manager.
 //!
 //! A `load` only looks for files.
 
@@ -22,6 +22,17 @@ use super::kind::kind_of;
 
 /// Path prefixes of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
 const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
+
+/// The modules of the agency manager, which JavaScript gets unless it has files of these names.
+pub const MANAGER_MODULES: [&str; 7] = [
+    "agency/agents",
+    "agency/jobs",
+    "agency/logs",
+    "agency/nemesis",
+    "agency/recovery",
+    "agency/servers",
+    "agency/state",
+];
 
 /// The directories of ArangoDB's tree that have the source of the shell's native modules, such as `internal`.
 const BOOTSTRAP_FOLDERS: [&str; 2] = ["client/bootstrap/modules", "common/bootstrap/modules"];
@@ -265,6 +276,10 @@ impl Lookup<'_> {
             if let Some(file) = file.or_else(|| self.package_at(&path)) {
                 return Some(ResolvedModule::File(file));
             }
+        }
+
+        if MANAGER_MODULES.contains(&name.as_str()) {
+            return Some(ResolvedModule::Shell(ShellModule::Library(name)));
         }
         ShellModule::with_fallbacks(&name).map(ResolvedModule::Shell)
     }

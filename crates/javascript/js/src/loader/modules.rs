@@ -12,7 +12,7 @@
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_macros::natives;
 use agencysh_runtime::library::source_name;
@@ -26,6 +26,7 @@ use crate::functions::function::get_property;
 use crate::functions::function_object::FunctionObjects;
 use crate::loader::arangosh_module::{self, ArangoshModule};
 use crate::loader::{self, RequiredModule, counterparts, globals, replacements};
+use crate::objects::handles::{Side, Wrappers};
 use crate::objects::object::{JsObject, ObjectKind, Properties};
 use crate::values::coercion::to_string;
 use crate::values::convert::to_js;
@@ -39,6 +40,9 @@ pub(crate) struct FileObjects {
     exports: OnceLock<JsObject>,
     /// The module object. Once it exists, `require` no longer uses the declared exports.
     module: OnceLock<JsObject>,
+    pub(crate) side: OnceLock<Side>,
+    /// The run's wrappers, for the handles that the file exports.
+    wrappers: OnceLock<Arc<Wrappers>>,
     /// For the text of an `eval`, the variables of its caller.
     pub(crate) outer_variables: OnceLock<JsObject>,
 }
@@ -87,6 +91,10 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
         return Ok(exports);
     }
 
+    if file.translation().is_none() && !arangosh_module::follows_conventions(&file) {
+        let wrappers = run_of(ctx)?.extension::<Wrappers>();
+        objects.wrappers.get_or_init(|| wrappers);
+    }
     let exports = exports_object(&file, objects);
     // Only the module's own path is cached, because any other name may mean something else to another caller.
     if file.is_loaded() && ArangoshModule::of(&exports).is_some_and(|module| module.path == path) {
@@ -127,8 +135,11 @@ fn update_exports_object(file: &File) {
 
     let mut previous = object.content().properties;
     let mut properties = Properties::default();
-    for export in file.declared_exports() {
+    for mut export in file.declared_exports() {
         let is_function = export.is_function;
+        if let Some(wrappers) = objects.wrappers.get() {
+            export.value = wrappers.convert(export.value);
+        }
         let Some((name, declared)) = property_of(file, export) else {
             continue;
         };

@@ -10,7 +10,9 @@ use agencysh_runtime::script::paths::{has_extension, is_file_path};
 use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 
 use super::kind::{MISSING_PORT_KIND, kind_of};
-use super::lookup::{Inclusion, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice};
+use super::lookup::{
+    Inclusion, MANAGER_MODULES, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice,
+};
 use super::{FoundModules, caller_of, find, read_permitted, with_lookup, without_eval_suffix};
 
 /// Precedes a name for [`require`] that means ArangoDB's file, although agencysh has a module of that name.
@@ -149,13 +151,14 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
 ///
 /// Every script may require the modules of the host and those below `arangosh/`. The rest of the standard library is
 /// only for scripts written in Rhai, since JavaScript must not get a module such as `options` in place of its own.
-/// Even in Rhai, the name of a `ShellModule` keeps the meaning that it has in arangosh.
+/// Even in Rhai, the name of a `ShellModule` keeps the meaning that it has in arangosh. The manager is left to the
+/// lookup as well, so that a port gets the same module as its source.
 fn may_require_embedded(resolver: &Resolver, importer: &str, path: &str) -> bool {
     if library::module_name(path).starts_with("arangosh/") || resolver.search.host_modules.contains_key(path) {
         return true;
     }
     let is_written_in_rhai = !resolver.sources.is_translated(importer);
-    is_written_in_rhai && ShellModule::named(path).is_none()
+    is_written_in_rhai && ShellModule::named(path).is_none() && !MANAGER_MODULES.contains(&path)
 }
 
 fn not_found(resolver: &Resolver, path: &str) -> NativeError {

@@ -29,8 +29,8 @@ use crate::functions::{function_object, generator};
 use crate::loader::arangosh_module::{ArangoshModule, has_own_property};
 use crate::objects::class::class_name;
 use crate::objects::object::{JsObject, ObjectKind, new_array, prototypes_of};
-use crate::objects::properties;
 use crate::objects::prototypes::{BuiltinMethod, lacks_method};
+use crate::objects::{handles, properties};
 use crate::recursion::Level;
 use crate::text::{regex_methods, string_methods};
 use crate::values::coercion::{as_number, built_in_string, to_string};
@@ -334,6 +334,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
             ObjectKind::Set(_) | ObjectKind::Map(_) => entries::call,
             ObjectKind::Date(_) => date::call,
             ObjectKind::Generator(_) => generator::call,
+            ObjectKind::Handle(_) => handles::call_on_wrapper,
             ObjectKind::RegExp(_) => regex_methods::call,
             ObjectKind::Function(_) => {
                 |ctx, function, name, args| call_on_function(ctx, &function.clone().into(), name, args)
@@ -342,7 +343,8 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
         }
     });
 
-    if array_methods::is_mutating(name) {
+    // `agency.push(…)` does not change its wrapper, which is frozen.
+    if array_methods::is_mutating(name) && handles::handle_of(object).is_none() {
         properties::check_not_frozen(ctx, object)?;
     }
     let result = match methods(ctx, object, name, args)? {

@@ -2,6 +2,7 @@
 
 pub mod class;
 pub mod constructors;
+pub(crate) mod handles;
 pub(crate) mod inheritance;
 pub mod members;
 pub(crate) mod methods;

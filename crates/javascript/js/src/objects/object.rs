@@ -82,6 +82,8 @@ pub(crate) enum ObjectKind {
     RegExp(Arc<RegExp>),
     Function(Arc<Function>),
     Generator(Arc<Generator>),
+    /// The wrapper of one of the host's handles, as `handles` describes.
+    Handle(Dynamic),
     Error,
 }
 
@@ -89,7 +91,7 @@ impl ObjectKind {
     /// The name of the class.
     pub(crate) fn name(&self) -> &'static str {
         match self {
-            Self::Plain => "Object",
+            Self::Plain | Self::Handle(_) => "Object",
             Self::Array(_) => "Array",
             Self::Buffer(_) => "Buffer",
             Self::Set(_) => "Set",

@@ -11,8 +11,9 @@ use std::any::TypeId;
 use std::sync::LazyLock;
 
 use agencysh_runtime::rewrite::is_empty_write_back;
+use agencysh_runtime::tree::of_tree;
 use agencysh_runtime::{DataHandle, to_plain};
-use rhai::{Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Map, Module, Shared};
+use rhai::{Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Module, Shared};
 
 use crate::builtins::{self, buffer, replacement};
 use crate::collections::iteration::PendingLoop;
@@ -24,7 +25,7 @@ use crate::objects::class::class_of;
 use crate::objects::constructors::{checked_length, too_long};
 use crate::objects::object::{JsObject, ObjectKind, array_index};
 use crate::objects::prototypes::{BuiltinMethod, lacks_method};
-use crate::objects::{inheritance, private_members};
+use crate::objects::{handles, inheritance, private_members};
 use crate::operators::OPERATORS;
 use crate::text::characters::Characters;
 use crate::values::coercion::{as_number, primitive_to_string, to_string};
@@ -152,25 +153,33 @@ fn module() -> Shared<Module> {
     module.into()
 }
 
-/// Adds `==` and `!=`. Two objects are compared by identity. Rhai's arrays and maps have no identity, so an object is
-/// compared with them by its contents.
+/// Adds `==` and `!=` for an object and any other value.
 fn add_equality_operators(module: &mut Module) {
     let object = TypeId::of::<DataHandle>();
-    let array = TypeId::of::<Array>();
-    let map = TypeId::of::<Map>();
+    let any = TypeId::of::<Dynamic>();
 
     for (name, wants_equal) in [("==", true), ("!=", false)] {
-        add_function(
-            module,
-            FuncRegistration::new(name),
-            &[object, object],
-            move |_, args| Ok((same_value_zero(&args[0], &args[1]) == wants_equal).into()),
-        );
-        for types in [[object, array], [array, object], [object, map], [map, object]] {
-            add_function(module, FuncRegistration::new(name), &types, move |_, args| {
-                Ok((is_equal(&args[0], &args[1]) == wants_equal).into())
+        for types in [[object, object], [object, any], [any, object]] {
+            add_function(module, FuncRegistration::new(name), &types, move |ctx, args| {
+                Ok((is_equal_in_rhai(&ctx, &args[0], &args[1])? == wants_equal).into())
             });
         }
+    }
+}
+
+/// Two objects are compared by identity. Rhai's arrays, maps and trees have no identity, so an object is compared with
+/// them by its contents. A wrapper is compared as its handle is.
+fn is_equal_in_rhai(ctx: &Call, left: &Dynamic, right: &Dynamic) -> Result<bool> {
+    let either = |test: fn(&Dynamic) -> bool| test(left) || test(right);
+    if left.is::<DataHandle>() && right.is::<DataHandle>() {
+        Ok(same_value_zero(left, right))
+    } else if either(|value| value.is_array() || value.is_map() || of_tree(value).is_some()) {
+        Ok(is_equal(left, right))
+    } else if either(|value| handles::handle_in(value).is_some()) {
+        let operands = (handles::unwrapped(left.clone()), handles::unwrapped(right.clone()));
+        ctx.call_native_fn("==", operands)
+    } else {
+        Ok(false)
     }
 }
 
@@ -212,7 +221,16 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
     if key.is::<std::ops::Range<rhai::INT>>() || key.is::<std::ops::RangeInclusive<rhai::INT>>() {
         return Err(rhai_collections::needs_plain(ctx, "a range is not an index"));
     }
-    get_property(ctx, object, &to_string(ctx, key)?)
+
+    let name = to_string(ctx, key)?;
+    let value = get_property(ctx, object, &name)?;
+    if value.is_unit()
+        && let Some(handle) = handles::handle_of(object)
+    {
+        // As in Rhai, a member that a handle lacks is an error, which suggests the right one.
+        return handles::property(ctx, handle, &name);
+    }
+    Ok(value)
 }
 
 /// Like [`set`], but ignores the write-back of `object.a` that Rhai performs after `object.a.b = 1`.
@@ -371,6 +389,12 @@ pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
             return Ok(class_of(&function).map_or(Dynamic::UNIT, |class| class.prototype().into()));
         }
         return function_object::built_in_property(ctx, &function, name);
+    }
+
+    if let Some(handle) = handles::handle_of(object)
+        && let Some(member) = handles::member(ctx, handle, name)?
+    {
+        return Ok(member);
     }
 
     match computed(object, name) {

@@ -14,6 +14,7 @@ use agencysh_runtime::to_plain;
 use rhai::{Dynamic, INT, ImmutableString};
 
 use crate::builtins::date;
+use crate::objects::handles;
 use crate::operators::append::{Sum, check_not_rhai_data};
 use crate::values::coercion::{self, as_number, to_number, to_primitive, to_string};
 use crate::values::convert::{from_data, from_number, to_js};
@@ -448,6 +449,22 @@ pub mod natives {
     /// ```
     fn plain(value: Dynamic) -> Dynamic {
         to_plain(&value)
+    }
+
+    /// Converts a value as passing it to a function in JavaScript does.
+    ///
+    /// `js::to_javascript(value: any) -> any`
+    ///
+    /// Internal: the REPL uses it for `:language`.
+    /// Arrays and maps become lists and objects. A handle, such as a server, becomes an object whose methods take and
+    /// return JavaScript's values. `js::plain` gives the handle back.
+    ///
+    /// ```rhai
+    /// let leader = js::to_javascript(cluster::leader());
+    /// assert::equal([type_of(leader), type_of(js::plain(leader))], ["Object", "Server"]);
+    /// ```
+    fn to_javascript(ctx: &Call, value: Dynamic) -> Result {
+        handles::to_javascript(ctx, value)
     }
 
     /// Converts arrays and maps to lists and objects, which all variables share instead of copying them.

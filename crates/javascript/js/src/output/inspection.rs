@@ -3,7 +3,10 @@
 use agencysh_runtime::printing::escape_control_characters;
 use rhai::Dynamic;
 
+use crate::collections::collection::iterable_elements;
+use crate::functions::function::Function;
 use crate::loader::arangosh_module::ArangoshModule;
+use crate::objects::handles::handle_in;
 use crate::objects::object::{Accessor, JsObject};
 use crate::objects::prototypes::BuiltinMethod;
 
@@ -13,6 +16,26 @@ const NAME_MEMBERS: [&str; 3] = ["_name", "name", "_id"];
 /// Returns the arangosh module that a value is or belongs to, such as `arangosh/collection` for a collection.
 pub fn arangosh_module(value: &Dynamic) -> Option<String> {
     Some(ArangoshModule::of(&JsObject::of(value)?)?.path.to_string())
+}
+
+/// Returns the host's handle, such as a server, for which an object stands; `None` for other values.
+pub fn handle(value: &Dynamic) -> Option<Dynamic> {
+    handle_in(value)
+}
+
+/// Returns the values that an object holds: its elements and properties, or the handle that it stands for.
+pub fn parts(value: &Dynamic) -> Vec<Dynamic> {
+    let Some(object) = JsObject::of(value) else {
+        return Vec::new();
+    };
+    if let Some(Function::OfHandle { handle, .. }) = object.function().as_deref() {
+        return vec![handle.clone()];
+    }
+
+    let mut parts = iterable_elements(&object).unwrap_or_default();
+    parts.extend(handle_in(value));
+    parts.extend(properties(value).into_iter().map(|(_, member)| member));
+    parts
 }
 
 /// Returns the own and inherited properties of an object, except getters. Other values have no properties.

@@ -241,6 +241,7 @@ pub(crate) fn non_array_to_string(object: &JsObject) -> ImmutableString {
     object.with(|content| match &content.kind {
         ObjectKind::Buffer(bytes) => String::from_utf8_lossy(bytes).into_owned().into(),
         ObjectKind::Date(time) => date::to_string(*time).into(),
+        ObjectKind::Handle(handle) => primitive_to_string(handle),
         ObjectKind::RegExp(regex) => regex.to_string().into(),
         ObjectKind::Function(function) => format!("function {}() {{ … }}", function.name()).into(),
         kind => format!("[object {}]", kind.name()).into(),

@@ -18,6 +18,7 @@ use rhai::{Array, Dynamic, INT, ImmutableString, Map};
 use crate::builtins::{buffer, date};
 use crate::collections::collection::iterable_elements;
 use crate::error::inherits_from_error;
+use crate::objects::handles;
 use crate::objects::object::{
     Accessor, Inner, JsObject, ObjectContent, ObjectKind, Properties, define, new_array, new_object,
 };
@@ -127,6 +128,9 @@ fn is_data(value: &Dynamic) -> bool {
 impl SharedData for Inner {
     fn data(self: Arc<Self>) -> HandleContent {
         let object = JsObject::from(self);
+        if let Some(handle) = handles::handle_of(&object) {
+            return HandleContent::Wrapped(handle);
+        }
         if let Some(text) = date::iso_string(&object) {
             return HandleContent::Text(text.into());
         }
@@ -146,6 +150,9 @@ impl SharedData for Inner {
 
     fn printed(self: Arc<Self>) -> HandleContent {
         let object = JsObject::from(self);
+        if let Some(handle) = handles::handle_of(&object) {
+            return HandleContent::Wrapped(handle);
+        }
         if let Some(label) = inspection::label(&object) {
             return HandleContent::Text(label.into());
         }

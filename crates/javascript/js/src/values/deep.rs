@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use agencysh_runtime::DataHandle;
+use agencysh_runtime::handle::HandleType;
 use rhai::Dynamic;
 
 use crate::collections::entries::Entries;
@@ -61,6 +62,7 @@ fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
         (ObjectKind::Date(a), ObjectKind::Date(b)) => a == b || (a.is_nan() && b.is_nan()),
         (ObjectKind::RegExp(a), ObjectKind::RegExp(b)) => a.to_string() == b.to_string(),
         (ObjectKind::Function(a), ObjectKind::Function(b)) => Arc::ptr_eq(&a, &b),
+        (ObjectKind::Handle(a), ObjectKind::Handle(b)) => HandleType::of(&a).is_some_and(|of_a| (of_a.is_same)(&a, &b)),
         (ObjectKind::Plain, ObjectKind::Plain) => true,
         (ObjectKind::Error, ObjectKind::Error) => {
             // Ignore the stack trace when comparing errors.
@@ -124,10 +126,15 @@ fn has_equal_entries(a: &Entries, b: &Entries, pending: &mut Pending) -> bool {
 /// `_.clone(value)`: a copy that refers to the same objects.
 pub(crate) fn clone(value: &Dynamic) -> Dynamic {
     let value = to_js(value.clone());
-    match JsObject::of(&value).filter(|object| object.function().is_none()) {
+    match JsObject::of(&value).filter(is_copied) {
         Some(object) => JsObject::with_content(copied_content(&object)).into(),
         None => value,
     }
+}
+
+/// Functions and the wrappers of handles stay the same in a copy.
+fn is_copied(object: &JsObject) -> bool {
+    object.with(|content| !matches!(content.kind, ObjectKind::Function(_) | ObjectKind::Handle(_)))
 }
 
 /// Returns a shallow copy of the content of an object. It is writable, and has no private members.
@@ -152,7 +159,7 @@ struct Copies {
 impl Copies {
     /// Returns the copy of a value. The copy of an object is filled in later.
     fn copy_of(&mut self, value: &Dynamic) -> Dynamic {
-        let Some(source) = JsObject::of(value).filter(|object| object.function().is_none()) else {
+        let Some(source) = JsObject::of(value).filter(is_copied) else {
             return value.clone();
         };
         let copy = self.by_id.entry(source.id()).or_insert_with(|| {

@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 use agencysh_runtime::{DataHandle, handle};
 use rhai::{Dynamic, FnPtr, ImmutableString};
 
+use crate::objects::handles::handle_in;
 use crate::values::coercion::{as_number, is_primitive, to_number, to_primitive, type_of};
 use crate::values::null::is_nil;
 use crate::{Call, Result};
@@ -32,10 +33,11 @@ pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
     }
 
     // A handle, such as a server, is compared by its id or name.
-    if let Some(key) = handle::key(a) {
+    let key_of = |value| handle::key(value).or_else(|| handle::key(&handle_in(value)?));
+    if let Some(key) = key_of(a) {
         return is_strictly_equal(&key, b);
     }
-    if let Some(key) = handle::key(b) {
+    if let Some(key) = key_of(b) {
         return is_strictly_equal(a, &key);
     }
     a.is_unit() && b.is_unit()
