@@ -3,16 +3,17 @@
 //! Each input is compiled as a script of its own. All inputs share one scope for their variables. The functions of
 //! earlier inputs are merged into each new one, and their modules are linked to it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::{AgencyClient, ClientOptions};
-use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_natives::cluster::target::TargetSettings;
+use agencysh_natives::handle::is_of_target;
+use agencysh_natives::{NativeError, cell_content};
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
@@ -21,41 +22,13 @@ use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::ModuleSource;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
-use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
+use rhai::{AST, Array, Dynamic, Expr, FnPtr, LexError, Map, ParseError, ParseErrorType, Scope, Stmt};
 
 use super::run::is_data;
 use super::target::first_connection;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
 use crate::parts::assigned_globals;
-use crate::parts::javascript::SessionNames;
-
-/// A variable that inputs can use without a declaration. It is declared on first use, which may start servers.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct PredefinedVariable {
-    pub(crate) name: &'static str,
-    /// The namespace or module that documents its methods.
-    pub(crate) namespace: &'static str,
-}
-
-impl PredefinedVariable {
-    /// The Rhai code for its value.
-    fn value(self) -> String {
-        if self.namespace.starts_with("arangosh/") {
-            format!("js::require(\"{}\")", self.namespace)
-        } else {
-            format!("{}::current()", self.namespace)
-        }
-    }
-}
-
-/// The name and the namespace of each [`PredefinedVariable`].
-const PREDEFINED_VARIABLES: [(&str, &str); 5] = [
-    ("agency", "agency"),
-    ("agencyMgr", "arangosh/agency_mgr"),
-    ("arango", "arangosh/arango"),
-    ("cluster", "cluster"),
-    ("db", "arangosh/db"),
-];
+use crate::parts::javascript::{SessionNames, inspection};
 
 /// Signature of a function that was defined or imported in the session.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,14 +55,6 @@ struct SessionImport {
     path: String,
 }
 
-/// The result of parsing an input without running it.
-struct ParsedInput {
-    /// The predefined variables that the input uses and that are not declared yet.
-    needed_variables: Vec<&'static str>,
-    /// The first error that remains once they are declared.
-    error: Option<ParseError>,
-}
-
 /// The result of [`ReplSession::reload_changed_modules`].
 #[derive(Default)]
 pub(crate) struct ReloadedModules {
@@ -101,7 +66,7 @@ pub(crate) struct ReloadedModules {
     pub(crate) error: Option<HostError>,
 }
 
-/// The linter is told that a variable has plain data only if that can be seen in so many values.
+/// The maximum number of values that are inspected to find out what a variable contains.
 const MAX_INSPECTED_VALUES: usize = 100_000;
 
 /// A REPL session.
@@ -149,11 +114,19 @@ impl ReplSession {
         TargetProbe::new(&self.host.context, may_connect)
     }
 
-    /// Switches the target to other running servers. Only the predefined variables follow; others keep their client.
+    /// Switches the target to other running servers. Handles keep their client, so this returns the names of the
+    /// variables that still lead to the former target.
     ///
     /// # Errors
     /// The options are invalid. The servers are not contacted yet.
-    pub(crate) fn connect(&mut self, agency: ClientOptions) -> Result<(), HostError> {
+    pub(crate) fn connect(&self, agency: ClientOptions) -> Result<Vec<String>, HostError> {
+        let mut left_behind = Vec::new();
+        for (name, value) in self.variables() {
+            if name != LAST_VALUE_VARIABLE && self.leads_to_target(value) {
+                left_behind.push(name);
+            }
+        }
+
         let context = &self.host.context;
         let connection = first_connection(&agency, super::Frontend::FirstEndpoint);
         let client = AgencyClient::new(agency.clone(), context.control.clone()).map_err(NativeError::from)?;
@@ -164,17 +137,22 @@ impl ReplSession {
         context.extension::<AgencyTarget>().replace(client);
         context.extension::<TargetSettings>().replace(agency);
         context.extension::<Clusters>().leave_current();
+        Ok(left_behind)
+    }
 
-        // These hold the old target. The next input that uses them declares them again.
-        for (name, type_name) in [("agency", "Agency"), ("cluster", "Cluster")] {
-            while self
-                .variable(name)
-                .is_some_and(|value| self.type_name(&value) == type_name)
-            {
-                let _ = lock(&self.scope).remove::<Dynamic>(name);
+    /// Returns whether a value is a handle of the target, or contains one.
+    fn leads_to_target(&self, value: Dynamic) -> bool {
+        let mut pending = VecDeque::from([value]);
+        // The limit also ends the search in objects that refer to each other.
+        for _ in 0..MAX_INSPECTED_VALUES {
+            let Some(value) = pending.pop_front() else { break };
+            if is_of_target(&self.host.context, &value) {
+                return true;
             }
+            pending.extend(parts_of(value.flatten()));
+            pending.truncate(MAX_INSPECTED_VALUES);
         }
-        Ok(())
+        false
     }
 
     /// The host that runs the inputs.
@@ -184,7 +162,15 @@ impl ReplSession {
 
     /// Returns the first syntax error or undeclared name of an input.
     pub(crate) fn parse_error(&self, text: &str) -> Option<ParseError> {
-        self.parse(text).ok()?.error
+        self.host.start_run(None, self.host.timeout);
+        let scope = Arc::clone(&self.scope);
+        let input = text.to_owned();
+
+        let parsed = self.host.run_on_script_stack(move |interpreter| {
+            let parse = || interpreter.parse_input(&lock(&scope), &input);
+            interpreter.repl_input.while_compiling(&input, parse).err()
+        });
+        parsed.ok()?
     }
 
     /// Returns whether the input is incomplete, such as an open block or string.
@@ -196,74 +182,6 @@ impl ReplSession {
     /// Returns whether inputs can call a function of this name without a namespace.
     pub(crate) fn has_function(&self, name: &str) -> bool {
         self.functions.iter_functions().any(|function| function.name == name) || self.host.linter().has_function(name)
-    }
-
-    /// The variables that [`Self::missing_declarations`] declares.
-    pub(crate) fn predefined_variables() -> impl Iterator<Item = PredefinedVariable> {
-        let variables = PREDEFINED_VARIABLES.into_iter();
-        variables.map(|(name, namespace)| PredefinedVariable { name, namespace })
-    }
-
-    /// Returns the inputs that must run before `text`: a declaration for each undeclared predefined variable that it
-    /// uses.
-    pub(crate) fn missing_declarations(&self, text: &str) -> Vec<String> {
-        let Ok(parsed) = self.parse(text) else {
-            return Vec::new();
-        };
-        let used = Self::predefined_variables().filter(|variable| parsed.needed_variables.contains(&variable.name));
-        used.map(|variable| format!("let {} = {};", variable.name, variable.value()))
-            .collect()
-    }
-
-    /// As [`Self::missing_declarations`], for an entry of a session in JavaScript.
-    pub(crate) fn missing_globals(&self, text: &str) -> Vec<String> {
-        let entry = self.host.translate_entry("<entry>", text, &Default::default());
-        let undeclared = entry.map(|entry| entry.undeclared_names).unwrap_or_default();
-        Self::predefined_variables()
-            .filter(|variable| undeclared.iter().any(|name| name == variable.name))
-            .filter(|variable| self.variable(variable.name).is_none())
-            .map(|variable| {
-                format!(
-                    "js::set_member(js::globals(), \"{}\", {});",
-                    variable.name,
-                    variable.value()
-                )
-            })
-            .collect()
-    }
-
-    /// Parses an input as if the predefined variables were declared, and returns those that it needs.
-    fn parse(&self, text: &str) -> Result<ParsedInput, HostError> {
-        self.host.start_run(None, self.host.timeout);
-        let scope = Arc::clone(&self.scope);
-        let input = text.to_owned();
-
-        // Rhai reports one undefined variable at a time: each is declared, and the input is parsed again
-        self.host.run_on_script_stack(move |interpreter| {
-            let scope = &mut *lock(&scope);
-            let declared = scope.len();
-            let mut needed_variables = Vec::new();
-            loop {
-                let parsed = interpreter
-                    .repl_input
-                    .while_compiling(&input, || interpreter.parse_input(scope, &input));
-                let error = parsed.err();
-                match error.as_ref().and_then(undeclared_global) {
-                    // Within a function, even a declared variable is undefined. Declaring it again would not help.
-                    Some(name) if !scope.contains(name) => {
-                        scope.push(name, ());
-                        needed_variables.push(name);
-                    }
-                    _ => {
-                        scope.rewind(declared);
-                        return ParsedInput {
-                            needed_variables,
-                            error,
-                        };
-                    }
-                }
-            }
-        })
     }
 
     /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
@@ -354,7 +272,7 @@ impl ReplSession {
             let similar = match self.type_name(value) {
                 "Agency" => "agency::current()",
                 "Cluster" => "cluster::current()",
-                "Server" => "cluster::current().leader()",
+                "Server" => "cluster::leader()",
                 _ if is_data(value, &mut budget) => "json::parse(``)",
                 _ => continue,
             };
@@ -532,8 +450,7 @@ impl ReplSession {
     /// The names that the translation of an entry can use.
     pub(crate) fn names(&self) -> SessionNames {
         let scope = lock(&self.scope);
-        let mut variables: Vec<String> = scope.iter_raw().map(|(name, ..)| name.to_owned()).collect();
-        variables.extend(Self::predefined_variables().map(|variable| variable.name.to_owned()));
+        let variables = scope.iter_raw().map(|(name, ..)| name.to_owned()).collect();
 
         // A translation may import one of arangosh's modules again, under the same alias.
         let imported = self
@@ -561,13 +478,21 @@ impl ReplSession {
     }
 }
 
-/// Returns the name of the predefined variable that an error reports as undefined, if it does so.
-fn undeclared_global(error: &ParseError) -> Option<&'static str> {
-    let ParseErrorType::VariableUndefined(name) = error.err_type() else {
-        return None;
-    };
-    let mut names = ReplSession::predefined_variables().map(|variable| variable.name);
-    names.find(|global| global == name)
+/// Returns the values in an array, a map, a cell or an object of JavaScript, or those that a closure has captured.
+fn parts_of(value: Dynamic) -> Vec<Dynamic> {
+    if let Some(closure) = value.read_lock::<FnPtr>() {
+        return closure.curry().iter().map(Dynamic::flatten_clone).collect();
+    }
+
+    if value.is_array() {
+        value.cast::<Array>()
+    } else if value.is_map() {
+        value.cast::<Map>().into_values().collect()
+    } else if let Some(content) = cell_content(&value) {
+        vec![content]
+    } else {
+        inspection::parts(&value)
+    }
 }
 
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.

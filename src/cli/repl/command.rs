@@ -231,7 +231,7 @@ pub(super) fn with_colon(code: &str) -> Option<String> {
 }
 
 /// Returns the code for a command of other database shells, such as `show collections` or `use shop`.
-pub(super) fn equivalent_code(entry: &str) -> Option<String> {
+pub(super) fn equivalent_code(entry: &str, is_javascript: bool) -> Option<String> {
     let (verb, argument) = entry.trim().trim_end_matches(';').split_once(' ')?;
     let name = argument.trim_matches([' ', '"', '\'', '`']);
 
@@ -243,12 +243,14 @@ pub(super) fn equivalent_code(entry: &str) -> Option<String> {
         return None;
     }
 
-    match (verb.to_lowercase().as_str(), name.to_lowercase().as_str()) {
-        ("show", "collections" | "tables") => Some("db._collections()".to_owned()),
-        ("show", "databases" | "dbs") => Some("db._databases()".to_owned()),
-        ("use", _) => Some(format!("db._useDatabase({name:?})")),
-        _ => None,
-    }
+    let (rhai, javascript, argument) = match (verb.to_lowercase().as_str(), name.to_lowercase().as_str()) {
+        ("show", "collections" | "tables") => ("db::collections", "db._collections", String::new()),
+        ("show", "databases" | "dbs") => ("db::databases", "db._databases", String::new()),
+        ("use", _) => ("db::use_database", "db._useDatabase", format!("{name:?}")),
+        _ => return None,
+    };
+    let function = if is_javascript { javascript } else { rhai };
+    Some(format!("{function}({argument})"))
 }
 
 /// The commands that start with a prefix.

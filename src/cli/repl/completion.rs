@@ -26,6 +26,58 @@ use crate::parts::javascript::{inspection, member_name};
 /// The module of arangosh's `db`, whose members include the collections.
 const DB: &str = "arangosh/db";
 
+/// The objects that the JavaScript prompt has without a declaration, each with its module.
+const JAVASCRIPT_OBJECTS: [(&str, &str); 3] = [
+    ("agencyMgr", "arangosh/agency_mgr"),
+    ("arango", "arangosh/arango"),
+    ("db", DB),
+];
+
+/// The other words with which JavaScript usually begins.
+const JAVASCRIPT_WORDS: &[&str] = &[
+    "Array",
+    "Date",
+    "Error",
+    "JSON",
+    "Map",
+    "Math",
+    "Number",
+    "Object",
+    "Set",
+    "String",
+    "break",
+    "case",
+    "catch",
+    "class",
+    "console",
+    "const",
+    "continue",
+    "delete",
+    "else",
+    "false",
+    "finally",
+    "for",
+    "function",
+    "if",
+    "instanceManager",
+    "instanceof",
+    "let",
+    "new",
+    "null",
+    "print(",
+    "require(",
+    "return",
+    "switch",
+    "this",
+    "throw",
+    "true",
+    "try",
+    "typeof",
+    "undefined",
+    "var",
+    "while",
+];
+
 /// A candidate that is inserted as it is shown.
 pub(super) fn candidate(name: impl Into<String>) -> Pair {
     let name = name.into();
@@ -66,7 +118,16 @@ pub(super) struct CompletionSources<'a> {
 impl CompletionSources<'_> {
     /// The candidates for the word or string that follows `before`. `typed` is the part that has been typed so far.
     pub(super) fn candidates(&self, context: &CursorContext<'_>, before: &str, typed: &str) -> Vec<Pair> {
+        let is_javascript = self.session.uses_javascript;
         match context {
+            CursorContext::Name if is_javascript => self.names(before.trim().is_empty()),
+            CursorContext::Import
+            | CursorContext::ModuleItem { .. }
+            | CursorContext::StringArgument { module: Some(_), .. }
+                if is_javascript =>
+            {
+                Vec::new()
+            }
             CursorContext::ModuleItem { module } => self.module_items(module),
             CursorContext::Member { receiver } => self.members(receiver),
             CursorContext::Key { receiver } => self.keys(receiver),
@@ -99,7 +160,8 @@ impl CompletionSources<'_> {
             .filter(|function| function.module.as_deref() == Some(module));
         let mut items: Vec<Pair> = imported.map(|function| call(&function.name)).collect();
         if items.is_empty() {
-            items.extend(CATALOGUE.function_docs(module).map(|doc| call(&doc.name)));
+            let listed = CATALOGUE.function_docs(module).filter(|doc| !doc.is_internal);
+            items.extend(listed.map(|doc| call(&doc.name)));
             items.extend(CATALOGUE.constants(module).into_iter().flatten().map(candidate));
         }
         items
@@ -130,7 +192,9 @@ impl CompletionSources<'_> {
         let documented = documented_methods(&namespace);
         let mut members: Vec<Pair> = documented.iter().filter_map(|doc| documented_member(doc)).collect();
         if documented.is_empty() {
-            members.extend(rhai_methods(&namespace).into_iter().map(call));
+            if !self.session.uses_javascript {
+                members.extend(rhai_methods(&namespace).into_iter().map(call));
+            }
             for name in inspection::built_in_methods(&value) {
                 members.push(call(name));
             }
@@ -157,15 +221,28 @@ impl CompletionSources<'_> {
         members
     }
 
-    /// Variables, functions, modules and keywords. The first word of an entry may also be a command such as `help`.
+    /// The names of the session's language. The first word of an entry may also be a command such as `help`.
     fn names(&self, is_first: bool) -> Vec<Pair> {
         let mut names = Vec::new();
         for (name, _) in self.session.variables() {
             names.push(candidate(name));
         }
-        for variable in ReplSession::predefined_variables() {
-            names.push(candidate(variable.name));
+        if is_first {
+            names.extend(["clear", "exit", "help"].map(candidate));
         }
+
+        if self.session.uses_javascript {
+            names.extend(JAVASCRIPT_OBJECTS.map(|(name, _)| candidate(name)));
+            names.extend(JAVASCRIPT_WORDS.iter().copied().map(candidate));
+        } else {
+            names.extend(self.rhai_names());
+        }
+        names
+    }
+
+    /// Functions, modules and keywords.
+    fn rhai_names(&self) -> Vec<Pair> {
+        let mut names = Vec::new();
         for function in self.session.functions() {
             if function.module.is_none() {
                 names.push(call(&function.name));
@@ -181,9 +258,6 @@ impl CompletionSources<'_> {
 
         names.extend(KEYWORDS.iter().copied().map(candidate));
         names.extend(["print", "sleep", "exit", "type_of", "breakpoint"].map(call));
-        if is_first {
-            names.extend(["clear", "exit", "help"].map(candidate));
-        }
         names
     }
 }
@@ -241,6 +315,7 @@ pub(super) fn namespace_of(session: &ReplSession, receiver: &Receiver<'_>) -> Op
 /// The namespace of an expression, if it follows from the session's variables without inference.
 fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
+        let value = inspection::handle(&value).unwrap_or(value);
         // Some types have another name in signatures.
         let type_name = match session.type_name(&value) {
             "()" => return None,
@@ -253,9 +328,9 @@ fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<S
     }
 
     match receiver {
-        Receiver::Variable { name, keys } if keys.is_empty() => {
-            let predefined = ReplSession::predefined_variables().find(|variable| variable.name == *name)?;
-            Some(predefined.namespace.to_owned())
+        Receiver::Variable { name, keys } if keys.is_empty() && session.uses_javascript => {
+            let (_, module) = JAVASCRIPT_OBJECTS.into_iter().find(|(object, _)| object == name)?;
+            Some(module.to_owned())
         }
         Receiver::Variable { name, keys } if keys.len() == 1 => {
             // Any member of `db`, such as `db.orders`, is taken for a collection.

@@ -2,12 +2,12 @@
 //!
 //! An entry runs only in the language of the session. One that cannot be meant as Rhai is refused with advice.
 
-use rhai::ParseErrorType;
+use rhai::{Dynamic, ParseErrorType};
 
 use super::tokens::{KEYWORDS, TokenKind, tokenize};
 use crate::host::{HostError, ReplSession};
 use crate::parts::javascript;
-use crate::parts::javascript::TranslatedEntry;
+use crate::parts::javascript::{TranslatedEntry, inspection};
 
 /// The lines that can complete a statement of JavaScript in which no bracket is open.
 ///
@@ -48,6 +48,12 @@ pub(super) fn language_of(session: &ReplSession, text: &str) -> EntryLanguage {
     let Some(objection) = objection(session, text) else {
         return EntryLanguage::Rhai;
     };
+    if let Objection::UnknownName(name) = &objection
+        && calls_with_dot(session, text, name)
+    {
+        return EntryLanguage::Rhai;
+    }
+
     match (translate(session, text), objection) {
         // A name that JavaScript does not know either is a typo.
         (Ok(translated), Objection::UnknownName(name)) if translated.undeclared_names.contains(&name) => {
@@ -59,14 +65,55 @@ pub(super) fn language_of(session: &ReplSession, text: &str) -> EntryLanguage {
     }
 }
 
+/// Returns whether an entry calls a function of a namespace with a dot. `db.create(…)` means `db::create(…)`, and not
+/// arangosh's `db`.
+fn calls_with_dot(session: &ReplSession, text: &str, namespace: &str) -> bool {
+    words_of(text).windows(4).any(|words| match *words {
+        [first, ".", name, "("] if first == namespace => session.has_function(&format!("{namespace}::{name}")),
+        _ => false,
+    })
+}
+
+/// Returns whether the translation of an entry is complete, and has only names and members that the Rhai prompt knows.
+pub(super) fn would_run(session: &ReplSession, entry: &TranslatedEntry) -> bool {
+    let script = &entry.script;
+    if !script.findings.is_empty() || !entry.undeclared_names.is_empty() {
+        return false;
+    }
+
+    // The translator takes each variable for a value of JavaScript, but Rhai's arrays have no `length`, for example.
+    let is_container = |name: &str| {
+        session
+            .variable(name)
+            .is_some_and(|value| value.is_array() || value.is_map())
+    };
+    let words = words_of(&script.text);
+    let uses_member = words
+        .windows(2)
+        .any(|pair| [".", "?."].contains(&pair[1]) && is_container(pair[0]));
+    !uses_member && session.parse_error(&script.text).is_none()
+}
+
+/// Returns the tokens of Rhai code, without whitespace and comments.
+fn words_of(text: &str) -> Vec<&str> {
+    let tokens = tokenize(text).into_iter().filter(|token| !token.is_trivia());
+    tokens.map(|token| token.text(text)).collect()
+}
+
+/// Returns whether a variable is the `agencyMgr` of the JavaScript prompt, and so not one of the user's.
+pub(super) fn is_agency_manager(name: &str, value: &Dynamic) -> bool {
+    name == "agencyMgr" && inspection::arangosh_module(value).as_deref() == Some("arangosh/agency_mgr")
+}
+
 /// Translates the next input of a session.
 ///
 /// # Errors
 /// It is not valid JavaScript.
 pub(super) fn translate(session: &ReplSession, text: &str) -> Result<TranslatedEntry, HostError> {
-    session
-        .host()
-        .translate_entry(&session.next_input_name(), text, &session.names())
+    // A visit to the JavaScript prompt does not add a name to Rhai's.
+    let mut names = session.names();
+    names.globals.retain(|name| name != "agencyMgr");
+    session.host().translate_entry(&session.next_input_name(), text, &names)
 }
 
 /// Returns whether an entry continues on the next line.
@@ -145,7 +192,9 @@ mod tests {
             "7 / 2",
             "half(count)",
             "max(1, 2)",
-            "db._databases()",
+            "db.databases()",
+            "agency.get(\"Plan\")",
+            "agencyMgr.getAt(\"Plan\")",
             "cuont += 1",
             "hlaf(1)",
             "let x = ;",
@@ -157,6 +206,7 @@ mod tests {
         for javascript in [
             "var x = 1",
             "count++",
+            "db._databases()",
             "x = half(4)",
             "twice(2)",
             "JSON.stringify(count)",

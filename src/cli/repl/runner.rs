@@ -32,7 +32,7 @@ use crate::cli::scripting::run;
 use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, interrupt};
 use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe};
 use crate::parts::javascript;
-use crate::parts::javascript::TranslatedEntry;
+use crate::parts::javascript::{TranslatedEntry, inspection};
 use crate::parts::operator::command_context;
 
 const HELP: &str = "\
@@ -44,7 +44,8 @@ The prompt shows the language, and `:language` switches it. At the Rhai prompt, 
   :help           commands such as :doc, :load, :time, :vars
   exit            exits, like Ctrl-D; Ctrl-C interrupts running code, or clears the line
 Tab completes names, methods, collections, servers, paths of the agency, and the arguments of commands.
-The variables `db`, `arango`, `agencyMgr`, `agency` and `cluster` exist already: db._collections(), cluster.servers()
+Rhai has the names of a script: agency::get(\"Plan/Version\"), cluster::servers(), db::collections()
+JavaScript has arangosh's `db`, `arango` and `agencyMgr`: db._collections(), agencyMgr.getAt(\"Plan/Version\")
 ";
 
 /// The message that `:vars` prints at a pause instead of an empty list.
@@ -140,7 +141,8 @@ impl<'o> EntryRunner<'o> {
         if let Some(command) = ReplCommand::parse(help.as_deref().unwrap_or(text)) {
             return self.run_command(command);
         }
-        if let Some(code) = command::equivalent_code(text) {
+        let is_javascript = self.session.borrow().uses_javascript;
+        if let Some(code) = command::equivalent_code(text, is_javascript) {
             return self.reject_with_suggestion(text, &code);
         }
         self.run_code(text, Self::show)
@@ -208,16 +210,20 @@ impl<'o> EntryRunner<'o> {
         }
 
         let mut variables = session.variables();
-        variables.retain(|(name, _)| name != "_last");
+        variables.retain(|(name, value)| name != "_last" && !language::is_agency_manager(name, value));
         session.uses_javascript = to_javascript;
 
         let mut converted = Vec::new();
         let mut left_behind = Vec::new();
-        for (name, _) in variables {
+        for (name, value) in variables {
             let in_rhai = session.rhai_variable(&name);
-            let assignment = format!("{name} = js::property(js::globals(), \"{name}\");");
+            let mut global = format!("js::property(js::globals(), \"{name}\")");
+            if inspection::handle(&value).is_some() {
+                global = format!("js::plain({global})");
+            }
+            let assignment = format!("{name} = {global};");
             let code = if to_javascript {
-                format!("js::set_member(js::globals(), \"{name}\", {name});")
+                format!("js::set_member(js::globals(), \"{name}\", js::to_javascript({name}));")
             } else if session.is_constant(&name) {
                 format!("const {assignment}")
             } else if in_rhai.is_none() {
@@ -235,6 +241,7 @@ impl<'o> EntryRunner<'o> {
             self.transcript.add_code(&code, true);
             if let Some((before, after)) = in_rhai.zip(session.variable(&name))
                 && before.type_name() != after.type_name()
+                && inspection::handle(&after).is_none()
             {
                 let [before, after] = [&before, &after].map(|value| session.type_name(value));
                 converted.push(format!("{name} from {before} to {after}"));
@@ -288,9 +295,13 @@ impl<'o> EntryRunner<'o> {
             return;
         }
         match self.connect(url) {
-            Ok(()) => {
+            Ok(left_behind) => {
                 self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));
                 self.show_target();
+                if !left_behind.is_empty() {
+                    let names = natives::escape_control_characters(&left_behind.join(", "));
+                    output::note(&format!("note: these variables still use the former target: {names}"));
+                }
             }
             Err(error) => self.fail(&error.to_string(), None),
         }
@@ -371,7 +382,7 @@ impl<'o> EntryRunner<'o> {
         }
 
         let mut session = self.session.borrow_mut();
-        let compiles = session.parse_error(&text).is_none() && session.missing_declarations(&text).is_empty();
+        let compiles = session.parse_error(&text).is_none();
         let result = session.run_file(file, &text);
         drop(session);
         if result.is_ok() || compiles {
@@ -454,12 +465,15 @@ impl<'o> EntryRunner<'o> {
 
         let translated = language::translate(&self.session.borrow(), code);
         match translated {
-            Ok(TranslatedEntry { script, .. }) if script.findings.is_empty() => {
+            Ok(entry) if language::would_run(&self.session.borrow(), &entry) => {
+                let script = entry.script;
                 self.fail(MESSAGE, Some(&format!("{SWITCH}, or enter this translation:")));
                 self.show_translation(&script.text);
                 self.note_copies(&script.text);
                 self.suggestion = Some(script.text.trim().to_owned());
             }
+            // After the switch, this name exists.
+            Ok(entry) if entry.undeclared_names == ["agencyMgr"] => self.fail(MESSAGE, Some(SWITCH)),
             Ok(TranslatedEntry { script, .. }) => {
                 self.fail(MESSAGE, Some(SWITCH));
                 for finding in &script.findings {
@@ -502,6 +516,17 @@ impl<'o> EntryRunner<'o> {
             }
         }
 
+        // A file has no `agencyMgr`, so it is defined by an entry of its own, which `:save` includes.
+        if code.contains("agencyMgr") && self.session.borrow().variable("agencyMgr").is_none() {
+            let declaration = r#"js::set_member(js::globals(), "agencyMgr", js::require("arangosh/agency_mgr"));"#;
+            let result = self.session.borrow_mut().eval_aside(declaration);
+            if result.is_err() {
+                return self.finish(result, show);
+            }
+            let in_javascript = "globalThis.agencyMgr = instanceManager.agencyMgr;";
+            self.transcript.add_javascript(in_javascript, declaration, true);
+        }
+
         let name = self.session.borrow().next_input_name().replace("input", "JavaScript");
         self.run_entry(&javascript::global_entry(&name, code), Saved::JavaScript(code), show)
     }
@@ -522,25 +547,11 @@ impl<'o> EntryRunner<'o> {
         self.run_entry(code, Saved::Rhai(code), show)
     }
 
-    /// Evaluates the Rhai `code`, after declaring the predefined variables that it uses, such as `db`. `saved` is the
-    /// form in which `:save` writes the entry. Code that compiles is recorded even if it fails, since its functions
-    /// remain.
+    /// Evaluates the Rhai `code`. `saved` is the form in which `:save` writes the entry. Code that compiles is recorded
+    /// even if it fails, since its functions remain.
     fn run_entry(&mut self, code: &str, saved: Saved<'_>, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         if !self.reload_changed_modules() {
             return ControlFlow::Continue(());
-        }
-
-        // Run the declarations as separate entries, so that `:save` includes them.
-        let declarations = match saved {
-            Saved::Rhai(_) => self.session.borrow().missing_declarations(code),
-            Saved::JavaScript(text) => self.session.borrow().missing_globals(text),
-        };
-        for declaration in declarations {
-            let result = self.session.borrow_mut().eval_aside(&declaration);
-            if result.is_err() {
-                return self.finish(result, show);
-            }
-            self.transcript.add_code(&declaration, true);
         }
 
         let compiles = self.session.borrow().parse_error(code).is_none();
@@ -709,6 +720,7 @@ impl<'o> EntryRunner<'o> {
             if name == "_last" && value.is_unit() {
                 continue;
             }
+            let value = inspection::handle(&value).unwrap_or(value);
             if is_opaque(&value) {
                 lines.push_str(&format!("{name}: {}\n", session.type_name(&value)));
                 continue;
@@ -723,21 +735,21 @@ impl<'o> EntryRunner<'o> {
         lines
     }
 
-    /// Connects the session to the agents at an endpoint.
-    fn connect(&mut self, url: &str) -> Result<(), UsageError> {
+    /// Connects the session to the agents at an endpoint. Returns the variables that keep the former target.
+    fn connect(&mut self, url: &str) -> Result<Vec<String>, UsageError> {
         let Target::Running { agency, .. } = self.options.connection.target_from_url(url)? else {
             return Err(UsageError::Needs("`:target`", "the endpoint of an agent"));
         };
 
-        let connected = self.session.borrow_mut().connect(*agency);
-        connected.map_err(UsageError::of)?;
+        let connected = self.session.borrow().connect(*agency);
+        let left_behind = connected.map_err(UsageError::of)?;
         self.target = TargetSummary {
             endpoint: Some(mask_endpoint(url)),
             user: self.target.user.take(),
             exists: true,
             ..TargetSummary::default()
         };
-        Ok(())
+        Ok(left_behind)
     }
 
     /// Runs an agencysh command. `arguments` are separated and quoted as in a shell.

@@ -5,6 +5,7 @@ use agencysh_runtime::reference::language_reference;
 use agencysh_syntax::cursor::{self, CursorContext};
 
 use super::completion::{documented_methods, namespace_of, rhai_methods, value_of};
+use super::language::is_agency_manager;
 use crate::cli::help::doc;
 use crate::host::ReplSession;
 use crate::parts::javascript::inspection;
@@ -20,8 +21,9 @@ pub(super) fn text(session: &ReplSession, topic: &str) -> Option<String> {
 
 fn starts_with_own_variable(session: &ReplSession, topic: &str) -> bool {
     let name = topic.split(['.', '[', '?']).next().unwrap_or(topic);
-    let is_predefined = ReplSession::predefined_variables().any(|variable| variable.name == name);
-    !is_predefined && session.variable(name).is_some()
+    session
+        .variable(name)
+        .is_some_and(|value| !is_agency_manager(name, &value))
 }
 
 /// Returns the help for code such as `leader.suspend`. The method is looked up in agencysh's reference first, then

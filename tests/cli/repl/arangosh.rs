@@ -119,6 +119,7 @@ fn a_return_skips_the_remaining_pasted_lines() {
 #[test]
 fn cursors_show_their_rows_without_moving() {
     let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    repl.run("let db = js::require(\"arangosh/db\");");
     check(
         &mut repl,
         &[
@@ -149,6 +150,7 @@ fn cursors_show_their_rows_without_moving() {
 #[test]
 fn handles_show_their_state_and_lists_of_them_are_tables() {
     let mut repl = Repl::start_with(&["--simulated=1,2,1", "--seed", "1"]);
+    repl.run("let db = js::require(\"arangosh/db\");");
     let shown = repl.run("db._collections()");
     assert!(shown.contains("_users") && !shown.contains("--arangod"), "{shown}");
     check(
@@ -168,11 +170,11 @@ fn handles_show_their_state_and_lists_of_them_are_tables() {
                 "[collection orders], \n  \"b\" : [collection orders]",
             ),
             (
-                "let shard = cluster.shards(\"orders\")[0]; shard",
+                "let shard = cluster::shards(\"orders\")[0]; shard",
                 "/orders] state: in sync, leader: dbserver",
             ),
             (
-                "cluster.servers(\"coordinator\")",
+                "cluster::servers(\"coordinator\")",
                 "coordinator1  running  GOOD    Coordinator0001  tcp://",
             ),
             (
@@ -222,9 +224,9 @@ fn a_switch_of_the_language_names_the_variables_that_it_converts() {
 #[test]
 fn an_entry_gets_the_warnings_of_a_script() {
     let mut repl = Repl::start_with(&["--simulated=1,0,0"]);
-    repl.run(r#"let all = [#{ n: 1 }]; agency.set("P", #{ A: 1 });"#);
+    repl.run(r#"let all = [#{ n: 1 }]; agency::set("P", #{ A: 1 });"#);
     for (entry, is_lost) in [
-        (r#"agency.update("P", |p| { p.remove("A"); })"#, true),
+        (r#"agency::update("P", |p| { p.remove("A"); })"#, true),
         ("for one in all { one.n = 2; }", true),
         ("let copy = all; copy.push(1);", false),
     ] {

@@ -53,16 +53,63 @@ fn a_coordinator_as_the_target_is_not_reported_as_unresponsive() {
 }
 
 #[test]
-fn the_predefined_variables_follow_the_target() {
+fn names_follow_the_target_and_variables_keep_their_client() {
     let other = embedded(1, 0, 0);
     let url = &other.agent_urls().unwrap()[0];
     let mut repl = Repl::start();
-    repl.run("let old = agency; cluster.servers(); agencyMgr.set(\"Probe\", 1000)");
+    repl.run("let old = agency::current(); let nested = #{ all: cluster::servers() }; let read = || old.get(`Probe`);");
+    repl.run("let kept = cell::create(old);");
+    repl.run(&format!(
+        "let count = 1; let ahead = agency::connect(#{{ endpoints: `{url}` }});"
+    ));
+    repl.run(":language javascript");
+    repl.run("var set = new Set([old]), method = old.get; agencyMgr.set('Probe', 1000)");
 
-    repl.run(&format!(":target {url}"));
-    repl.run("agencyMgr.set(\"Probe\", 20)");
-    let shown = repl.run("old.get(\"Probe\") + agency.get(\"Probe\") + cluster.agency().get(\"Probe\")");
-    assert!(shown.contains("1040"), "{shown}");
+    let shown = repl.run(&format!(":target {url}"));
+    assert_contains(
+        &shown,
+        "still use the former target: kept, method, nested, old, read, set\r\n",
+    );
+    repl.run("agencyMgr.set('Probe', 20)");
+    assert_contains(&repl.run("arango.getEndpoint()"), url.trim_start_matches("http://"));
+
+    repl.run(":language rhai");
+    let shown = repl.run("old.get(`Probe`) + agency::get(`Probe`) + cluster::agency().get(`Probe`)");
+    assert_contains(&shown, "1040");
+    assert_contains(&repl.run("type_of(old)"), "Agency");
+    assert_contains(&repl.run("agencyMgr"), "unknown variable 'agencyMgr'");
+    repl.leave();
+}
+
+#[test]
+fn the_rhai_prompt_has_no_variables_of_its_own() {
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    for (entry, advice) in [
+        ("agency.get(`Plan`)", "write agency::get("),
+        ("cluster.leader()", "write cluster::leader("),
+        ("db.create(\"orders\")", "write db::create("),
+        ("arango.get(\"/\")", "write arango::get("),
+        ("agencyMgr.getAt(\"Plan\")", ":language javascript"),
+        ("db._databases()", "js::require(\"arangosh/db\")._databases()"),
+    ] {
+        let shown = repl.run(&format!("print(6 * 7); {entry}"));
+        assert!(shown.contains(advice) && !shown.contains("42"), "{shown}");
+    }
+
+    // These translations would not run.
+    repl.run("let list = [1];");
+    for entry in [
+        "var plan = agencyMgr.getAt('Plan')",
+        "var leader = cluster.leader()",
+        "var n = list.length",
+    ] {
+        let shown = repl.run(entry);
+        assert!(
+            shown.contains(":language javascript") && !shown.contains("rhai> "),
+            "{shown}"
+        );
+    }
+    repl.run("1");
     repl.leave();
 }
 
@@ -113,14 +160,18 @@ fn the_habits_of_other_shells_work_or_name_the_command() {
         (":vars x", ":vars takes no argument"),
         ("help()", "Enter code"),
         ("help(\"vpack\")", "vpack::decode("),
+        (":language javascript", ""),
         ("db._help();", "_createDatabase("),
         ("db.orders.help()", "ensureIndex("),
+        ("show collections", "`db._collections()`"),
+        ("use my-Shop", "`db._useDatabase(\"my-Shop\")`"),
+        (":language rhai", ""),
         ("status", "`:status`"),
         ("status()", "`:status`"),
         ("ls /Plan", "`:ls`"),
-        ("show collections", "`db._collections()`"),
-        ("SHOW DATABASES;", "`db._databases()`"),
-        ("use my-Shop", "`db._useDatabase(\"my-Shop\")`"),
+        ("show collections", "`db::collections()`"),
+        ("SHOW DATABASES;", "`db::databases()`"),
+        ("use my-Shop", "`db::use_database(\"my-Shop\")`"),
         ("size + 1", "declare it first"),
         ("let status = 1000; fn help() { 2 * 1001 }", ""),
         ("status", "1000"),
@@ -136,12 +187,12 @@ fn the_habits_of_other_shells_work_or_name_the_command() {
 #[test]
 fn help_explains_a_value_and_its_methods() {
     let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
-    repl.run("let leader = cluster.leader(); let m = #{ list: [1.5] }; let vpack = 1; let list = js::value([]);");
+    repl.run("let leader = cluster::leader(); let m = #{ list: [1.5] }; let vpack = 1; let list = js::value([]);");
     for (entry, expected) in [
         ("help leader", "The properties of a server"),
         ("help leader.susp\t)", "server.suspend("),
         ("help(leader.suspend)", "server.suspend("),
-        ("help cluster.leader().resume", "server.resume("),
+        ("help cluster::leader().resume", "server.resume("),
         ("help m", "has the type map"),
         ("help m.list.push", "array.push("),
         ("help m.list[0]", "to_fixed"),
@@ -223,10 +274,10 @@ fn a_saved_script_prints_what_its_session_did() {
 #[test]
 fn save_warns_about_commands_and_secrets() {
     let (messages, printed) = save_and_run(&[
-        "let password = \"4\"; agency.set(\"password\", password)",
+        "let password = \"4\"; agency::set(\"password\", password)",
         ":set b 1",
         ":get b",
-        "print(agency.get(\"password\"))",
+        "print(agency::get(\"password\"))",
     ]);
     assert_eq!(printed, "4");
     assert!(messages.contains("`:set b 1` is saved as a comment"), "{messages}");
@@ -301,7 +352,7 @@ fn long_values_are_paged_or_else_truncated() {
     let shown = repl.run("let list = []; list.pad(3000, 7); list");
     assert_eq!(shown.matches("paged   7").count(), 3000);
     assert!(repl.run(":page [1]").contains("paged   1"));
-    repl.run("agency.set(\"List\", list)");
+    repl.run("agency::set(\"List\", list)");
     assert_eq!(repl.run(":get List").matches("paged   7").count(), 3000);
     repl.enter(":status -w");
     repl.expect("leader");
@@ -462,7 +513,7 @@ fn ctrl_c_ends_a_command_on_running_servers_and_never_the_session() {
     let mut repl = Repl::start_with(&["--endpoint", &agency.agent_urls().unwrap()[0]]);
     // The prompt creates the client that the commands use.
     crate::wait::wait_until("the term in the prompt", || repl.run("").contains(" t1> "));
-    repl.run("let kept = 4700; agency.set(\"x\", 1000 + 234);");
+    repl.run("let kept = 4700; agency::set(\"x\", 1000 + 234);");
 
     for (command, first_output) in [(":watch x", "1234"), (":events --follow", "elected")] {
         repl.enter(command);
@@ -488,14 +539,14 @@ fn ctrl_c_ends_a_command_on_running_servers_and_never_the_session() {
 }
 
 #[test]
-fn agency_and_cluster_are_declared_on_first_use() {
+fn the_servers_start_on_first_use() {
     let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
     assert!(repl.run(":doc shard.leader").contains("-> Server"));
     assert!(repl.run(":target").contains("not started yet"));
 
-    assert!(repl.run("cluster.lea\t).role").contains("\"agent\""));
-    assert_contains(&repl.run("cluster.shards(\"_users\")[0]"), " of _system/_users]");
-    assert_contains(&repl.run("agency.se\t\"x\", 41); agency.get(\"x\") + 1001"), "1042");
+    assert!(repl.run("cluster::lea\t).role").contains("\"agent\""));
+    assert_contains(&repl.run("cluster::shards(\"_users\")[0]"), " of _system/_users]");
+    assert_contains(&repl.run("agency::se\t\"x\", 41); agency::get(\"x\") + 1001"), "1042");
     repl.leave();
 }
 
@@ -515,23 +566,26 @@ fn lines_are_indented_by_their_open_brackets() {
 }
 
 #[test]
-fn the_variables_of_arangosh_are_declared_on_first_use() {
+fn the_javascript_prompt_has_the_objects_of_arangosh_and_so_has_its_saved_script() {
     let folder = Folder::new();
-    let saved = folder.path().join("saved.rhai");
     let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
-    assert!(!repl.run(":vars").contains("db:"));
+    repl.run(":language javascript");
 
-    assert!(repl.run("db._databases()").contains("_system"));
-    assert!(repl.run("arango.GET(\"/_api/version\").server").contains("\"arango\""));
+    for (entry, shown) in [
+        ("db._databases()", "_system"),
+        ("arango.GET(\"/_api/version\").server", "\"arango\""),
+        ("try { agencyMgr.set('Coins', 4700) } catch (error) {}", ""),
+        ("print(agencyMgr.getAt('Coins') + 11)", "4711"),
+    ] {
+        assert_contains(&repl.run(entry), shown);
+    }
 
-    repl.run(&format!(":save {}", saved.display()));
+    for file in ["saved.js", "saved.rhai"] {
+        repl.run(&format!(":save {}", folder.path().join(file).display()));
+        let output = crate::support::agencysh_in(&folder, &["--simulated=1,1,1", file]);
+        assert_eq!(output.stdout, "4711\n", "{}", output.stderr);
+    }
     repl.leave();
-    let script = std::fs::read_to_string(saved).unwrap();
-    assert_eq!(
-        script.matches("let db = js::require(\"arangosh/db\");").count(),
-        1,
-        "{script}"
-    );
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn a_failed_test_pauses_with_its_variables_before_tear_down() {
     assert_contains(&repl.run("print(global::BASE + outer + found + step)"), "1327");
     assert_contains(&repl.run("twice(add.call(11))"), "622");
     assert_contains(&repl.run(":get x"), "4711");
-    assert_contains(&repl.run("twice(agency.get(\"x\"))"), "9422");
+    assert_contains(&repl.run("twice(agency::get(\"x\"))"), "9422");
 
     repl.enter(":continue");
     let report = repl.expect("1 passed, 1 failed");

@@ -30,6 +30,36 @@ fn tab_completes_variables_functions_imports_and_keys_along_a_path() {
 }
 
 #[test]
+fn tab_offers_only_the_language_of_the_session_and_no_internal_functions() {
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    // The comment keeps the completed text from running, and the entry is shown as it was submitted.
+    let mut completes = |language: &str, typed: &str, completed: &str| {
+        repl.run(&format!(":language {language}"));
+        repl.run(&format!("{typed}\t\x01//")).contains(completed)
+    };
+
+    for (typed, completed) in [
+        ("recov", "recovery::"),
+        ("agency::wait_u", "wait_until("),
+        ("\"a\".to_up", "to_upper("),
+    ] {
+        assert!(completes("rhai", typed, completed), "{typed}");
+        assert!(!completes("javascript", typed, completed), "{typed}");
+    }
+    for (typed, completed) in [
+        ("agencyM", "agencyMgr"),
+        ("db._query('RETURN 1').toAr", "toArray("),
+        ("functi", "function"),
+        ("arango.getEndp", "getEndpoint("),
+    ] {
+        assert!(completes("javascript", typed, completed), "{typed}");
+        assert!(!completes("rhai", typed, completed), "{typed}");
+    }
+    assert!(!completes("rhai", "arango::request_r", "request_raw"));
+    repl.leave();
+}
+
+#[test]
 fn tab_completes_files_help_topics_constants_and_commands() {
     let folder = Folder::new();
     let file = folder.file("a_script.rhai", "let loaded = 40 + 2;");
@@ -53,7 +83,11 @@ fn tab_completes_methods_and_live_paths_of_the_agency() {
     let mut repl = Repl::start();
     repl.run("let a = agency::current(); a.set(\"Plan/Deep/Value\", 40 + 2); ()");
     wait_for_completion(&mut repl, "a.get(\"Plan/De\tVal\t\")", "42\r\n");
+    wait_for_completion(&mut repl, "agency::get(\"Plan/De\tVal\t\")", "42\r\n");
+    repl.run(":language javascript");
     wait_for_completion(&mut repl, "agencyMgr.getAt(\"Plan/De\tVal\t\")", "42\r\n");
+    wait_for_completion(&mut repl, "a.ge\t\"Plan/De\tVal\t\")", "42\r\n");
+    repl.run(":language rhai");
     wait_for_completion(&mut repl, "agency::current().exi\t\"/arango/Plan/Dee\tVa\t\")", "true");
     repl.run("a.set(\"Quotes/Quo\\\"ted/In\", 50 + 2); ()");
     wait_for_completion(&mut repl, "a.get(\"Quotes/Quo\tIn\t\")", "52\r\n");
@@ -70,11 +104,12 @@ fn tab_completes_methods_and_live_paths_of_the_agency() {
 #[test]
 fn tab_completes_the_names_that_the_cluster_has() {
     let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
+    repl.run("let db = js::require(\"arangosh/db\");");
     repl.run("db._createDatabase(\"shop\"); let orders = db._create(\"orders\"); orders.insert([#{}, #{}]); ()");
 
     assert!(repl.run("orders.cou\t) + 1000").contains("1002"));
     wait_for_completion(&mut repl, "db.ord\t.cou\t) + 1000", "1002");
-    wait_for_completion(&mut repl, "cluster.find(\"DBS\t\").role", "\"dbserver\"");
+    wait_for_completion(&mut repl, "cluster::find(\"DBS\t\").role", "\"dbserver\"");
     wait_for_completion(&mut repl, ":get Plan/Dat\tsh\tname", "shop\r\n");
     wait_for_completion(&mut repl, ":shards --coll\t ord\t", "_system/orders");
     wait_for_completion(&mut repl, "db._useDatabase(\"sh\t\")", "true");
@@ -85,7 +120,7 @@ fn tab_completes_the_names_that_the_cluster_has() {
 #[test]
 fn tab_completes_the_manager_and_all_members_of_a_handle() {
     let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
-    repl.run("let server = cluster.find(\"dbserver1\");");
+    repl.run("let server = cluster::find(\"dbserver1\");");
 
     assert!(repl.run("server.rebo\t) + 1000").contains("1001"));
     assert!(repl.run("server.short_\t").contains("DBServer0001"));
@@ -98,12 +133,12 @@ fn tab_completes_results_options_and_topics_without_running_anything() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("import \"agency/logs\" as mine; let rows = [#{ amount: 1 }];");
     for (typed, completed) in [
-        ("cluster.leader().susp", "suspend("),
-        ("cluster.leader().short_", "short_name"),
-        ("cluster.servers()[0].short_", "short_name"),
-        ("agency.cluster.capa", "capabilities("),
+        ("cluster::leader().susp", "suspend("),
+        ("cluster::leader().short_", "short_name"),
+        ("cluster::servers()[0].short_", "short_name"),
+        ("agency::leader().cluster.capa", "capabilities("),
         ("mine::create().leader().cluster.capa", "capabilities("),
-        ("db._query(\"RETURN 1\").toAr", "toArray("),
+        ("agency::get(\"x\", #{ timeo", "timeout: "),
         ("fs::read(\"x\").starts_", "starts_with("),
         ("rows[0].am", "amount"),
         ("http::get(\"x\", #{ timeo", "timeout: "),
@@ -127,10 +162,11 @@ fn tab_completes_results_options_and_topics_without_running_anything() {
 #[test]
 fn a_failed_lookup_keeps_the_names_and_takes_little_simulated_time() {
     let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    repl.run("let db = js::require(\"arangosh/db\");");
     repl.run("db._create(\"orders\")");
     wait_for_completion(&mut repl, "db.ord\t", "[collection orders]");
 
-    repl.run("cluster.find(\"coordinator1\").suspend(); let start = time::monotonic();");
+    repl.run("cluster::find(\"coordinator1\").suspend(); let start = time::monotonic();");
     repl.press("db.ord\t");
     repl.expect("orders");
     repl.press_control('u');
@@ -142,6 +178,7 @@ fn a_failed_lookup_keeps_the_names_and_takes_little_simulated_time() {
 fn tab_inserts_nothing_after_db_while_the_collections_are_late() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let mut repl = Repl::start_with(&["--endpoint", &format!("tcp://{}", silent.local_addr().unwrap())]);
+    repl.run(":language javascript");
     repl.press("db.\t");
     assert!(!repl.expect("…").contains("db._"));
 }

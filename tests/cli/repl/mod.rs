@@ -155,7 +155,7 @@ fn the_exit_status_is_that_of_the_last_command() {
 #[test]
 fn the_command_repl_starts_it_with_the_options_on_either_side() {
     let mut repl = Repl::start_with(&["--simulated=1", "repl", "--prompt=own> "]);
-    assert!(repl.run("cluster.backend").contains("simulated"));
+    assert!(repl.run("cluster::current().backend").contains("simulated"));
     repl.expect("own> ");
 }
 

@@ -267,6 +267,11 @@ impl Clusters {
         Err(no_cluster())
     }
 
+    /// Returns whether a cluster is the one that [`Self::of_target`] has returned for the present target.
+    pub(crate) fn is_target(&self, cluster: &Cluster) -> bool {
+        self.current().is_ok_and(|own| own == cluster) || lock(&self.found_handle).as_ref() == Some(cluster)
+    }
+
     /// Starts a cluster with the options of `cluster::launch`. It stops with the run.
     pub fn launch(&self, run: &Run, options: &JsonMap<String, Value>) -> Result<Cluster> {
         let cluster = restricted(self.launcher()?.launch(run, options)?, run.permissions());

@@ -38,6 +38,11 @@ impl Cell {
     }
 }
 
+/// Returns a copy of the value in a cell; `None` for other values, and for a cell that is being modified.
+pub fn cell_content(value: &Dynamic) -> Option<Dynamic> {
+    Some(value.read_lock::<Cell>()?.value().ok()?.clone())
+}
+
 thread_local! {
     /// While a cell is being dropped, the values of the cells inside it.
     static POSTPONED: RefCell<Option<Vec<Dynamic>>> = const { RefCell::new(None) };

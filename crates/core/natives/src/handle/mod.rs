@@ -21,8 +21,9 @@ use agencysh_runtime::{call, nearest};
 use rhai::Module;
 
 use crate::LIBRARY;
+use crate::cluster::target::TargetAccess;
 use crate::cluster::writer::SharedWriter;
-use crate::cluster::{ServerHandle, Shard};
+use crate::cluster::{Clusters, ServerHandle, Shard};
 use crate::data::cell::Cell;
 use scripted::ScriptedHandle;
 
@@ -168,6 +169,14 @@ handle_types!(
     ScriptedHandle<scripted::TransactionKind>
 );
 
+/// Returns whether a value is a handle that has a client of the run's target. No request is sent.
+pub fn is_of_target(run: &Run, value: &Dynamic) -> bool {
+    if let Some(agency) = value.read_lock::<AgencyClient>() {
+        return TargetAccess::of(run).is_ok_and(|target| target.contains(&agency.endpoints()));
+    }
+    cluster_of(value).is_some_and(|cluster| run.extension::<Clusters>().is_target(&cluster))
+}
+
 /// Finds a type by its name (`Server`), or by the receiver in the signatures of its methods (`server`).
 pub fn type_named(name: &str) -> Option<&'static HandleType> {
     types().iter().find(|handle| handle.name.eq_ignore_ascii_case(name))
@@ -179,7 +188,7 @@ pub fn element_type(function: &NativeDoc) -> Option<&'static str> {
     let name = function.signature.callee.replace("::", ".");
     let listed = ELEMENT_TYPES
         .iter()
-        .find(|(callee, _)| *callee == function.signature.callee);
+        .find(|(callee, _)| callee.replace("::", ".") == name);
     listed.map(|(_, element)| *element)
 }
 
