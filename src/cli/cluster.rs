@@ -215,6 +215,9 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
     let contents = contents.map_err(|error| usage(format!("--rename: {error}")))?;
 
     let control = RunControl::after(options.deadline);
+    if let Some(waits) = options.shown_waits() {
+        control.report_waits(waits);
+    }
     let handle = control.clone();
     crate::cli::interrupt::on_signal(move |_| handle.interrupt());
     let is_expired = || control.check() == Err(Stop::Deadline);
@@ -231,7 +234,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
         ..launch.cluster_options(&data).map_err(process_failure)?
     };
 
-    let started = WatchedCluster::start(cluster_options, &|| control.check().is_err(), Box::new(report_exit));
+    let started = WatchedCluster::start(cluster_options, &control, Box::new(report_exit));
     let cluster = started.map_err(|error| match error {
         ProcessClusterError::Interrupted if is_expired() => {
             let message = "the deadline has passed while the cluster was starting";

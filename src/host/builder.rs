@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_control::{Backoff, RunControl, RunLock};
+use agencysh_control::{Backoff, RunControl, RunLock, Waits};
 use agencysh_natives::ChildShell;
 use agencysh_natives::system::env::HostOptions;
 use agencysh_natives::system::fs::TempDirectory;
@@ -69,6 +69,8 @@ pub struct HostBuilder {
     pub(crate) modules: Vec<(String, Shared<Module>)>,
     pub(super) module_sources: HashMap<String, Arc<str>>,
     pub(super) while_waiting: Option<Arc<dyn Fn() + Send + Sync>>,
+    /// Where the command line learns of long waits.
+    pub(crate) waits: Option<&'static Waits>,
     pub(super) cancel: TestRunCancelHandle,
     /// The secrets to mask. A host shares them with the hosts that it creates, such as those for its tests.
     pub(super) credentials: Option<agencysh_logging::credentials::Credentials>,
@@ -421,6 +423,9 @@ impl HostBuilder {
     ) -> Result<Arc<NativeContext>, HostError> {
         control.set_backoff(self.backoff);
         control.obey_cancellation(agencysh_control::OnCancel::EndRun);
+        if let Some(waits) = self.waits {
+            control.report_waits(waits);
+        }
         if let Some(hook) = self.while_waiting {
             control.set_wait_hook(hook);
         }

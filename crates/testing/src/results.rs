@@ -482,6 +482,10 @@ pub enum TestEvent<'a> {
         files: usize,
         /// Number of test functions per seed.
         tests: usize,
+        /// Number of times that a file is to run, over all seeds.
+        file_runs: usize,
+        /// Number of times that a test function is to run, over all seeds.
+        test_runs: usize,
         /// True if a file has no test functions, so that its tests are known only once it runs.
         has_uncounted_tests: bool,
     },

@@ -101,16 +101,18 @@ impl<'a> Runner<'a> {
         let begin = Instant::now();
         let files = self.select(files, selection);
         let tests = files.iter().map(|file| file.tests.len()).sum();
+        let planned = files.iter().map(|file| self.seed_count(file)).sum();
         observer.on_event(TestEvent::RunBegan {
             files: files.len(),
             tests,
+            file_runs: planned,
+            test_runs: files.iter().map(|file| file.tests.len() * self.seed_count(file)).sum(),
             has_uncounted_tests: files
                 .iter()
                 .flat_map(|file| &file.script)
                 .any(|script| script.tests.is_empty()),
         });
 
-        let planned: usize = files.iter().map(|file| self.seed_count(file)).sum();
         let results = self.run_files(&files, observer);
 
         // If only the last test failed, the run did not end early.

@@ -9,6 +9,7 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use agencysh_control::Waits;
 use agencysh_runtime::FinalSymlink;
 use agencysh_runtime::script::paths::is_javascript;
 use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
@@ -282,6 +283,7 @@ impl GlobalOptions {
         builder.context.is_arangosh = self.profile.is_arangosh();
         builder.context.has_startup_directory = self.arangosh_settings.contains_key(argv::STARTUP_DIRECTORY);
         builder.debugging.clone_from(&self.debugging);
+        builder.waits = self.shown_waits();
         if let Ok(program) = std::env::current_exe() {
             builder = builder.server_program(program);
         }
@@ -307,6 +309,14 @@ impl GlobalOptions {
             builder = builder.warnings(move |warning| reporter.script_error(&warning.error));
         }
         Ok(builder)
+    }
+
+    /// The list of the waits that the status line shows; `None` without a terminal, and in arangosh's place.
+    pub(crate) fn shown_waits(&self) -> Option<&'static Waits> {
+        if self.profile.is_arangosh() {
+            return None;
+        }
+        output::status::waits()
     }
 
     /// Adds the directories of `--module-path`, all of which must exist.

@@ -1,14 +1,16 @@
 //! Output of the process: data to stdout, everything else to stderr.
 //!
-//! This file writes values, log lines and the status line. Writing returns no error. Instead, stdout counts as *lost*
+//! This file writes values and log lines. Writing returns no error. Instead, stdout counts as *lost*
 //! after its first failed write: the run is stopped, and `failure` has the exit code for the process.
 //!
 //! * `report` prints errors with their source lines and call stacks.
 //! * `option_hints` names the command-line options that help with an error.
+//! * `status` shows long waits and progress in the last line of a terminal.
 //! * `stream` does the actual writes, so that a stalled reader cannot keep the process from exiting.
 
 pub(crate) mod option_hints;
 pub(crate) mod report;
+pub(crate) mod status;
 pub(crate) mod stream;
 
 use std::fs::File;
@@ -30,15 +32,6 @@ const BROKEN_PIPE: ExitCode = ExitCode(141);
 
 /// Moves the cursor of a terminal home, and erases the screen.
 pub(crate) const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
-
-/// Moves the cursor of a terminal to the first column, and erases its line.
-const ERASE_LINE: &str = "\r\x1b[K";
-
-/// Width of a terminal that does not report its size.
-const DEFAULT_COLUMNS: usize = 80;
-
-/// Set while the last line of the terminal shows the output of [`show_status`].
-static HAS_STATUS: AtomicBool = AtomicBool::new(false);
 
 /// The exit code of the process, once stdout has been lost.
 static FAILURE: OnceLock<ExitCode> = OnceLock::new();
@@ -96,9 +89,8 @@ pub(crate) fn write_bytes(bytes: &[u8]) {
     if failure().is_some() {
         return;
     }
-    erase_status();
 
-    let Err(error) = stream::write_all(io::stdout().lock(), bytes) else {
+    let Err(error) = status::erased_for(bytes, || stream::write_all(io::stdout().lock(), bytes)) else {
         return;
     };
     match error.kind() {
@@ -289,8 +281,9 @@ pub(crate) fn eprintln(line: &str) {
     {
         return held.notes.push(line.to_owned());
     }
-    erase_status();
-    write_stderr(&format!("{line}\n"));
+
+    let text = format!("{line}\n");
+    status::erased_for(text.as_bytes(), || write_stderr(&text));
 }
 
 fn write_stderr(text: &str) {
@@ -302,31 +295,6 @@ fn write_stderr(text: &str) {
     let written = stream::write_all(io::stderr().lock(), text.as_bytes());
     if written.is_err_and(|error| error.kind() == io::ErrorKind::TimedOut) {
         IS_STDERR_STALLED.store(true, Ordering::SeqCst);
-    }
-}
-
-/// Width of the terminal at stderr.
-pub(crate) fn stderr_columns() -> usize {
-    terminal_size::terminal_size_of(io::stderr()).map_or(DEFAULT_COLUMNS, |(width, _)| usize::from(width.0))
-}
-
-/// Shows a line on stderr, which has to be a terminal, until the next output replaces it.
-pub(crate) fn show_status(line: &str) {
-    let width = stderr_columns();
-    let line: String = escape_control_characters(line)
-        .chars()
-        .take(width.saturating_sub(1))
-        .collect();
-
-    // Turn wrapping off: a wrapped line cannot be erased, and truncating is unreliable with wide characters.
-    write_stderr(&format!("{ERASE_LINE}\x1b[?7l{line}\x1b[?7h"));
-    HAS_STATUS.store(true, Ordering::SeqCst);
-}
-
-/// Erases the line that [`show_status`] printed, if there is one.
-pub(crate) fn erase_status() {
-    if HAS_STATUS.swap(false, Ordering::SeqCst) {
-        write_stderr(ERASE_LINE);
     }
 }
 

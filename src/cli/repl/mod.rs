@@ -232,7 +232,7 @@ impl<'a> TerminalRepl<'a> {
         if let Some(helper) = self.editor.helper_mut() {
             helper.suggestion = self.runner.suggestion.take();
         }
-        let entry = self.editor.readline(&prompt)?;
+        let entry = output::status::hidden(|| self.editor.readline(&prompt))?;
         Ok(pasted::without_prompts(&entry))
     }
 

@@ -9,4 +9,5 @@ mod links;
 mod processes;
 mod run;
 mod simulation;
+mod status_line;
 mod watch;

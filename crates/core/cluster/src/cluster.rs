@@ -569,6 +569,10 @@ impl Cluster {
             self.observe(server.clone())?.state
         };
         action.check(&server.name, state)?;
+
+        let _wait = self
+            .control
+            .begin_wait(format_args!("{} to {}", server.name, action.name()));
         self.act_watched(&server, action)
     }
 
@@ -699,6 +703,7 @@ impl Cluster {
     /// It does not start, or the backend cannot do this.
     pub fn add_dbserver(&self) -> Result<Server> {
         let _turn = self.take_turn()?;
+        let _wait = self.control.begin_wait("a DB-server to start");
         self.find(&self.backend.add_dbserver(&self.control)?)
     }
 

@@ -10,6 +10,7 @@ mod environment;
 mod run_control;
 mod run_lock;
 mod seconds;
+mod waits;
 
 pub use backoff::Backoff;
 pub use cancel::{CancelToken, OnCancel, is_work_cancelled};
@@ -17,3 +18,4 @@ pub use environment::{Environment, Simulation, long_random_seed, random_seed};
 pub use run_control::{INTERRUPT_REASON, RunControl, Stop, TIMEOUT_REASON, WAIT_HOOK_INTERVAL};
 pub use run_lock::{RunGuard, RunLock};
 pub use seconds::positive_seconds;
+pub use waits::{WaitGuard, Waits};

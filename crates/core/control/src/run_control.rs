@@ -15,6 +15,7 @@
 
 use std::any::Any;
 use std::cell::Cell;
+use std::fmt::Display;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -27,7 +28,7 @@ use agencysh_os::memory::MemoryMeter;
 use agencysh_os::{POLL_INTERVAL, lock};
 
 use crate::cancel::{OnCancel, is_work_cancellable, is_work_cancelled};
-use crate::{Backoff, Environment};
+use crate::{Backoff, Environment, WaitGuard, Waits};
 
 /// Maximum time between two calls to the hook set with [`RunControl::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
@@ -298,6 +299,7 @@ struct ControlInner {
     memory: OnceLock<MemoryMeter>,
     on_cancel: OnceLock<OnCancel>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
+    waits: OnceLock<&'static Waits>,
     extensions: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
 }
 
@@ -323,6 +325,33 @@ impl RunControl {
     /// the wait; a second hook is ignored. It is called often and without locks, and must be quick.
     pub fn set_wait_hook(&self, hook: Arc<dyn Fn() + Send + Sync>) {
         self.inner.wait_hook.get_or_init(|| hook);
+    }
+
+    /// Makes [`Self::begin_wait`] report to a list; a second list is ignored. An [independent](Self::independent)
+    /// control does not inherit this, because nobody waits for work in the background.
+    pub fn report_waits(&self, waits: &'static Waits) {
+        self.inner.waits.get_or_init(|| waits);
+    }
+
+    /// Reports a wait until the result is dropped, if there is a list for that. `goal` completes "waiting for …".
+    #[must_use = "the wait ends when this is dropped"]
+    pub fn begin_wait(&self, goal: impl Display) -> Option<WaitGuard> {
+        let waits = self.inner.waits.get()?;
+        Some(waits.begin(Arc::as_ptr(&self.inner).addr(), Some(goal.to_string())))
+    }
+
+    /// Keeps all waits from being shown until the result is dropped, since the user or another program may write to the
+    /// terminal meanwhile.
+    #[must_use = "the waits are shown again when this is dropped"]
+    pub fn hide_waits(&self) -> Option<WaitGuard> {
+        Some(self.inner.waits.get()?.begin(Arc::as_ptr(&self.inner).addr(), None))
+    }
+
+    /// Reports why the innermost wait is not over yet. `seen` is only called if there is a list for that.
+    pub fn note_seen(&self, seen: impl FnOnce() -> String) {
+        if let Some(waits) = self.inner.waits.get() {
+            waits.note_seen(Arc::as_ptr(&self.inner).addr(), seen());
+        }
     }
 
     /// Makes this control obey the [`CancelToken`](crate::CancelToken) of the thread that checks it; a second call is

@@ -4,9 +4,9 @@
 //! An agent that fails does not prevent the dump: the manifest records its errors, and `report` derives the exit code
 //! from them.
 
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use agencysh_client::{AgencyClient, Agent, ClientOptions};
 use agencysh_cluster::Cluster;
@@ -15,7 +15,6 @@ use agencysh_dump::{
     self as dump, AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
     Manifest, discover_agents, dump_agency, timestamped_dump_stem,
 };
-use agencysh_natives::escape_control_characters;
 
 use super::{ArchiveFormat, DumpArgs, report_error};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
@@ -109,17 +108,19 @@ fn take(
     })
 }
 
-/// Dumps the agents while showing the progress on stderr.
+/// Dumps the agents while reporting the progress as a wait.
 fn download(
     client: &AgencyClient,
     agents: &[DumpTarget],
     dump_options: &DumpOptions,
     control: &RunControl,
 ) -> Result<CompletedDump, DumpError> {
-    let mut progress = DownloadProgress::new();
+    let wait = control.begin_wait("the dump");
     let check = || control.check();
-    let dump = dump_agency(client, agents, dump_options, &check, &mut |state| progress.show(state));
-    progress.clear();
+    let dump = dump_agency(client, agents, dump_options, &check, &mut |state| {
+        control.note_seen(|| received_amounts(state))
+    });
+    drop(wait);
     // The agents were read by other threads, whose log lines are still queued.
     if let Some(log) = control.log() {
         log.flush();
@@ -270,55 +271,14 @@ fn topology_agents(file: &Path) -> Vec<DumpTarget> {
         .unwrap_or_default()
 }
 
-const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
-
-/// Shows on stderr how many bytes each agent has sent, if stderr is a terminal.
-pub(super) struct DownloadProgress {
-    is_shown: bool,
-    next_refresh: Instant,
-    has_line: bool,
-}
-
-impl DownloadProgress {
-    pub(super) fn new() -> Self {
-        let is_shown = std::io::stderr().is_terminal();
-        Self {
-            is_shown,
-            next_refresh: Instant::now() + REFRESH_INTERVAL,
-            has_line: false,
-        }
-    }
-
-    pub(super) fn show(&mut self, progress: dump::DumpProgress<'_>) {
-        if !self.is_shown || Instant::now() < self.next_refresh {
-            return;
-        }
-        self.next_refresh = Instant::now() + REFRESH_INTERVAL;
-
-        // The last column stays free, because a line that has wrapped cannot be overwritten.
-        let width = output::stderr_columns();
-        let line = escape_control_characters(&line(progress));
-        let line: String = line.chars().take(width.saturating_sub(1)).collect();
-        self.has_line = true;
-        // A closed stderr is not an error.
-        let _ = write!(std::io::stderr(), "\r{line}\x1b[K");
-    }
-
-    /// Removes the progress line.
-    pub(super) fn clear(&mut self) {
-        if std::mem::take(&mut self.has_line) {
-            let _ = write!(std::io::stderr(), "\r\x1b[K");
-        }
-    }
-}
-
-fn line(progress: dump::DumpProgress<'_>) -> String {
+/// Says how much each agent has sent so far.
+fn received_amounts(progress: dump::DumpProgress<'_>) -> String {
     let agents = progress.agents.iter().zip(progress.received);
     let alive = agents.filter(|(agent, _)| agent.state == AgentProcessState::Alive);
     let parts: Vec<String> = alive
         .map(|(agent, bytes)| format!("{} {}", agent.name, megabytes(*bytes)))
         .collect();
-    format!("dumping: {}", parts.join(", "))
+    parts.join(", ")
 }
 
 #[allow(clippy::cast_precision_loss, reason = "one digit behind the point is shown")]
@@ -345,10 +305,10 @@ mod tests {
             agent("b", AgentProcessState::Suspended),
             agent("c", AgentProcessState::Alive),
         ];
-        let shown = line(dump::DumpProgress {
+        let shown = received_amounts(dump::DumpProgress {
             agents: &agents,
             received: &[1_250_000, 0, 40],
         });
-        assert_eq!(shown, "dumping: a 1.2 MB, c 0.0 MB");
+        assert_eq!(shown, "a 1.2 MB, c 0.0 MB");
     }
 }

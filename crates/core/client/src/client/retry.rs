@@ -240,6 +240,7 @@ impl AgencyClient {
     pub(super) async fn request(&self, call: &ApiCall<'_>, budget: &RetryBudget<'_>) -> Result<Response> {
         let accepts_coordinator = matches!(call.target, READ_PATH | CONFIG_PATH);
         let mut selector = EndpointSelector::new(&self.inner.endpoints, budget, accepts_coordinator);
+        let mut wait = None;
         loop {
             self.inner.control.check()?;
             self.try_other_members(budget).await?;
@@ -252,6 +253,11 @@ impl AgencyClient {
                 NextStep::Continue => continue,
                 NextStep::BackOff { endpoint, reason } => (endpoint, reason),
             };
+            // A long poll is expected to take its time, even after it has been repeated.
+            if call.poll_until.is_none() {
+                wait.get_or_insert_with(|| self.control().begin_wait("the agency"));
+                self.control().note_seen(|| format!("{reason} at {}", endpoint.url()));
+            }
             if selector.is_hopeless(self.inner.options.connect_timeout) || !budget.backoff().await? {
                 return Err(self.give_up(selector.into_error(), budget));
             }

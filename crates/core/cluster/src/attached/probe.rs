@@ -77,6 +77,7 @@ impl HarnessProbe {
 
     /// Waits until each listed server is ready or known to be down, and sets their ids. Returns their cluster.
     pub(super) fn wait_for_start(&self, listed: &mut [Server]) -> Result<DiscoveredCluster> {
+        let _wait = self.cluster.control().begin_wait("the servers to start");
         let start = Instant::now();
         match listed {
             [single] if single.role == Role::Single => self.wait(single, start, || self.check_serving(single))?,
@@ -303,7 +304,11 @@ impl HarnessProbe {
                         problem: format!("{} {problem}", server.name),
                     });
                 }
-                Err(_) => self.cluster.control().sleep(POLL_INTERVAL)?,
+                Err(problem) => {
+                    let control = self.cluster.control();
+                    control.note_seen(|| format!("{} {problem}", server.name));
+                    control.sleep(POLL_INTERVAL)?;
+                }
             }
         }
     }

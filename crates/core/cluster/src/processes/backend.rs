@@ -73,7 +73,7 @@ impl Processes {
         let root = state.ensure_root(&self.options)?;
         let options = self.options.cluster_options(&root)?;
         let on_exit = self.on_exit(control);
-        let started = WatchedCluster::start(options, &|| control.check().is_err(), on_exit);
+        let started = WatchedCluster::start(options, control, on_exit);
 
         if let Err(ProcessClusterError::Interrupted) = started {
             // The next start would mistake the incomplete data for an initialized cluster.
@@ -212,7 +212,7 @@ impl Backend for Processes {
             return cluster.act(server, action);
         };
 
-        let restarted = cluster.restart(server, arguments, &|| control.check().is_err());
+        let restarted = cluster.restart(server, arguments, control);
         restarted.map_err(|error| stop_or(error, control))
     }
 
@@ -224,7 +224,7 @@ impl Backend for Processes {
         }
 
         let running = self.ensure_running(control)?;
-        let added = running.cluster().add_dbserver(&|| control.check().is_err());
+        let added = running.cluster().add_dbserver(control);
         added.map_err(|error| stop_or(error, control))
     }
 

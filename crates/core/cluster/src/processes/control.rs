@@ -321,18 +321,18 @@ pub struct WatchedCluster {
 
 impl WatchedCluster {
     /// Starts all servers. Returns when all agents know the leader, the initial content has been written and all
-    /// members are ready; the topology file is written last. Ends early when `interrupted` returns true. `on_exit` is
+    /// members are ready; the topology file is written last. Ends early when `run` is stopped. `on_exit` is
     /// called soon after a server has ended unexpectedly.
     ///
     /// # Errors
     /// Fails with a [`ProcessClusterError`], after stopping all servers.
     pub fn start(
         options: ClusterOptions,
-        interrupted: &dyn Fn() -> bool,
+        run: &RunControl,
         on_exit: Box<dyn Fn(&UnexpectedExit) + Send + Sync>,
     ) -> Result<Self> {
         let (requests, queue) = mpsc::channel();
-        let cluster = Mutex::new(ProcessCluster::start(options, requests.clone(), interrupted)?);
+        let cluster = Mutex::new(ProcessCluster::start(options, requests.clone(), run)?);
         let shared = Arc::new(WatchedState { cluster, on_exit });
 
         let state = Arc::clone(&shared);

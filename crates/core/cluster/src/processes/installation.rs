@@ -9,6 +9,8 @@ use super::{LaunchOptions, POLL_INTERVAL, ProcessClusterError, Result, Role};
 use crate::tool::ToolProcess;
 use crate::{layout, version_cache};
 
+use agencysh_control::RunControl;
+
 /// Time limit for `arangod --version`; a debug build has several gigabytes to load.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -50,13 +52,13 @@ pub fn is_enterprise(program: &Path) -> bool {
 
     let mut command = Command::new(program);
     command.envs(layout::data_variables(program));
-    let interrupted = || false;
-    version_output(program, command, &interrupted).is_ok_and(|output| detail(&output, "license") == Some("enterprise"))
+    let run = RunControl::default();
+    version_output(program, command, &run).is_ok_and(|output| detail(&output, "license") == Some("enterprise"))
 }
 
 impl Installation {
     /// Asks `program`, an absolute path, for its version, and finds its directories.
-    pub(super) fn inspect(program: &Path, launch: &LaunchOptions, interrupted: &dyn Fn() -> bool) -> Result<Self> {
+    pub(super) fn inspect(program: &Path, launch: &LaunchOptions, run: &RunControl) -> Result<Self> {
         // The user's own variables take precedence.
         let mut variables = layout::data_variables(program);
         variables.retain(|(name, _)| !is_inherited(name, launch));
@@ -67,7 +69,7 @@ impl Installation {
         }
         command.envs(variables.iter().cloned());
 
-        let output = version_output(program, command, interrupted)?;
+        let output = version_output(program, command, run)?;
         let Some(version) = parse_version(&output) else {
             let problem = format!("it prints no line `server-version: …`:\n{}", output.trim_end());
             return Err(ProcessClusterError::NoVersion {
@@ -150,7 +152,7 @@ fn needs_startup_directory(launch: &LaunchOptions) -> bool {
 }
 
 /// Runs `command` with `--version`, and returns its output. A program is asked only once.
-fn version_output(program: &Path, mut command: Command, interrupted: &dyn Fn() -> bool) -> Result<String> {
+fn version_output(program: &Path, mut command: Command, run: &RunControl) -> Result<String> {
     if let Some(output) = version_cache::get(program) {
         return Ok(output);
     }
@@ -173,7 +175,7 @@ fn version_output(program: &Path, mut command: Command, interrupted: &dyn Fn() -
         if let Some(exit) = process.exit().map_err(not_started)? {
             break exit;
         }
-        if interrupted() {
+        if run.check().is_err() {
             return Err(ProcessClusterError::Interrupted);
         }
         if begin.elapsed() > VERSION_TIMEOUT {

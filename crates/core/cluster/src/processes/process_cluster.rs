@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use agencysh_control::RunControl;
 use agencysh_os::directory_lock::DirectoryLock;
 use nix::sys::signal::Signal;
 
@@ -81,8 +82,8 @@ impl ProcessCluster {
         let result = match request {
             ControlRequest::Act { server, action } => self.act(server, action),
             ControlRequest::Restart { server, arguments } => {
-                let interrupted = || false;
-                self.restart(server, arguments, &interrupted).map_err(Into::into)
+                let run = RunControl::default();
+                self.restart(server, arguments, &run).map_err(Into::into)
             }
             // Every successful response has the status, and `Down` was handled above.
             ControlRequest::Status | ControlRequest::Down => Ok(()),
@@ -196,7 +197,7 @@ impl ProcessCluster {
     ///
     /// # Errors
     /// There is no such server, or it does not start.
-    pub fn restart(&mut self, server: &str, arguments: &[String], interrupted: &dyn Fn() -> bool) -> Result<()> {
+    pub fn restart(&mut self, server: &str, arguments: &[String], run: &RunControl) -> Result<()> {
         let index = self.index_of(server)?;
         let readiness = self.readiness()?;
         // A member has registered again when its reboot id has grown.
@@ -207,7 +208,7 @@ impl ProcessCluster {
         let old_arguments = process.command.arguments.clone();
         process.restart(arguments)?;
 
-        let ready = self.wait_ready(index..index + 1, START_TIMEOUT, interrupted, |processes| {
+        let ready = self.wait_ready(index..index + 1, START_TIMEOUT, run, |processes| {
             let process = &processes[0];
             if !readiness.responds(process) {
                 return Some(format!("{} does not respond", process.name()));
@@ -232,7 +233,7 @@ impl ProcessCluster {
     ///
     /// # Errors
     /// It does not start, or is not ready in time.
-    pub fn add_dbserver(&mut self, interrupted: &dyn Fn() -> bool) -> Result<String> {
+    pub fn add_dbserver(&mut self, run: &RunControl) -> Result<String> {
         let role = Role::DbServer;
         let mut number = 1;
         while self.index_of(&server_name(role, number)).is_ok() {
@@ -246,7 +247,7 @@ impl ProcessCluster {
         let reserved = ports::reserve(&self.options, &servers, fixed_ports)?;
         self.start_servers(&servers, reserved, &self.agents())?;
 
-        let ready = self.wait_members(first, START_TIMEOUT, interrupted);
+        let ready = self.wait_members(first, START_TIMEOUT, run);
         if let Err(error) = ready.and_then(|()| self.write_topology()) {
             self.remove_processes_from(first);
             return Err(error);

@@ -42,21 +42,18 @@ const MAX_START_ATTEMPTS: usize = 3;
 impl ProcessCluster {
     /// Starts all servers. Returns when all agents know the leader, the initial content has been written, all
     /// members are ready and the system collections exist; the topology file is written last. Control requests are
-    /// sent to `requests`. Ends early when `interrupted` returns true.
+    /// sent to `requests`. Ends early when `run` is stopped.
     ///
     /// # Errors
     /// Fails with a [`ProcessClusterError`], after stopping all servers.
-    pub(super) fn start(
-        options: ClusterOptions,
-        requests: Sender<PendingRequest>,
-        interrupted: &dyn Fn() -> bool,
-    ) -> Result<Self> {
+    pub(super) fn start(options: ClusterOptions, requests: Sender<PendingRequest>, run: &RunControl) -> Result<Self> {
+        let _wait = run.begin_wait("the servers to start");
         let mut cluster = Self::prepare(options, requests)?;
-        cluster.inspect_arangod(interrupted)?;
+        cluster.inspect_arangod(run)?;
         if cluster.options.launch.single {
-            cluster.start_single(interrupted)?;
+            cluster.start_single(run)?;
         } else {
-            cluster.start_all(interrupted)?;
+            cluster.start_all(run)?;
         }
         Ok(cluster)
     }
@@ -102,7 +99,7 @@ impl ProcessCluster {
     }
 
     /// Finds the program, the version and the directories of a real arangod.
-    fn inspect_arangod(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn inspect_arangod(&mut self, run: &RunControl) -> Result<()> {
         let Some(arangod) = &self.options.launch.arangod else {
             return Ok(());
         };
@@ -110,14 +107,14 @@ impl ProcessCluster {
         // If the binary is not found, starting it anyway yields the system's error message.
         let found = layout::find_program(arangod, std::env::var_os("PATH").as_deref());
         let program = found.unwrap_or_else(|| arangod.clone());
-        self.installation = Installation::inspect(&program, &self.options.launch, interrupted)?;
+        self.installation = Installation::inspect(&program, &self.options.launch, run)?;
         // The topology names it for programs with another working directory or another PATH.
         self.options.launch.arangod = Some(std::path::absolute(&program).unwrap_or_else(|_| program.clone()));
         self.options.program = vec![program.into()];
         Ok(())
     }
 
-    fn start_single(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn start_single(&mut self, run: &RunControl) -> Result<()> {
         let servers = [(Role::Single, 1)];
         let fixed = self.options.port_base.map(|port| vec![port]);
         let readiness = self.readiness()?;
@@ -125,7 +122,7 @@ impl ProcessCluster {
         self.retry_if_port_taken(fixed.is_some(), |cluster| {
             let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
             cluster.start_servers(&servers, reserved, &[])?;
-            cluster.wait_ready(0..1, START_TIMEOUT, interrupted, |processes| {
+            cluster.wait_ready(0..1, START_TIMEOUT, run, |processes| {
                 let single = &processes[0];
                 if readiness.responds(single) {
                     return None;
@@ -136,7 +133,7 @@ impl ProcessCluster {
         self.write_topology()
     }
 
-    fn start_all(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn start_all(&mut self, run: &RunControl) -> Result<()> {
         let has_contents = self.options.contents.is_some();
         if has_contents && (1..=self.options.launch.agents).any(|number| self.agent_has_data(number)) {
             return Err(self.not_empty_error());
@@ -144,7 +141,7 @@ impl ProcessCluster {
         // A dump, or the data of an earlier run, may list members that are not started now.
         let may_miss_members = has_contents || self.agent_has_data(1);
 
-        self.start_agents(interrupted)?;
+        self.start_agents(run)?;
         // The tree is moved out, but the option stays `Some`, because the coordinators' arguments depend on that.
         if let Some(mut contents) = self.options.contents.as_mut().map(std::mem::take) {
             let client = self.client(IMPORT_TIMEOUT)?;
@@ -163,11 +160,11 @@ impl ProcessCluster {
             };
             // Real servers take too long to be started one after the other.
             let in_order = !may_miss_members && self.options.launch.arangod.is_none();
-            self.start_members(in_order, timeout, interrupted)?;
+            self.start_members(in_order, timeout, run)?;
         }
 
         if self.options.launch.dbservers > 0 && self.options.launch.coordinators > 0 {
-            self.wait_bootstrapped(interrupted)?;
+            self.wait_bootstrapped(run)?;
         }
         self.write_topology()
     }
@@ -182,7 +179,7 @@ impl ProcessCluster {
         }
     }
 
-    fn start_agents(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn start_agents(&mut self, run: &RunControl) -> Result<()> {
         let fixed = ports::fixed_agent_ports(&self.options)?;
         let numbers = 1..=self.options.launch.agents;
         let servers: Vec<_> = numbers.map(|number| (Role::Agent, number)).collect();
@@ -192,7 +189,7 @@ impl ProcessCluster {
             let ports: Vec<u16> = reserved.iter().map(PortReservation::port).collect();
             let agents: Vec<String> = ports.iter().map(|port| cluster.options.endpoint(*port)).collect();
             cluster.start_servers(&servers, reserved, &agents)?;
-            cluster.wait_leader(interrupted)?;
+            cluster.wait_leader(run)?;
             ports::save(&cluster.options.data, &ports)
         })
     }
@@ -201,7 +198,7 @@ impl ProcessCluster {
     /// of its role has a short name, so that the numbers in both kinds of names agree.
     ///
     /// Unlike agents, members may get new ports each time, because they register their endpoints in the agency.
-    fn start_members(&mut self, in_order: bool, timeout: Duration, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn start_members(&mut self, in_order: bool, timeout: Duration, run: &RunControl) -> Result<()> {
         let servers = self.options.launch.members();
         let offset = self.options.launch.agents;
         let fixed = self
@@ -213,17 +210,17 @@ impl ProcessCluster {
             let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
             for (&(role, number), port) in servers.iter().zip(reserved) {
                 if in_order && number > 1 {
-                    cluster.wait_short_name(role, number - 1, interrupted)?;
+                    cluster.wait_short_name(role, number - 1, run)?;
                 }
                 cluster.start_server((role, number), port, &cluster.agents())?;
             }
             let first_process = 0;
-            cluster.wait_members(first_process, timeout, interrupted)
+            cluster.wait_members(first_process, timeout, run)
         })
     }
 
     /// Waits until a member has taken its short name, so that the next one, say `dbserver2`, becomes `DBServer0002`.
-    fn wait_short_name(&mut self, role: Role, number: usize, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn wait_short_name(&mut self, role: Role, number: usize, run: &RunControl) -> Result<()> {
         let path = match role {
             Role::DbServer => paths::latest_short_id("DBServer"),
             Role::Coordinator => paths::latest_short_id("Coordinator"),
@@ -231,7 +228,7 @@ impl ProcessCluster {
         };
 
         let client = self.client(PROBE_TIMEOUT)?;
-        self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |_| {
+        self.wait_ready(0..self.processes.len(), START_TIMEOUT, run, |_| {
             let taken = client.wait_until(&path, POLL_INTERVAL, |latest| {
                 let latest = latest.and_then(Value::as_u64);
                 Ok::<_, ClientError>(latest.is_some_and(|latest| latest >= number as u64))
@@ -310,7 +307,7 @@ impl ProcessCluster {
         &mut self,
         processes: Range<usize>,
         timeout: Duration,
-        interrupted: &dyn Fn() -> bool,
+        run: &RunControl,
         mut find_problem: impl FnMut(&mut [ServerProcess]) -> Option<String>,
     ) -> Result<()> {
         let processes = &mut self.processes[processes];
@@ -319,7 +316,7 @@ impl ProcessCluster {
             if let Some(exit) = processes.iter_mut().find_map(ServerProcess::poll_unexpected_exit) {
                 return Err(start_error(exit));
             }
-            if interrupted() {
+            if run.check().is_err() {
                 return Err(ProcessClusterError::Interrupted);
             }
 
@@ -329,15 +326,18 @@ impl ProcessCluster {
                     let seconds = begin.elapsed().as_secs();
                     return Err(ProcessClusterError::NotReady { seconds, problem });
                 }
-                Some(_) => std::thread::sleep(POLL_INTERVAL),
+                Some(problem) => {
+                    run.note_seen(|| problem);
+                    std::thread::sleep(POLL_INTERVAL);
+                }
             }
         }
     }
 
     /// Waits until all agents report the same leader, and sets their server ids.
-    fn wait_leader(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn wait_leader(&mut self, run: &RunControl) -> Result<()> {
         let client = self.client(PROBE_TIMEOUT)?;
-        self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |processes| {
+        self.wait_ready(0..self.processes.len(), START_TIMEOUT, run, |processes| {
             let health = match client.health() {
                 Ok(health) if health.healthy && health.agents.len() == processes.len() => health,
                 Ok(health) => {
@@ -357,14 +357,9 @@ impl ProcessCluster {
     }
 
     /// Waits until the members from index `first` on are ready, and sets their server ids.
-    pub(super) fn wait_members(
-        &mut self,
-        first: usize,
-        timeout: Duration,
-        interrupted: &dyn Fn() -> bool,
-    ) -> Result<()> {
+    pub(super) fn wait_members(&mut self, first: usize, timeout: Duration, run: &RunControl) -> Result<()> {
         let readiness = self.readiness()?;
-        self.wait_ready(first..self.processes.len(), timeout, interrupted, |processes| {
+        self.wait_ready(first..self.processes.len(), timeout, run, |processes| {
             let mut members = processes.iter_mut().filter(|process| !process.is_agent());
             members.find_map(|process| {
                 let problem = readiness.problem(process)?;
@@ -373,9 +368,9 @@ impl ProcessCluster {
         })
     }
 
-    fn wait_bootstrapped(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+    fn wait_bootstrapped(&mut self, run: &RunControl) -> Result<()> {
         let readiness = self.readiness()?;
-        self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |processes| {
+        self.wait_ready(0..self.processes.len(), START_TIMEOUT, run, |processes| {
             readiness.bootstrap_problem(processes)
         })
     }

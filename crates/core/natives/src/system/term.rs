@@ -42,6 +42,7 @@ fn is_ready(input: &Stdin, timeout: Duration) -> Result<bool> {
 /// # Errors
 /// `term.unreadable` if the input cannot be read. Also fails if the deadline passes.
 pub fn next_line(run: &Run) -> Result<Option<String>> {
+    let _typing = run.control.hide_waits();
     let input = io::stdin();
     let mut bytes = Vec::new();
     loop {

@@ -12,7 +12,11 @@ pub(super) struct TestProgress {
     /// In the order in which the files were started.
     running: Vec<RunningFile>,
     began: Option<Instant>,
+    /// The number of tests in all rounds; `None` if some are only known once their file runs.
+    planned_tests: Option<usize>,
+    planned_files: usize,
     finished: usize,
+    finished_files: usize,
     failed: usize,
 }
 
@@ -27,7 +31,16 @@ struct RunningFile {
 impl TestProgress {
     pub(super) fn record(&mut self, event: TestEvent<'_>, now: Instant) {
         match event {
-            TestEvent::RunBegan { .. } => self.began = Some(now),
+            TestEvent::RunBegan {
+                file_runs,
+                test_runs,
+                has_uncounted_tests,
+                ..
+            } => {
+                self.began = Some(now);
+                self.planned_files = file_runs;
+                self.planned_tests = if has_uncounted_tests { None } else { Some(test_runs) };
+            }
             TestEvent::FileBegan { file } => self.running.push(RunningFile {
                 name: file.to_owned(),
                 test: None,
@@ -42,6 +55,7 @@ impl TestProgress {
                 self.replace_test(file, Some(&result.name), None, now);
             }
             TestEvent::FileEnded { result } => {
+                self.finished_files += 1;
                 if let Some(position) = self.position(&result.name(), None) {
                     self.running.remove(position);
                 }
@@ -66,13 +80,22 @@ impl TestProgress {
         }
     }
 
-    /// The counts, and what has been running longest; `None` if there is nothing to show.
-    pub(super) fn line(&self, now: Instant) -> Option<String> {
+    /// The counts, and what has been running longest; `None` if there is nothing to show. `wait` describes a long
+    /// wait of any file.
+    pub(super) fn line(&self, now: Instant, wait: Option<String>) -> Option<String> {
         if now - self.began? < MIN_DURATION {
             return None;
         }
         let longest = self.running.iter().min_by_key(|running| running.since)?;
 
+        // A file may add tests to those that were counted.
+        let done = match self.planned_tests {
+            Some(planned) if self.finished <= planned => format!("{} of {planned} done", self.finished),
+            _ => format!(
+                "{} done, {} of {} files",
+                self.finished, self.finished_files, self.planned_files
+            ),
+        };
         let failed = if self.failed > 0 {
             format!(", {} failed", self.failed)
         } else {
@@ -84,13 +107,13 @@ impl TestProgress {
             .map(|test| format!("::{test}"))
             .unwrap_or_default();
         let others = match self.running.len() - 1 {
-            0 => String::new(),
+            0 => wait.map(|wait| format!(", {wait}")).unwrap_or_default(),
             count => format!(", and {count} more"),
         };
         let seconds = (now - longest.since).as_secs();
         Some(format!(
-            "[{} done{failed}] running for {seconds} s: {}{test}{others}",
-            self.finished, longest.name
+            "[{done}{failed}] running for {seconds} s: {}{test}{others}",
+            longest.name
         ))
     }
 }
@@ -110,13 +133,17 @@ mod tests {
             TestEvent::RunBegan {
                 files: 2,
                 tests: 2,
+                file_runs: 6,
+                test_runs: 6,
                 has_uncounted_tests: false,
             },
             at(0),
         );
         progress.record(TestEvent::FileBegan { file: "a" }, at(0));
-        assert_eq!(progress.line(at(0)), None);
-        assert_eq!(progress.line(at(1)).unwrap(), "[0 done] running for 1 s: a");
+        assert_eq!(progress.line(at(0), None), None);
+        assert_eq!(progress.line(at(1), None).unwrap(), "[0 of 6 done] running for 1 s: a");
+        let waiting = progress.line(at(3), Some("waiting 2 s for x".to_owned()));
+        assert_eq!(waiting.unwrap(), "[0 of 6 done] running for 3 s: a, waiting 2 s for x");
 
         progress.record(
             TestEvent::TestBegan {
@@ -127,8 +154,8 @@ mod tests {
         );
         progress.record(TestEvent::FileBegan { file: "b" }, at(2));
         assert_eq!(
-            progress.line(at(4)).unwrap(),
-            "[0 done] running for 3 s: a::test_x, and 1 more"
+            progress.line(at(4), None).unwrap(),
+            "[0 of 6 done] running for 3 s: a::test_x, and 1 more"
         );
 
         let result = TestResult::new("test_x", Verdict::Failed);
@@ -141,8 +168,8 @@ mod tests {
             at(5),
         );
         assert_eq!(
-            progress.line(at(6)).unwrap(),
-            "[1 done, 1 failed] running for 4 s: b, and 1 more"
+            progress.line(at(6), None).unwrap(),
+            "[1 of 6 done, 1 failed] running for 4 s: b, and 1 more"
         );
     }
 }

@@ -1,9 +1,7 @@
 //! Readable test results: a line per test while they run, and a summary at the end.
 
 use std::collections::BTreeMap;
-use std::io::{IsTerminal, stderr, stdout};
-use std::sync::Mutex;
-use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use agencysh_model::words;
@@ -28,9 +26,6 @@ const MAX_SLOW_TESTS: usize = 5;
 /// Maximum number of failures shown per test; the other reports have all.
 const MAX_FAILURES: usize = 8;
 
-/// Interval at which the line with the progress is drawn.
-const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
-
 pub(super) struct TextReport {
     reporter: Reporter,
     is_colored: bool,
@@ -40,7 +35,7 @@ pub(super) struct TextReport {
     repeat: RepeatCommand,
     /// Set when another report uses stdout.
     to_stderr: bool,
-    progress: Mutex<TestProgress>,
+    progress: Arc<Mutex<TestProgress>>,
 }
 
 impl TextReport {
@@ -57,33 +52,14 @@ impl TextReport {
             seeds: args.seeds as usize,
             repeat,
             to_stderr,
-            progress: Mutex::default(),
+            progress: Arc::default(),
         }
     }
 
     /// Calls `run`. Meanwhile the last line of a terminal shows what is running.
     pub(super) fn with_progress<T>(&self, run: impl FnOnce() -> T) -> T {
-        // The reader of a pipe, such as `tee`, may write to the same terminal at any time.
-        if !stdout().is_terminal() || !stderr().is_terminal() || output::is_dumb_terminal() {
-            return run();
-        }
-
-        let result = std::thread::scope(|scope| {
-            // Nothing is sent: dropping the sender ends the thread.
-            let (_running, ended) = channel::<()>();
-            scope.spawn(move || {
-                while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                    let _terminal = output::reserve_terminal();
-                    let progress = lock(&self.progress);
-                    if let Some(line) = progress.line(Instant::now()) {
-                        output::show_status(&line);
-                    }
-                }
-            });
-            run()
-        });
-        output::erase_status();
-        result
+        let progress = Arc::clone(&self.progress);
+        output::status::with_progress(move |wait| lock(&progress).line(Instant::now(), wait), run)
     }
 
     /// Writes complete lines. `text` must end with a newline, or be empty if there is nothing to report.

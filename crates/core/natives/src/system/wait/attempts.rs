@@ -138,6 +138,7 @@ impl Wait {
     /// Repeats `attempt` until it is done. The errors are those of `wait::poll`.
     pub(crate) fn until<T>(mut self, run: &Run, attempt: impl FnMut() -> Result<WaitAttempt<T>>) -> Result<T> {
         let start = run.control.environment().now();
+        let _shown = run.control.begin_wait(&self.label);
         let mut obstacle = None;
         let result = run
             .control
@@ -204,6 +205,7 @@ impl Wait {
             }
 
             let latest = obstacle.insert(latest);
+            control.note_seen(|| latest.text());
             if is_last {
                 break;
             }

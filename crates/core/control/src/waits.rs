@@ -1,0 +1,140 @@
+//! The waits that are under way, so that a program can show them.
+
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use agencysh_os::lock;
+
+/// A wait that ends sooner is not shown, since its line would only flicker.
+const MIN_SHOWN_DURATION: Duration = Duration::from_secs(2);
+
+/// The waits of all runs that [report](crate::RunControl::report_waits) to it. Its times are those of the system.
+pub struct Waits {
+    /// In the order in which they began. So within one run, each is a step of the one before.
+    entries: Mutex<Vec<WaitEntry>>,
+    next_id: AtomicU64,
+    on_change: fn(),
+}
+
+struct WaitEntry {
+    id: u64,
+    /// Identifies the run.
+    run: usize,
+    began: Instant,
+    /// Completes "waiting for …". It is `None` while the user or another program is using the terminal.
+    goal: Option<String>,
+    seen: Option<String>,
+}
+
+/// Ends a wait when it is dropped.
+#[must_use = "the wait ends when this is dropped"]
+pub struct WaitGuard {
+    waits: &'static Waits,
+    id: u64,
+}
+
+impl Waits {
+    /// Creates an empty list. `on_change` is called after a wait has begun or ended, on the thread of that wait.
+    pub const fn new(on_change: fn()) -> Self {
+        Self {
+            entries: Mutex::new(Vec::new()),
+            next_id: AtomicU64::new(0),
+            on_change,
+        }
+    }
+
+    pub(crate) fn begin(&'static self, run: usize, goal: Option<String>) -> WaitGuard {
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
+        lock(&self.entries).push(WaitEntry {
+            id,
+            run,
+            began: Instant::now(),
+            goal,
+            seen: None,
+        });
+        (self.on_change)();
+        WaitGuard { waits: self, id }
+    }
+
+    pub(crate) fn note_seen(&self, run: usize, seen: String) {
+        if let Some(innermost) = lock(&self.entries).iter_mut().rfind(|entry| entry.run == run) {
+            innermost.seen = Some(seen);
+        }
+    }
+
+    /// Describes the oldest wait, with the step that it has reached and what it has last seen. Returns `None` unless
+    /// that wait is long. The text may contain secrets.
+    pub fn description(&self, now: Instant) -> Option<String> {
+        let entries = lock(&self.entries);
+        let oldest = entries.first()?;
+        let duration = now.saturating_duration_since(oldest.began);
+        if duration < MIN_SHOWN_DURATION || entries.iter().any(|entry| entry.goal.is_none()) {
+            return None;
+        }
+
+        let mut text = format!("waiting {} s for {}", duration.as_secs(), oldest.goal.as_ref()?);
+        let mut innermost_first = entries.iter().rev().filter(|entry| entry.run == oldest.run);
+        if let Some(step) = innermost_first.clone().find(|entry| entry.goal != oldest.goal) {
+            text += &format!(", now for {}", step.goal.as_ref()?);
+        }
+        if let Some(seen) = innermost_first.find_map(|entry| entry.seen.as_deref()) {
+            text += &format!("; last seen: {seen}");
+        }
+        Some(text)
+    }
+}
+
+impl Drop for WaitGuard {
+    fn drop(&mut self) {
+        lock(&self.waits.entries).retain(|entry| entry.id != self.id);
+        (self.waits.on_change)();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::RunControl;
+
+    #[test]
+    fn a_long_wait_is_described_with_its_own_step() {
+        static WAITS: Waits = Waits::new(|| {});
+        let [run, other] = [(); 2].map(|()| RunControl::default());
+        run.report_waits(&WAITS);
+        other.report_waits(&WAITS);
+        let before = Instant::now();
+        let after_an_hour = || {
+            let text = WAITS.description(Instant::now() + Duration::from_secs(3600))?;
+            Some(text.split_once(" s for ")?.1.to_owned())
+        };
+
+        let restart = run.begin_wait("the restart");
+        assert_eq!(WAITS.description(before), None);
+        assert_eq!(after_an_hour().unwrap(), "the restart");
+
+        let step = run.begin_wait("agent1 to be healthy");
+        let unrelated = other.begin_wait("a job");
+        run.note_seen(|| "no leader".to_owned());
+        other.note_seen(|| "ToDo".to_owned());
+        let expected = "the restart, now for agent1 to be healthy; last seen: no leader";
+        assert_eq!(after_an_hour().unwrap(), expected);
+
+        let prompt = run.hide_waits();
+        assert_eq!(after_an_hour(), None);
+
+        drop((prompt, step, restart));
+        assert_eq!(after_an_hour().unwrap(), "a job; last seen: ToDo");
+        drop(unrelated);
+        assert_eq!(after_an_hour(), None);
+    }
+
+    #[test]
+    fn work_in_the_background_is_not_reported() {
+        static WAITS: Waits = Waits::new(|| {});
+        let run = RunControl::default();
+        run.report_waits(&WAITS);
+
+        assert!(run.independent().begin_wait("the agency").is_none());
+    }
+}
