@@ -68,3 +68,61 @@ fn test_only_watched_paths_count_as_changes() {
     // The second call follows the start of the subscription, and the third is at the timeout.
     assert(calls <= 3);
 }
+
+private fn timeout_of(condition) {
+    assert::throws(|| wait::poll(condition, #{ timeout: 0.1 }), "wait.timeout").message
+}
+
+private fn has_enough() { 2 + 1 >= 5 }
+
+fn test_a_timeout_shows_the_operands_of_a_comparison() {
+    let limit = #{ timeout: 0.1 };
+    agency::set("Compared", ["a", "b"]);
+    let in_variable = || "c" in agency::get("Compared");
+
+    for expected in [
+        [|| wait::poll(|| agency::get("Compared").len() == 3, limit), "last seen: 2 == 3 is false"],
+        [|| wait::poll(|| 1 + 1 == 2 && !(3 + 1 < 5), limit), "last seen: 4 < 5 is true"],
+        [|| wait::poll(in_variable, limit), `last seen: "c" in [ "a", "b" ] is false`],
+        [|| wait::poll(has_enough, limit), "last seen: 3 >= 5 is false"],
+        [|| agency::wait_until("Compared", |list| list.len() > 2, limit), `[ "a", "b" ], so 2 > 2 is false`],
+        [|| agency::current().wait_until("Compared", |list| list[0] == "z", limit), `"a" == "z" is false`],
+    ] {
+        assert::contains(assert::throws(expected[0], "wait.timeout").message, expected[1]);
+    }
+
+    // The operands of an earlier call are not mistaken for those of a later wait.
+    assert(!in_variable.call());
+    assert::contains(timeout_of(|| "nothing yet"), "last seen: nothing yet");
+    assert(!timeout_of(|| false).contains(`"c"`));
+}
+
+fn test_the_condition_of_a_wait_leaves_the_operands_of_an_assertion_alone() {
+    let error = assert::throws(|| assert(1 + 1 == 3 || has_enough()), "assert.is_true");
+    assert::equal(error.message, "2 == 3 is false");
+}
+
+fn test_noting_the_operands_does_not_change_a_condition() {
+    agency::set("Id", "17");
+
+    // An assertion would fail, since only the form of the id differs.
+    wait::poll(|| agency::get("Id") != 17 && 17 !in [agency::get("Id")], #{ attempts: 1 });
+    wait::poll(|| !(agency::get("Missing") > 5), #{ attempts: 1 });
+}
+
+fn test_the_operands_of_a_wait_do_not_reveal_a_secret() {
+    let limit = #{ timeout: 0.1 };
+    let path = "App/password";
+    agency::set("App", #{ password: "hunter2" });
+
+    for waiting in [
+        || wait::poll(|| agency::get("App/password") == "other", limit),
+        || wait::poll(|| agency::get("App") == #{}, limit),
+        || wait::poll(|| { let found = agency::get("App").password; found == "other" }, limit),
+        || wait::poll(|| { let found = (); found = agency::get(path); found == "other" }, limit),
+        || agency::wait_until("App/password", |found| found == "other", limit),
+        || agency::wait_until("App", |app| app.password == "other", limit),
+    ] {
+        assert(!assert::throws(waiting, "wait.timeout").message.contains("hunter2"));
+    }
+}

@@ -125,7 +125,7 @@ pub mod natives {
         let value = wait.until(run, || {
             let tree = mirror.read(agency, &scope)?;
             let value = tree.node(path).value().cloned().unwrap_or_default();
-            condition(run, || {
+            condition(ctx, run, || {
                 let verdict: Dynamic = predicate.call_within_context(ctx, (script_value(run, &value)?,))?;
                 match verdict.as_bool() {
                     Ok(true) => Ok(WaitAttempt::Done(script_value(run, &value)?)),

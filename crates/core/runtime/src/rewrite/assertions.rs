@@ -3,7 +3,11 @@
 //! A function only gets the result of its argument. So each comparison in the condition becomes a node, which notes
 //! the operands if the comparison fails. The agency has its ids both as numbers and as strings, so a comparison also
 //! counts as failed if it holds only because `17` differs from `"17"`.
+//!
+//! The condition of a wait, as in `wait::poll(|| a > b)`, notes its operands in the same way, for the message of a
+//! timeout. Its result always stays as it is.
 
+use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use rhai::{Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
@@ -16,7 +20,10 @@ use super::{membership, node};
 use crate::prelude::*;
 use crate::{LargeInteger, tree};
 
-/// A comparison that has failed in the condition of an assertion.
+/// The functions and methods that call a condition until it holds.
+const WAITS: [&str; 3] = ["poll", "wait_for", "wait_until"];
+
+/// A comparison that has failed in the condition of an assertion or a wait.
 #[derive(Debug, Clone)]
 pub struct FailedComparison {
     /// The operand before the operator.
@@ -33,17 +40,26 @@ pub struct FailedComparison {
     pub is_secret: bool,
 }
 
+/// The call that checks a condition.
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Checker {
+    /// The `assert` at this position.
+    Assertion(Position),
+    /// Whichever wait calls the condition.
+    Wait,
+}
+
 /// A comparison with the place at which it is written.
 #[derive(Debug)]
 struct Note {
     source: Option<String>,
-    assertion: Position,
+    checker: Checker,
     /// Position of the operator.
     position: Position,
     comparison: FailedComparison,
 }
 
-/// The failed comparisons of a host since its last assertion.
+/// The failed comparisons of a host since its last assertion, or the last attempt of a wait.
 #[derive(Debug, Default)]
 pub struct Operands(Mutex<Vec<Note>>);
 
@@ -53,17 +69,26 @@ impl Operands {
     /// If the condition calls a function that has assertions of its own, the comparisons before that call are lost.
     pub fn take(&self, call: &Call) -> Vec<FailedComparison> {
         let mut notes = std::mem::take(&mut *lock(&self.0));
-        notes.retain(|note| note.source.as_deref() == call.call_source() && note.assertion == call.call_position());
+        let assertion = Checker::Assertion(call.call_position());
+        notes.retain(|note| note.source.as_deref() == call.call_source() && note.checker == assertion);
         notes.into_iter().map(|note| note.comparison).collect()
+    }
+
+    /// Returns the failed comparisons in the conditions of waits since the last call.
+    pub fn take_for_wait(&self) -> Vec<FailedComparison> {
+        let mut notes = lock(&self.0);
+        let of_waits = notes.extract_if(.., |note| note.checker == Checker::Wait);
+        of_waits.map(|note| note.comparison).collect()
     }
 }
 
-/// Rewrites the condition of each call of the built-in `assert`.
+/// Rewrites the condition of each call of the built-in `assert`, and of each wait.
 pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
     let mut rule = AssertionRule {
         analysis,
         is_in_test,
-        closures: Vec::new(),
+        earlier_keys: AccessedKeys::default(),
+        closures: Vec::from_iter(conditions_of_waits(code).into_iter().map(|name| (name, Claim::OF_WAIT))),
     };
     code.walk_up(&mut |part| {
         if let Part::Expression(Expr::FnCall(call, assertion)) = part
@@ -73,7 +98,7 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
             rule.rewrite_condition(
                 condition,
                 Claim {
-                    assertion: *assertion,
+                    checker: Checker::Assertion(*assertion),
                     expected: true,
                 },
             );
@@ -83,13 +108,50 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
     // A closure's body is a separate function, which the walk could not reach from the assertion. Its last statement
     // continues the condition, and may lead to further closures.
     while let Some((name, claim)) = rule.closures.pop() {
-        if let Some(closure) = code.closures().find(|closure| closure.name == name)
-            && let Some(Stmt::Expr(result) | Stmt::Return(Some(result), ..)) =
-                visit::body(closure).statements_mut().last_mut()
-        {
+        let Some(closure) = code.functions.iter_mut().find(|function| function.name == name) else {
+            continue;
+        };
+        let statements = visit::body(closure).statements_mut();
+        // The condition of a wait often reads a value in one statement, and compares it in the next.
+        rule.earlier_keys = match claim.checker {
+            Checker::Wait => AccessedKeys::of_stored_values(statements),
+            Checker::Assertion(_) => AccessedKeys::default(),
+        };
+        if let Some(Stmt::Expr(result) | Stmt::Return(Some(result), ..)) = statements.last_mut() {
             rule.rewrite_condition(result, claim);
         }
     }
+}
+
+/// Returns the names of the closures and functions that are passed to a wait, directly or in a variable.
+fn conditions_of_waits(code: &mut Code) -> BTreeSet<ImmutableString> {
+    let mut conditions = BTreeSet::new();
+    let mut passed_variables = BTreeSet::new();
+    let mut closure_variables = Vec::new();
+    code.walk_up(&mut |part| match part {
+        Part::Statement(Stmt::Var(declaration, ..)) if let Some((closure, _)) = visit::closure(&declaration.1) => {
+            closure_variables.push((declaration.0.name.clone(), closure));
+        }
+        Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) if WAITS.contains(&call.name.as_str()) => {
+            for argument in &call.args {
+                match argument {
+                    Expr::Variable(variable, ..) => drop(passed_variables.insert(variable.1.clone())),
+                    _ => conditions.extend(visit::closure(argument).map(|(name, _)| name)),
+                }
+            }
+        }
+        _ => {}
+    });
+
+    // A closure of the same name in another scope only makes a note that nobody reads.
+    for (variable, closure) in closure_variables {
+        if passed_variables.contains(&variable) {
+            conditions.insert(closure);
+        }
+    }
+    // Rhai also parses the name of a function as a variable.
+    conditions.append(&mut passed_variables);
+    conditions
 }
 
 struct AssertionRule<'a> {
@@ -97,13 +159,15 @@ struct AssertionRule<'a> {
     is_in_test: bool,
     /// The closures whose result is a part of a condition, and that have yet to be visited.
     closures: Vec<(ImmutableString, Claim)>,
+    /// The keys under which the closure at hand has read values before its condition.
+    earlier_keys: AccessedKeys,
 }
 
 impl AssertionRule<'_> {
     /// Replaces the comparisons of a condition, also those below `&&`, `||` and `!`.
     fn rewrite_condition(&mut self, condition: &mut Expr, claim: Claim) {
         if let Some(operator) = ComparisonOperator::of(condition, self.is_in_test) {
-            return claim.replace_comparison(condition, operator);
+            return claim.replace_comparison(condition, operator, &self.earlier_keys);
         }
 
         match node::unwrapped(condition) {
@@ -116,7 +180,7 @@ impl AssertionRule<'_> {
             }
             Expr::FnCall(call, _) if self.analysis.is_built_in(call, OP_CONTAINS, 2) => {
                 *condition = node::unwrapped(condition).take();
-                claim.replace_membership(condition, self.analysis);
+                claim.replace_membership(condition, self.analysis, &self.earlier_keys);
             }
             chain => {
                 if let Some(Expr::MethodCall(call, _)) = visit::chain(chain).pop() {
@@ -129,7 +193,7 @@ impl AssertionRule<'_> {
     /// Handles a condition that ends in a method call: replaces a negated `contains`, or queues the closure of `all` or
     /// `some`.
     fn rewrite_method(&mut self, call: &mut FnCallExpr, claim: Claim) {
-        if self.analysis.is_built_in(call, OP_CONTAINS, 1) && !claim.expected {
+        if self.analysis.is_built_in(call, OP_CONTAINS, 1) && !claim.expected && claim.rejects_digits() {
             claim.replace_contains_method(call);
         } else if let ("all" | "some", [argument]) = (call.name.as_str(), &call.args[..]) {
             // The result of `list.all(f)` and `list.some(f)` depends on the results of `f`.
@@ -139,25 +203,36 @@ impl AssertionRule<'_> {
     }
 }
 
-/// What an assertion expects of one part of its condition. `assert(a && !b)` claims that `a` is true and `b` is false.
+/// What an assertion or a wait expects of one part of its condition. `assert(a && !b)` claims that `a` is true and `b`
+/// is false.
 #[derive(Clone, Copy)]
 struct Claim {
-    /// The position of the assertion.
-    assertion: Position,
-    /// The result that the assertion expects: `false` below a `!`.
+    checker: Checker,
+    /// The result that is expected: `false` below a `!`.
     expected: bool,
 }
 
 impl Claim {
+    const OF_WAIT: Self = Self {
+        checker: Checker::Wait,
+        expected: true,
+    };
+
+    /// Returns whether a result that only rests on `17` differing from `"17"` fails the claim.
+    fn rejects_digits(self) -> bool {
+        self.checker != Checker::Wait
+    }
+
     /// Replaces a comparison by a node that records its operands if the result contradicts this claim, or supports it
     /// only as `17 != "17"` does. In both cases, the node's value fails the claim.
-    fn replace_comparison(self, comparison: &mut Expr, operator: ComparisonOperator) {
-        let keys = AccessedKeys::of_operands(comparison);
+    fn replace_comparison(self, comparison: &mut Expr, operator: ComparisonOperator, earlier_keys: &AccessedKeys) {
+        let keys = earlier_keys.clone().with_operands(comparison);
         operator.replace(comparison, move |context, mut left, right| {
             let value = operator.compare(context, &mut left, right.clone())?;
             let Ok(result) = value.as_bool() else { return Ok(value) };
             let are_unequal = matches!((operator.symbol, result), ("!=", true) | ("==", false));
-            let rests_on_digits = result == self.expected && are_unequal && differ_only_in_form(&left, &right);
+            let rests_on_digits =
+                self.rejects_digits() && result == self.expected && are_unequal && differ_only_in_form(&left, &right);
             if result == self.expected && !rests_on_digits {
                 return Ok(value);
             }
@@ -177,7 +252,8 @@ impl Claim {
 
     /// Returns the comparison of a search that has had the wrong result, or has missed `"17"` when looking for `17`.
     fn failed_search(self, item: &Dynamic, container: &Dynamic, is_found: bool) -> Option<FailedComparison> {
-        let rests_on_digits = !is_found && !self.expected && contains_in_other_form(container, item);
+        let rests_on_digits =
+            self.rejects_digits() && !is_found && !self.expected && contains_in_other_form(container, item);
         if is_found == self.expected && !rests_on_digits {
             return None;
         }
@@ -193,9 +269,9 @@ impl Claim {
     }
 
     /// Replaces `item in container` or `item !in container`, which is the negation of a call of `contains`.
-    fn replace_membership(self, test: &mut Expr, analysis: &Analysis) {
+    fn replace_membership(self, test: &mut Expr, analysis: &Analysis, earlier_keys: &AccessedKeys) {
         let is_negated = matches!(test, Expr::FnCall(call, _) if call.op_token == Some(Token::NotIn));
-        let keys = AccessedKeys::of_operands(test);
+        let keys = earlier_keys.clone().with_operands(test);
         let position = test.position();
         membership::replace(test, analysis, move |context, test| {
             // The container is only borrowed during the search, so the observer has to copy it if the claim fails.
@@ -250,10 +326,12 @@ impl Claim {
             // A condition is evaluated from left to right, so any other notes are left over from a different one.
             let operands = run.extension::<Operands>();
             let mut notes = lock(&operands.0);
-            notes.retain(|note| note.source == source && note.position < position);
+            // An assertion may call a function that is also the condition of a wait, so each leaves the other's alone.
+            let is_of_other = |note: &Note| (note.checker == Checker::Wait) != (self.checker == Checker::Wait);
+            notes.retain(|note| is_of_other(note) || (note.source == source && note.position < position));
             notes.push(Note {
                 source,
-                assertion: self.assertion,
+                checker: self.checker,
                 position,
                 comparison,
             });

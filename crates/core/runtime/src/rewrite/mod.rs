@@ -7,7 +7,7 @@
 //! | `caught_errors` | a caught error of the engine has the members of all errors |
 //! | `membership` | `in` and `!in` do not copy their container |
 //! | `appended_lists` | `+=` takes a tree or a handle that is a list as it takes an array |
-//! | `assertions` | an assertion knows the values that it has compared |
+//! | `assertions` | an assertion or a wait knows the values that it has compared |
 //! | `ordering` | a test does not order values of different types |
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
 //! | `receivers` | a closure can use the variable with which its chain begins |

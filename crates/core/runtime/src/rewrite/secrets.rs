@@ -11,7 +11,7 @@ use std::collections::HashMap;
 use std::sync::Mutex;
 
 use agencysh_logging::secrets::is_secret_name;
-use rhai::{EvalContext, Expr, Position};
+use rhai::{EvalContext, Expr, Position, Stmt};
 
 use super::node;
 use super::visit::{self, Code, Part};
@@ -61,10 +61,22 @@ pub(super) fn apply(code: &mut Code) {
 }
 
 impl AccessedKeys {
-    /// Returns the keys of the operands of a comparison.
-    pub(super) fn of_operands(comparison: &mut Expr) -> Self {
+    /// Adds the keys of the operands of a comparison.
+    pub(super) fn with_operands(mut self, comparison: &mut Expr) -> Self {
+        Part::Expression(comparison).children(&mut |operand| self.add_part(operand));
+        self
+    }
+
+    /// Returns the keys of the values that some statements store in variables, at any depth.
+    pub(super) fn of_stored_values(statements: &mut [Stmt]) -> Self {
         let mut keys = Self::default();
-        Part::Expression(comparison).children(&mut |operand| keys.add_part(operand));
+        for statement in statements {
+            Part::Statement(statement).walk_up(&mut |part| match part {
+                Part::Statement(Stmt::Var(declaration, ..)) => keys.add(&mut declaration.1),
+                Part::Statement(Stmt::Assignment(assignment)) => keys.add(&mut assignment.1.rhs),
+                _ => {}
+            });
+        }
         keys
     }
 

@@ -444,7 +444,7 @@ pub mod natives {
                 ..Snapshot::default()
             };
             let model = super::Model::new(snapshot, &wanted);
-            condition(run, || {
+            condition(ctx, run, || {
                 let verdict: Dynamic = check.call_within_context(ctx, (model,))?;
                 if verdict.as_bool() == Ok(true) {
                     return Ok(WaitAttempt::Done(()));

@@ -12,10 +12,12 @@ use agencysh_logging::secrets::MASK;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::Operands;
 use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{masked, missing_key};
 
 use crate::errors::caught::CaughtError;
+use crate::testing::assertions::describe;
 use crate::testing::test::{InterruptedWait, TestRegistry};
 
 /// The timeout of a wait that is given none.
@@ -33,6 +35,8 @@ pub(crate) enum WaitAttempt<T> {
     Done(T),
     /// The condition does not hold yet; this is what was seen instead.
     NotYet(Dynamic),
+    /// As [`Self::NotYet`], with a description of the comparisons that have failed in the condition.
+    Compared(Dynamic, String),
     /// The condition has read a key that does not exist, or not yet.
     MissingKey(CaughtError),
 }
@@ -53,8 +57,23 @@ impl<T> WaitAttempt<T> {
 /// A missing key may yet be written, or it may be misspelt, and only time can tell. So it ends just this attempt. If it
 /// also ends the last one, the wait fails with the original error: a script that expects a timeout would otherwise take
 /// its own mistake for proof that the condition never held.
-pub(crate) fn condition<T>(run: &Run, attempt: impl FnOnce() -> Result<WaitAttempt<T>>) -> Result<WaitAttempt<T>> {
-    let error = match run.extension::<Failures>().in_condition(attempt) {
+pub(crate) fn condition<T>(
+    ctx: &Call,
+    run: &Run,
+    attempt: impl FnOnce() -> Result<WaitAttempt<T>>,
+) -> Result<WaitAttempt<T>> {
+    // The script may have called the condition itself.
+    let operands = run.extension::<Operands>();
+    operands.take_for_wait();
+    let outcome = run.extension::<Failures>().in_condition(attempt);
+    let comparisons = operands.take_for_wait();
+
+    let error = match outcome {
+        // The operands would reveal a value that is masked.
+        Ok(WaitAttempt::NotYet(seen)) if !comparisons.is_empty() && !is_mask(&seen) => {
+            let texts: Vec<String> = comparisons.iter().map(|comparison| describe(ctx, comparison)).collect();
+            return Ok(WaitAttempt::Compared(seen, texts.join("; ")));
+        }
         Ok(outcome) => return Ok(outcome),
         Err(error) => CaughtError::catch(error)?,
     };
@@ -65,9 +84,14 @@ pub(crate) fn condition<T>(run: &Run, attempt: impl FnOnce() -> Result<WaitAttem
     }
 }
 
+fn is_mask(value: &Dynamic) -> bool {
+    value.as_immutable_string_ref().is_ok_and(|text| *text == MASK)
+}
+
 /// Why the latest attempt has not ended the wait.
 enum WaitObstacle {
     Seen(Dynamic),
+    Compared(Dynamic, String),
     MissingKey(CaughtError),
     Error(CaughtError),
 }
@@ -92,17 +116,24 @@ impl WaitObstacle {
 
     fn reason(&self) -> Dynamic {
         match self {
-            Self::Seen(value) => expand_trees(value.clone()),
+            Self::Seen(value) | Self::Compared(value, _) => expand_trees(value.clone()),
             Self::MissingKey(error) | Self::Error(error) => error.message().into(),
         }
     }
 
     fn text(&self) -> String {
         let reason = self.reason();
-        if reason.is_unit() {
-            return "()".to_owned();
+        let seen = if reason.is_unit() {
+            "()".to_owned()
+        } else {
+            reason.clone().into_string().unwrap_or_else(|_| masked(&reason))
+        };
+
+        match self {
+            Self::Compared(_, comparisons) if reason.is_bool() => comparisons.clone(),
+            Self::Compared(_, comparisons) => format!("{seen}, so {comparisons}"),
+            _ => seen,
         }
-        reason.clone().into_string().unwrap_or_else(|_| masked(&reason))
     }
 }
 
@@ -191,6 +222,7 @@ impl Wait {
             let latest = match attempt() {
                 Ok(WaitAttempt::Done(result)) => return Ok(Some(result)),
                 Ok(WaitAttempt::NotYet(seen)) => WaitObstacle::Seen(seen),
+                Ok(WaitAttempt::Compared(seen, comparisons)) => WaitObstacle::Compared(seen, comparisons),
                 Ok(WaitAttempt::MissingKey(error)) => WaitObstacle::MissingKey(error),
                 Err(error) if number == self.max_attempts => return Err(error),
                 Err(error) => WaitObstacle::Error(self.tolerate(run, error)?),
@@ -249,7 +281,7 @@ impl Wait {
 
         // What was seen may be a secret, and the message of an error may quote one.
         let outcome = match obstacle {
-            WaitObstacle::Seen(_) => "not yet".to_owned(),
+            WaitObstacle::Seen(_) | WaitObstacle::Compared(..) => "not yet".to_owned(),
             WaitObstacle::MissingKey(error) | WaitObstacle::Error(error) => error.kind(),
         };
         let label = &self.label;

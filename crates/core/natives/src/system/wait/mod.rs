@@ -82,8 +82,9 @@ pub mod natives {
     ///
     /// `wait::poll(check: function, options?: map) -> ()`
     ///
-    /// Until then, `check` should return the observed state, such as a value or a description. A temporary error, such
-    /// as a missing leader, an unreachable server or status 503, also means "not yet", and so does a missing key.
+    /// If `check` ends in a comparison, a timeout shows both operands. Otherwise it should return the observed state
+    /// until then, such as a value or a description. A temporary error, such as a missing leader, an unreachable server
+    /// or status 503, also means "not yet", and so does a missing key.
     /// Option `timeout: seconds = 120`: it also limits the requests and pauses of the function.
     /// Option `label: string`: completes "waiting for …" in errors.
     /// Option `attempts: integer`: the maximum number of calls; no limit by default.
@@ -108,7 +109,7 @@ pub mod natives {
         let check = expect_function(&check)?;
         let is_secret = has_secret_argument(ctx, run);
         wait_with(ctx, run, "the condition", &options)?.until(run, || {
-            condition(run, || {
+            condition(ctx, run, || {
                 let seen: Dynamic = check.call_within_context(ctx, ())?;
                 if seen.as_bool() == Ok(true) {
                     return Ok(WaitAttempt::Done(()));

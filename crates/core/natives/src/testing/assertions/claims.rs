@@ -148,7 +148,7 @@ pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic) -> Option<Faile
 }
 
 /// Formats a comparison with its operands and result, and with the differences of unequal operands.
-fn describe(ctx: &Call, comparison: &FailedComparison) -> String {
+pub(crate) fn describe(ctx: &Call, comparison: &FailedComparison) -> String {
     let FailedComparison {
         left,
         operator,

@@ -18,6 +18,8 @@ use agencysh_runtime::rewrite::has_secret_argument;
 use agencysh_runtime::source::Sources;
 use rhai::{FuncRegistration, Module};
 
+pub(crate) use claims::describe;
+
 /// An optional message that precedes the description of the failure.
 type Message = Option<ImmutableString>;
 
