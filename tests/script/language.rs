@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh::{Host, HostBuilder, HostError, LaunchOptions, Permissions, Script};
 use rhai::module_resolvers::StaticModuleResolver;
-use rhai::{Engine, Module, NativeCallContext, Scope};
+use rhai::{Engine, Module, Scope};
 
 use crate::markdown;
 
@@ -399,6 +399,12 @@ fn programs_give_the_result_of_a_plain_engine() {
 }
 
 #[test]
+fn a_variable_of_a_switch_arm_ends_with_the_arm() {
+    let program = "let c = 7; let d = 8; switch 1 { 1 => let b = 2, _ => () } print(d);";
+    assert_eq!(printed(program).unwrap().trim(), "8");
+}
+
+#[test]
 fn programs_fail_as_on_a_plain_engine() {
     for program in [
         "let f = |x| x; f(1)",
@@ -419,9 +425,6 @@ fn rhai_still_has_the_faults_that_we_describe() {
     let mut modules = StaticModuleResolver::new();
     for example in &examples(include_str!("../../docs/explanation/dependencies.md")) {
         let mut engine = Engine::new();
-        engine.register_fn("libraries", |call: NativeCallContext| {
-            call.namespaces().len().to_string()
-        });
         let first_line = example.lines().next().unwrap();
         // An example that starts with a file name is a module for the next example.
         if let Some(name) = first_line

@@ -102,6 +102,7 @@ impl Native {
                 func: rhai::Shared::new(call),
                 has_context: true,
                 is_pure: true,
+                const_compat: false,
                 // The function may have side effects, so Rhai's optimizer must not evaluate it.
                 is_volatile: true,
             },

@@ -63,6 +63,7 @@ fn register(module: &mut Module, name: &str, function: &Arc<Py<PyAny>>, callback
             ),
             has_context: true,
             is_pure: true,
+            const_compat: false,
             // This keeps the engine from evaluating the function at compile time.
             is_volatile: true,
         };

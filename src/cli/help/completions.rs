@@ -94,6 +94,7 @@ fn with_script_types(text: &str) -> String {
 fn signatures(line: &str) -> String {
     let (start, rest) = line.split_once('(').unwrap_or((line, ""));
     let (parameters, result) = rest.rsplit_once(") -> ").unwrap_or((rest, ""));
+    let result = result.trim_start();
     let result = result.strip_prefix("EngineResult<").map_or(result, script_type);
     let result = result.trim_end_matches(';');
 

@@ -175,6 +175,7 @@ pub fn pure_function(
         }),
         has_context: true,
         is_pure: true,
+        const_compat: false,
         is_volatile: true,
     }
 }

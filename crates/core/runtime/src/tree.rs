@@ -394,7 +394,8 @@ fn add_by_reference(
             run(&ctx.ok_or("a function was called without a context")?, arguments)
         }),
         has_context: true,
-        is_pure: true,
+        is_pure: false,
+        const_compat: true,
         is_volatile: true,
     };
     FuncRegistration::new(name).set_into_module_raw(module, types, function);

@@ -1,7 +1,7 @@
 //! Makes closures and the results of `Fn` refer to the functions of their own file, wherever they are called.
 //!
-//! Rhai names a closure after its text and position, which two files may have in common. It also binds an environment
-//! to it that doubles with each nested call (docs/explanation/dependencies.md), and that the linker does not need.
+//! Rhai names a closure after its text and position, which two files may have in common
+//! (docs/explanation/dependencies.md). It also binds an environment to it, which the linker does not need.
 //!
 //! A closure is also [named](closure_name) after the variable or key that it initializes. And each evaluation copies
 //! the text of its name, whose address is thus its identity.

@@ -70,7 +70,8 @@ pub(crate) fn register_function(module: &mut Module) {
     let function = RhaiFunc::Method {
         func: Arc::new(call),
         has_context: true,
-        is_pure: true,
+        is_pure: false,
+        const_compat: true,
         is_volatile: true,
     };
     FuncRegistration::new(METHOD).set_into_module_raw(module, types, function);

@@ -137,6 +137,7 @@ pub(crate) fn add_operator(module: &mut Module) {
             func: Shared::new(assign),
             has_context: true,
             is_pure: false,
+            const_compat: false,
             is_volatile: true,
         };
         let registration = FuncRegistration::new("+=").in_global_namespace();
