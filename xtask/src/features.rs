@@ -9,8 +9,14 @@ use crate::workspace::{self, Package};
 /// Each feature is disabled in one combination. In another, it is enabled without the features that imply it.
 /// The default build covers all features together, and [`check_core`] none.
 ///
-/// The last one is what the embedding guide and the C library use, and `testing` is the C library without its defaults.
-const COMBINATIONS: [&str; 3] = ["emulator,doctor,lint", "testing", "emulator,javascript"];
+/// `emulator,javascript` is what the embedding guide and the C library use, and `testing` is the C library without its
+/// defaults. The last one has features of Rhai that another crate may enable, and that add variants to its types.
+const COMBINATIONS: [&str; 4] = [
+    "emulator,doctor,lint",
+    "testing",
+    "emulator,javascript",
+    "javascript,rhai/grain,rhai/debugging",
+];
 
 /// Checks the [`layout`]. Then checks which crates a build without features has, and lints and tests that build.
 pub(crate) fn check_core() -> Result<()> {

@@ -173,7 +173,7 @@ impl Tracker {
         }
         for function in &mut code.functions {
             if let Some(tracker) = self.for_function(function) {
-                let mut block = std::mem::take(visit::body(function));
+                let mut block = std::mem::take(visit::body_mut(function));
                 tracker.track_statements(block.statements_mut());
                 function.body = tracker.function_body(block);
             }

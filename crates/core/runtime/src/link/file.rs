@@ -356,7 +356,7 @@ impl File {
         caller: &mut EvalContext,
     ) -> EngineResult<Dynamic> {
         let body = self.bodies.get(function).ok_or(NOT_RUN)?.get_or_init(|| {
-            let ScriptFuncPayload::Statements(block) = &self.function(function).body;
+            let block = crate::rewrite::visit::body(self.function(function));
             Expr::Stmt(Box::new(block.clone()))
         });
         let mut frame = self.frame(gateways, caller.call_level()).ok_or(NOT_RUN)?;

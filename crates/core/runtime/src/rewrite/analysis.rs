@@ -80,7 +80,7 @@ impl Analysis {
         analysis.add_code(statements, &NameAndArity::default());
         for function in functions {
             let signature = (function.name.clone(), function.params.len());
-            analysis.add_code(visit::body(function).statements_mut(), &signature);
+            analysis.add_code(visit::body_mut(function).statements_mut(), &signature);
             if let Some(count) = first_default(function) {
                 analysis.names.required_parameters.insert(signature.0, count);
             }
@@ -237,7 +237,7 @@ fn member_of(call: &FnCallExpr) -> &ImmutableString {
 
 /// Returns the position of the first parameter that gets a default, as in `let limit = limit ?? 10;`.
 fn first_default(function: &mut ScriptFuncDef) -> Option<usize> {
-    let name = visit::body(function).statements().iter().find_map(|statement| {
+    let name = visit::body_mut(function).statements().iter().find_map(|statement| {
         let Stmt::Var(declaration, ..) = statement else {
             return None;
         };

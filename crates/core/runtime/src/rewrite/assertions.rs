@@ -111,7 +111,7 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
         let Some(closure) = code.functions.iter_mut().find(|function| function.name == name) else {
             continue;
         };
-        let statements = visit::body(closure).statements_mut();
+        let statements = visit::body_mut(closure).statements_mut();
         // The condition of a wait often reads a value in one statement, and compares it in the next.
         rule.earlier_keys = match claim.checker {
             Checker::Wait => AccessedKeys::of_stored_values(statements),

@@ -24,7 +24,7 @@ fn changes_by_closure(code: &mut Code, analysis: &Analysis) -> Changes {
     let mut changes = Changes::new();
     for closure in code.closures() {
         let changed = changes.entry(closure.name.clone()).or_default();
-        for statement in visit::body(closure).statements_mut() {
+        for statement in visit::body_mut(closure).statements_mut() {
             Part::Statement(statement).walk(&mut |part| changed.extend(changed_variable(part, analysis)));
         }
     }

@@ -31,7 +31,7 @@ fn keys_of_closure_results(code: &mut Code) -> HashMap<ImmutableString, Accessed
     let mut results = HashMap::new();
     for closure in code.closures() {
         let keys: &mut AccessedKeys = results.entry(closure.name.clone()).or_default();
-        if let Some(last) = visit::body(closure).statements_mut().last_mut() {
+        if let Some(last) = visit::body_mut(closure).statements_mut().last_mut() {
             keys.add_part(Part::Statement(last));
         }
     }

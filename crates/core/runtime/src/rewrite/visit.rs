@@ -18,7 +18,7 @@ pub struct Code {
 impl Code {
     /// Returns the statements of the top level, and those of each function's body.
     pub fn outermost_statements(&mut self) -> impl Iterator<Item = &mut Stmt> {
-        let bodies = self.functions.iter_mut().map(body);
+        let bodies = self.functions.iter_mut().map(body_mut);
         self.statements
             .iter_mut()
             .chain(bodies.flat_map(|body| body.statements_mut()))
@@ -100,10 +100,25 @@ pub fn closure(expression: &Expr) -> Option<(ImmutableString, Vec<ImmutableStrin
     None
 }
 
-/// Returns the statements of a function.
-pub fn body(function: &mut ScriptFuncDef) -> &mut StmtBlock {
-    let ScriptFuncPayload::Statements(block) = &mut function.body;
-    block
+/// Returns the statements of a function that the parser has produced.
+///
+/// Another crate may enable Rhai's feature `grain`, with which a body can also be bytecode. Only its compiler produces
+/// that, and we never call it.
+#[allow(unreachable_patterns, reason = "it depends on the features of Rhai")]
+pub fn body(function: &ScriptFuncDef) -> &StmtBlock {
+    match &function.body {
+        ScriptFuncPayload::Statements(block) => block,
+        _ => unreachable!("the parser does not produce bytecode"),
+    }
+}
+
+/// Like [`body`], for a change.
+#[allow(unreachable_patterns, reason = "it depends on the features of Rhai")]
+pub fn body_mut(function: &mut ScriptFuncDef) -> &mut StmtBlock {
+    match &mut function.body {
+        ScriptFuncPayload::Statements(block) => block,
+        _ => unreachable!("the parser does not produce bytecode"),
+    }
 }
 
 /// Returns the parts of a chain such as `a.b[c].d(e)`: `a`, the property `b`, the index `c` and the method call `d(e)`.

@@ -9,9 +9,10 @@ use std::collections::{HashMap, HashSet};
 use agencysh_natives::handle::type_named;
 use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
+use agencysh_runtime::rewrite::visit;
 use rhai::{
     AST, ASTFlags, BinaryExpr, Expr, FlowControl, FnCallExpr, FnPtr, Ident, OpAssignment, Position, ScriptFuncDef,
-    ScriptFuncPayload, Shared, Stmt, StmtBlock,
+    Shared, Stmt, StmtBlock,
 };
 
 use super::{AnalyzedScript, Name, NodeEntry, NodeId, NodeKind, RhaiType, VariableEntry, VariableId};
@@ -136,8 +137,7 @@ impl Lowering<'_, '_> {
         let outer = self.visible.len();
         let parameters = self.push_variables(parameters);
 
-        let ScriptFuncPayload::Statements(body) = &function.body;
-        let body = self.block(body.statements(), position);
+        let body = self.block(visit::body(function).statements(), position);
         self.visible.truncate(outer);
 
         let node = self.add(kind, position, vec![body]);
