@@ -67,3 +67,10 @@ fn test_a_long_chain_of_cells_is_dropped() {
     }
     assert::equal(chain.get().len(), 1);
 }
+
+fn test_a_string_gets_the_value() {
+    let name = cell::create("orders");
+    assert::equal([`Shop/${name}`, "Shop/" + name, name.to_string()], ["Shop/orders", "Shop/orders", "orders"]);
+    assert::equal(`${cell::create(7)} ${cell::create(cluster::leader())}`, `7 ${cluster::leader()}`);
+    assert::equal(`${cell::create(name)}`, "cell");
+}

@@ -162,7 +162,7 @@ fn register_globals(engine: &mut Engine) {
         replace_sleep(&mut module);
         testing::assertions::register_assert(&mut module);
         handle::register(&mut module);
-        data::cell::refuse_comparisons(&mut module);
+        data::cell::register(&mut module);
         module.into()
     });
     engine.register_global_module(Shared::clone(&GLOBALS));

@@ -93,8 +93,23 @@ fn not_comparable() -> NativeError {
     NativeError::wrong_type("a cell cannot be compared: compare the result of its get()")
 }
 
+/// Adds the text and the comparisons of a cell. Rhai's own would give a wrong result for a forgotten `get()`.
+pub(crate) fn register(module: &mut Module) {
+    module.set_native_fn("to_string", text_of_value);
+    refuse_comparisons(module);
+}
+
+/// Rhai ignores an error of `to_string` when it builds a string, so a cell cannot refuse to be part of one.
+fn text_of_value(call: Call, cell: Cell) -> EngineResult<ImmutableString> {
+    match cell.value().map(|value| value.flatten_clone()) {
+        // Cells may form a cycle, so an inner one only shows its label.
+        Ok(value) if !value.is::<Cell>() => call.call_native_fn("to_string", (value,)),
+        _ => Ok(cell.label().into()),
+    }
+}
+
 /// Rhai calls values of different types unequal, so `problems != []` would be true for any cell.
-pub(crate) fn refuse_comparisons(module: &mut Module) {
+fn refuse_comparisons(module: &mut Module) {
     let cell = TypeId::of::<Cell>();
     let data = [
         TypeId::of::<Array>(),
@@ -133,7 +148,8 @@ pub(crate) mod natives {
     /// `cell::create(value: any) -> Cell`
     ///
     /// All copies of a cell are the same cell, and its value can be changed even if the cell is a constant. It has the
-    /// methods `get`, `set` and `modify`, and nothing else. A cell that contains itself is never freed.
+    /// methods `get`, `set` and `modify`, and nothing else. Its `to_string` is that of its value, except
+    /// inside its own `modify`. A cell that contains itself is never freed.
     /// arangosh equivalent: a variable outside of functions.
     ///
     /// ```rhai
