@@ -1,5 +1,7 @@
 //! `let name = text.trim();`: methods that change their receiver return `()`.
 
+use agencysh_natives::handle;
+
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::in_place::{copying_method, returns_unit};
 use crate::semantic::{AnalyzedScript, Node};
@@ -11,8 +13,12 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let name = call
         .method()
         .filter(|name| returns_unit(name, call.arguments().len()))?;
-    let is_of_rhai = call.child(0).is_plain(0) || !may_be_of_js(name, call.script);
+    let receiver = call.child(0);
+    let is_of_rhai = receiver.is_plain(0) || !may_be_of_js(name, call.script);
     if call.built_in_call().is_none() || !is_of_rhai || !call.is_used() {
+        return None;
+    }
+    if !receiver.is_data(0) && has_result_on_handle(name, call) {
         return None;
     }
 
@@ -29,6 +35,16 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
 /// Returns whether a method may be called on a `js` object, which can have any method.
 fn may_be_of_js(method: &str, script: &AnalyzedScript<'_>) -> bool {
     JAVASCRIPT_METHODS.contains(&method) || script.uses_js()
+}
+
+/// Returns whether some handle has a method of this name that returns a value, as `append` of a log does.
+fn has_result_on_handle(name: &str, call: Node<'_>) -> bool {
+    let catalogue = call.script.catalogue;
+    let handles = handle::types().iter();
+    handles
+        .filter(|handle| catalogue.has_method(handle, name, call.arguments().len()))
+        .flat_map(|handle| catalogue.method_docs(handle))
+        .any(|method| method.name == name && method.signature.result.as_deref() != Some("()"))
 }
 
 #[cfg(test)]
@@ -66,6 +82,8 @@ mod tests {
             "let list = []; switch 1 { 1 => list.push(1), _ => () } print(list);",
             "let m = #{ trim: || 1 }; print(m.trim());",
             "print(js::value([]).push(1));",
+            "fn f(orders) { print(orders.insert(#{}, #{ waitForSync: true })); }",
+            "const LOG = cell::create(()); fn f() { let log = global::LOG.get(); print(log.append(#{})); }",
         ]);
     }
 }
