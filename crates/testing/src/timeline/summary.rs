@@ -199,7 +199,7 @@ fn is_polling(request: &TestRequest) -> bool {
     request.is_read
         || matches!(
             request.outcome,
-            RequestOutcome::NotSent | RequestOutcome::Response { status: 503, .. }
+            RequestOutcome::NotSent | RequestOutcome::NotSentInTime | RequestOutcome::Response { status: 503, .. }
         )
 }
 

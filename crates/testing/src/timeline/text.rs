@@ -145,6 +145,7 @@ impl TestRequest {
                 format!("status {status}, error {number}{}", message.unwrap_or_default())
             }
             (None, RequestOutcome::NotSent) => "no connection, so it was not executed".to_owned(),
+            (None, RequestOutcome::NotSentInTime) => "the time was up before it could be sent".to_owned(),
             (None, RequestOutcome::Timeout) => format!("no response in time{warning}"),
             (None, RequestOutcome::ConnectionClosed) => format!("connection closed{warning}"),
             (None, RequestOutcome::InvalidResponse) => format!("invalid response{warning}"),

@@ -105,7 +105,7 @@ pub struct LostResponse {
     pub status: u16,
 }
 
-/// The outcome of a request. Unless it is `NotSent`, the server may have executed the request.
+/// The outcome of a request. Unless it is `NotSent` or `NotSentInTime`, the server may have executed the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[serde(tag = "outcome", rename_all = "kebab-case")]
 pub enum RequestOutcome {
@@ -118,6 +118,8 @@ pub enum RequestOutcome {
     },
     /// The request did not reach the server, for example because the connection was refused.
     NotSent,
+    /// The client's time was up before it could send the request. That need not be the fault of the server.
+    NotSentInTime,
     /// The client has stopped waiting for the response.
     Timeout,
     /// The connection ended before the response was complete.
@@ -143,8 +145,14 @@ impl RequestOutcome {
                 status: response.status,
                 error_num: error_number(response),
             },
+            Err(error @ (HttpError::Timeout { .. } | HttpError::NoTimeLeft { .. } | HttpError::Stopped(_))) => {
+                if error.may_have_arrived() {
+                    Self::Timeout
+                } else {
+                    Self::NotSentInTime
+                }
+            }
             Err(error) if !error.may_have_arrived() => Self::NotSent,
-            Err(HttpError::Timeout { .. } | HttpError::Stopped(_)) => Self::Timeout,
             Err(HttpError::Closed { .. } | HttpError::Truncated { .. } | HttpError::Broken { .. }) => {
                 Self::ConnectionClosed
             }
@@ -277,4 +285,15 @@ fn error_number(response: &Response) -> Option<i64> {
 pub(super) fn decode(body: &[u8]) -> Option<Value> {
     let json = serde_json::from_slice(body).ok();
     json.or_else(|| vpack::decode_lenient(body).ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_without_time_left_is_not_blamed_on_the_connection() {
+        let error = HttpError::NoTimeLeft { url: String::new() };
+        assert_eq!(RequestOutcome::of(&Err(error)), RequestOutcome::NotSentInTime);
+    }
 }
