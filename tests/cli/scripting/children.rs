@@ -88,3 +88,16 @@ fn a_read_only_run_changes_a_cluster_neither_through_a_script_nor_by_signals() {
     let own_priority = "process::set_priority(process::id(), 19)";
     assert_prints(&agencysh_in(&folder, &["--read-only", "eval", own_priority]), "");
 }
+
+#[test]
+fn a_child_of_a_test_does_not_write_into_the_report() {
+    let folder = Folder::new();
+    folder.file(
+        "a_test.rhai",
+        "fn test_child() { process::run(`echo`, [`backup done`]); }",
+    );
+
+    let output = agencysh_in(&folder, &["test", "--embedded=1,0,0", "--report=junit"]);
+    assert!(output.stdout.starts_with("<?xml"), "{}", output.stdout);
+    assert_exit(&output, 0, "backup done");
+}

@@ -18,6 +18,7 @@ use crate::io_error;
 use crate::system::env::inherited_environment;
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
+use crate::testing::test::TestRegistry;
 
 /// The time that `arangod --version` may take.
 const VERSION_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
@@ -252,7 +253,12 @@ impl StdioPipes {
     fn open(run: &Run, [stdin, stdout, stderr]: &[StdioTarget; 3], separate: bool) -> Result<Self> {
         let mut pipes = Self::default();
         let child_stdin = open_input(run, stdin, &mut pipes.stdin)?;
-        let child_stdout = open_output(run, stdout, &mut pipes.stdout)?;
+        let child_stdout = if *stdout == StdioTarget::Inherit && run.extension::<TestRegistry>().is_under_runner() {
+            // The runner's stdout has its report, which another program may read.
+            Some(io::stderr().as_fd().try_clone_to_owned().map_err(pipe_error)?)
+        } else {
+            open_output(run, stdout, &mut pipes.stdout)?
+        };
 
         let are_both_piped = *stdout == StdioTarget::Pipe && *stderr == StdioTarget::Pipe;
         let mut child_stderr = if separate {
@@ -336,7 +342,7 @@ pub(crate) mod natives {
     ///   array of `NAME=VALUE`.
     /// Option `cwd: string`: the child's working directory.
     /// Option `stdin: string | map`: "null" by default.
-    /// Option `stdout: string | map`: "inherit" by default.
+    /// Option `stdout: string | map`: "inherit" by default, which in a test means the stderr of the test runner.
     /// Option `stderr: string | map`: "inherit" by default.
     /// Option `new_group: boolean = false`: gives the child a process group of its own.
     /// Errors: `process.not_found` (14) for a missing program or `cwd`; `process.not_started` (Error) for a file that

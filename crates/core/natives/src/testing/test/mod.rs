@@ -154,7 +154,7 @@ impl TestRegistry {
     }
 
     /// Returns whether this host belongs to the test runner.
-    fn is_under_runner(&self) -> bool {
+    pub(crate) fn is_under_runner(&self) -> bool {
         self.pause.get().is_some()
     }
 
