@@ -15,6 +15,7 @@ pub(crate) mod help;
 pub(crate) mod interrupt;
 pub(crate) mod keys;
 pub(crate) mod output;
+mod parent;
 pub(crate) mod repl;
 pub(crate) mod scripting;
 

@@ -15,7 +15,6 @@ use agencysh_client::{ConnectionSettings, ConnectionSettingsError, CredentialFil
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
 use agencysh_logging::secrets::mask_endpoint;
-use agencysh_natives::ParentTarget;
 use agencysh_natives::with_causes;
 use agencysh_runtime::lock;
 use clap::builder::{PathBufValueParser, TypedValueParser};
@@ -27,6 +26,7 @@ use super::cluster_size::{AGENTS_ONLY, ClusterSize, DEFAULT_SIZE, parse_servers,
 use super::password::read_password;
 use super::seconds::parse_seconds;
 use super::secrets::without_credentials;
+use crate::cli::parent;
 use crate::cli::{CommandResult, UsageError, output};
 use crate::host::target_choice::{
     ArangoshUsage, RunKind, Servers, SettingOrigin, TargetChoice, TargetSetting, choose_target,
@@ -251,7 +251,7 @@ impl ConnectionArgs {
     /// The route of the run.
     pub(crate) fn route(&self) -> CommandResult<Routing> {
         if self.inherit_target.is_some() {
-            return Ok(parent_target(self.inherit_target.as_deref())?.route);
+            return Ok(parent::target(self.inherit_target.as_deref())?.route);
         }
         let route = self.connection_settings().route();
         Ok(route.map_err(|error| blame_setting(&error))?.unwrap_or_default())
@@ -444,7 +444,7 @@ impl ConnectionArgs {
             Servers::Started(BackendKind::Simulated) => self.simulated_target(size),
             Servers::Started(_) => self.processes_target(size),
             Servers::Shared => {
-                let parent = parent_target(self.inherit_target.as_deref())?;
+                let parent = parent::target(self.inherit_target.as_deref())?;
                 Ok(Target::Running {
                     agency: Box::new(parent.agency),
                     frontend: Frontend::Inherited(Box::new(parent.connection)),
@@ -655,22 +655,6 @@ pub(crate) struct TargetSummary {
 
 fn credential_file() -> impl TypedValueParser<Value = CredentialFile> {
     PathBufValueParser::new().map(CredentialFile::from)
-}
-
-/// The target that `process::start_script` has passed to this process.
-///
-/// The first call deletes its file, which has credentials.
-fn parent_target(file: Option<&std::path::Path>) -> CommandResult<ParentTarget> {
-    static TARGET: OnceLock<Option<ParentTarget>> = OnceLock::new();
-    let take = || {
-        let target = serde_json::from_slice(&std::fs::read(file?).ok()?).ok()?;
-        std::fs::remove_file(file?).ok()?;
-        Some(target)
-    };
-    TARGET.get_or_init(take).clone().ok_or(UsageError::Needs(
-        "--inherit-target",
-        "a parent with the same version of agencysh",
-    ))
 }
 
 /// The variable that has named the chosen servers, as `NAME=VALUE`.

@@ -21,6 +21,7 @@ use super::watch::FileWatch;
 use crate::cli::args::options;
 use crate::cli::args::source::SourceOptions;
 use crate::cli::output::{self, option_hints};
+use crate::cli::parent;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, help, interrupt};
 use crate::host::script_file::TEST_FILE_KIND;
 use crate::host::target_choice::{RunKind, Servers};
@@ -383,6 +384,7 @@ pub(crate) fn report_result(
         Err(error) if error.is_reported_by_script() => ExitCode::of_error(error),
         Err(error) => {
             options.reporter().host_error(error);
+            parent::report(error);
             options.profile.exit_code(ExitCode::of_error(error))
         }
     }

@@ -101,3 +101,17 @@ fn a_child_of_a_test_does_not_write_into_the_report() {
     assert!(output.stdout.starts_with("<?xml"), "{}", output.stdout);
     assert_exit(&output, 0, "backup done");
 }
+
+#[test]
+fn the_error_of_a_second_client_reaches_its_parent() {
+    let folder = Folder::new();
+    folder.file("child.rhai", "throw `another ` + `owner`;");
+    let script = "let pid = process::start_script(`child.rhai`, #{ stderr: `null` }).pid;
+        assert::throws(|| process::wait_for_script(pid), `process.script_failed`);
+        process::wait_for_script(pid)";
+    assert_exit(
+        &agencysh_in(&folder, &["--embedded=1,0,0", "eval", script]),
+        1,
+        "another owner",
+    );
+}

@@ -3,7 +3,10 @@
 //! Such a *second client* must not fail unnoticed. So it belongs to the test or file that has started it, and the
 //! runner calls `end_scripts` at the end of that.
 
+use std::fs::File;
+use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::ClientOptions;
@@ -21,6 +24,9 @@ use crate::cluster::arango::ArangoTarget;
 use crate::cluster::target::TargetSettings;
 use crate::cluster_error;
 use crate::testing::test::TestRegistry;
+
+/// A longer error of a child is cut off.
+const MAX_ERROR_BYTES: usize = 4096;
 
 /// The target that a child inherits. It includes the known servers, so that both use the same agency.
 #[derive(Clone, Serialize, Deserialize)]
@@ -76,8 +82,14 @@ impl ParentTarget {
 /// in a variable would reach every program that the child starts.
 ///
 /// The child deletes the file when it has read it. Otherwise it is deleted when this is dropped.
+///
+/// Both keep the deleted file open, and the child appends the error with which its script fails. Unlike a pipe or a
+/// file with a name, this needs no cleanup, and works whichever of the two ends first.
 pub(super) struct TargetFile {
     path: PathBuf,
+    error_file: Arc<File>,
+    /// The length of the target, after which the error begins.
+    target_bytes: u64,
     _folder: tempfile::TempDir,
 }
 
@@ -86,8 +98,16 @@ impl TargetFile {
     fn write(target: &ParentTarget) -> std::io::Result<Self> {
         let folder = agencysh_os::temporary_folder::create("")?;
         let path = folder.path().join("target.json");
-        agencysh_os::atomic_file::write(&path, &serde_json::to_vec(target)?, 0o600)?;
-        Ok(Self { path, _folder: folder })
+        let contents = serde_json::to_vec(target)?;
+        agencysh_os::atomic_file::write(&path, &contents, 0o600)?;
+
+        let error_file = File::open(&path)?;
+        Ok(Self {
+            path,
+            error_file: Arc::new(error_file),
+            target_bytes: contents.len() as u64,
+            _folder: folder,
+        })
     }
 
     /// Waits until the child has taken the file, or has ended. This run may end right afterwards, before its child.
@@ -181,10 +201,27 @@ pub(super) struct StartedScript {
     name: String,
     owner: ScriptOwner,
     pub(super) is_failure_accepted: bool,
+    /// These two are those of its [`TargetFile`].
+    error_file: Arc<File>,
+    target_bytes: u64,
+}
+
+impl StartedScript {
+    /// Returns the start of the error that the script has reported before it ended; empty if there is none.
+    fn reported_error(&self) -> String {
+        let mut bytes = vec![0; MAX_ERROR_BYTES];
+        let length = self.error_file.read_at(&mut bytes, self.target_bytes).unwrap_or(0);
+        let text = bytes[..length].utf8_chunks().next().map_or("", |chunk| chunk.valid());
+        if length == MAX_ERROR_BYTES {
+            format!("{text}…; see its stderr")
+        } else {
+            text.to_owned()
+        }
+    }
 }
 
 /// Marks a child as a second client.
-pub(super) fn register(run: &Run, pid: INT, file: &str) {
+pub(super) fn register(run: &Run, pid: INT, file: &str, target: &TargetFile) {
     let script = StartedScript {
         name: format!("the script '{file}' (process {pid})"),
         owner: match run.extension::<TestRegistry>().name() {
@@ -192,6 +229,8 @@ pub(super) fn register(run: &Run, pid: INT, file: &str) {
             None => ScriptOwner::File,
         },
         is_failure_accepted: false,
+        error_file: Arc::clone(&target.error_file),
+        target_bytes: target.target_bytes,
     };
     run.extension::<Children>()
         .with_child(pid, |child| child.script = Some(script));
@@ -199,12 +238,17 @@ pub(super) fn register(run: &Run, pid: INT, file: &str) {
 
 /// The error for a script that has ended without success. It counts as reported afterwards.
 fn take_failure(child: &mut Child) -> Option<NativeError> {
-    let name = &child.script.as_ref()?.name;
+    let script = child.script.as_ref()?;
+    let name = &script.name;
     let failed = |how: &str| NativeError::plain("process.script_failed", format!("{name} {how}"));
     let error = match child.state {
         ChildState::Running | ChildState::Stopped | ChildState::Exited(0) => return None,
         ChildState::Exited(code) => {
-            failed(&format!("has failed with exit code {code}; see its stderr")).with_context("exit", INT::from(code))
+            let how = match script.reported_error().as_str() {
+                "" => format!("has failed with exit code {code}; see its stderr"),
+                error => format!("has failed with exit code {code}: {error}"),
+            };
+            failed(&how).with_context("exit", INT::from(code))
         }
         ChildState::Signaled(signal) => {
             failed(&format!("was ended by signal {signal}")).with_context("signal", INT::from(signal))

@@ -396,7 +396,7 @@ pub(crate) mod natives {
         }
 
         let pid = start_in_background(run, request, &options)?;
-        script::register(run, pid, file);
+        script::register(run, pid, file, &target);
         target.hand_over(run, pid)?;
         Ok(status_map(pid, "RUNNING", None))
     }
@@ -406,8 +406,9 @@ pub(crate) mod natives {
     /// `process::wait_for_script(pid: integer, options?: map) -> ()`
     ///
     /// Option `timeout: seconds`: no limit by default. The script keeps running after it.
-    /// Errors: `process.script_failed`, with `exit` or `signal` in its context; `process.timeout`; `process.unknown`
-    /// (1203); `argument.invalid` (10) for another child; `permission.processes` (11).
+    /// Errors: `process.script_failed`, with the script's own error in its message and `exit` or `signal` in its
+    /// context; `process.timeout`; `process.unknown` (1203);
+    /// `argument.invalid` (10) for another child; `permission.processes` (11).
     ///
     /// ```rhai
     /// let file = fs::temp_file();
