@@ -112,6 +112,19 @@ impl Endpoint {
         Self::parse_with_default_ports(text, DEFAULT_PORT, DEFAULT_PORT)
     }
 
+    /// Like [`Self::parse`], but takes a wildcard address such as `0.0.0.0` for this machine, as the system does.
+    ///
+    /// # Errors
+    /// [`EndpointError`].
+    pub fn parse_or_loopback(text: &str) -> Result<Self, EndpointError> {
+        match Self::parse(text) {
+            Err(EndpointError::AnyAddress { .. }) => {
+                Self::parse(&text.replacen("0.0.0.0", "127.0.0.1", 1).replacen("[::]", "[::1]", 1))
+            }
+            result => result,
+        }
+    }
+
     /// Splits a URL into endpoint and path with query; the default ports are 80 and 443.
     ///
     /// # Errors
@@ -382,6 +395,17 @@ mod tests {
             Endpoint::parse("tcp://[::]:1"),
             Err(EndpointError::AnyAddress { .. })
         ));
+    }
+
+    #[test]
+    fn a_wildcard_address_can_stand_for_this_machine() {
+        for (text, url) in [
+            ("tcp://0.0.0.0:1", "http://127.0.0.1:1"),
+            ("ssl://[::]:1", "https://[::1]:1"),
+            ("tcp://10.0.0.0:1", "http://10.0.0.0:1"),
+        ] {
+            assert_eq!(Endpoint::parse_or_loopback(text).unwrap().url(), url);
+        }
     }
 
     #[test]

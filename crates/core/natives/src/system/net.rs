@@ -101,12 +101,7 @@ fn can_bind(address: SocketAddr) -> bool {
 
 /// Tries a TCP connection by the route of the run; an unspecified address such as `0.0.0.0` stands for this machine.
 fn accepts_connection(run: &Run, host: &str, port: &str, timeout: Duration) -> Result<bool> {
-    let host = match host {
-        "0.0.0.0" => "127.0.0.1",
-        "[::]" => "[::1]",
-        other => other,
-    };
-    let Ok(endpoint) = Endpoint::parse(&format!("tcp://{host}:{port}")) else {
+    let Ok(endpoint) = Endpoint::parse_or_loopback(&format!("tcp://{host}:{port}")) else {
         return Ok(false);
     };
 

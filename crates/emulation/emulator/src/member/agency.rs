@@ -106,7 +106,7 @@ async fn write_batch(client: &AsyncAgencyClient, transactions: &[Transaction]) -
 /// Waits for an agent that responds, and takes the endpoints of the others from it.
 pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> {
     let endpoints = config.agency.iter().map(|text| {
-        Endpoint::parse(text).map_err(|source| MemberError::AgencyEndpoint {
+        Endpoint::parse_or_loopback(text).map_err(|source| MemberError::AgencyEndpoint {
             endpoint: text.clone(),
             source,
         })
@@ -126,7 +126,11 @@ pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> 
         }
     };
 
-    endpoints.extend(agents.iter().filter_map(|agent| Endpoint::parse(&agent.endpoint).ok()));
+    endpoints.extend(
+        agents
+            .iter()
+            .filter_map(|agent| Endpoint::parse_or_loopback(&agent.endpoint).ok()),
+    );
     new_client(endpoints, &transport)
 }
 
