@@ -19,6 +19,14 @@ const OPTIONAL_VALUES: [&str; 7] = [
 /// The names of all options; true for those whose value may be omitted.
 pub(super) type OptionNames = BTreeMap<String, bool>;
 
+/// Former names that arangod still takes, for options that have an effect in the emulator.
+const FORMER_NAMES: &[(&str, &str)] = &[
+    ("check-version", "database.check-version"),
+    ("server.cafile", "ssl.cafile"),
+    ("server.keyfile", "ssl.keyfile"),
+    ("upgrade", "database.auto-upgrade"),
+];
+
 /// Rewrites a command line as `--NAME=VALUE` arguments. Options from configuration files come first, so that the
 /// command line overrides them. A positional argument is the database directory.
 pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result<Vec<OsString>, ConfigFileError> {
@@ -90,7 +98,8 @@ fn configured_options(
         .keys()
         .filter_map(|name| Some(format!("tls.{}", name.strip_prefix("ssl.")?)))
         .collect();
-    let known: Vec<&str> = names.keys().chain(&tls_names).map(String::as_str).collect();
+    let mut known: Vec<&str> = names.keys().chain(&tls_names).map(String::as_str).collect();
+    known.extend(FORMER_NAMES.iter().map(|(former, _)| former));
 
     let mut options = Vec::new();
     for (name, value) in config.read(&known)? {
@@ -102,8 +111,11 @@ fn configured_options(
     Ok(options)
 }
 
-/// ArangoDB 4 has renamed the options `ssl.*` to `tls.*`, and accepts both.
+/// Returns the name that an option has in 3.12. ArangoDB 4 has renamed `ssl.*` to `tls.*`, and accepts both.
 fn canonical_name(name: &str) -> String {
+    if let Some((_, current)) = FORMER_NAMES.iter().find(|(former, _)| *former == name) {
+        return (*current).to_owned();
+    }
     name.strip_prefix("tls.")
         .map_or_else(|| name.to_owned(), |rest| format!("ssl.{rest}"))
 }
@@ -160,6 +172,7 @@ mod tests {
             ("--server.endpoint a -c none", "--server.endpoint=a"),
             ("--log.file= --database.directory=", "--database.directory="),
             ("--tls.keyfile k --tls.keyfile=", "--ssl.keyfile=k"),
+            ("--server.keyfile k", "--ssl.keyfile=k"),
             ("--nope x", "--nope --database.directory=x"),
             ("-x --help-all", "-x --help"),
         ] {
