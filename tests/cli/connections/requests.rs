@@ -55,7 +55,7 @@ const CALLS: &[&str] = &[
 ];
 
 /// The functions of `http`, `arango` and `net` that connect to no server.
-const LOCAL: &str = "database drop_handle endpoint endpoint_to_url find_free_port handle \
+const LOCAL: &str = "database drop_handle drop_other_handles endpoint endpoint_to_url find_free_port handle \
     ip_version is_compressed percent_encode port_free protocol set_compress set_database \
     set_force_json set_timeout timeout udp_port_free use_handle user";
 

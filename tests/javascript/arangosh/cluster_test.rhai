@@ -90,6 +90,22 @@ fn test_connections_keep_their_credentials() {
     same([users::currentUser(), connection::getEndpoint()], ["", instanceManager::findEndpoint()]);
 }
 
+fn test_a_function_can_run_on_another_server() {
+    let dbserver = instanceManager::getInstancesRole("dbserver")[0];
+    same(dbserver.toThisInstance(|| connection::getRole()), "PRIMARY");
+    assert::throws(|| dbserver.toThisInstance(|| throw errors::of_kind("argument.invalid", "no")), "argument.invalid");
+    dbserver.toThisInstance(|| connection::flushConnectionCache());
+    same(connection::getRole(), "COORDINATOR");
+}
+
+fn test_metrics_are_read_by_name() {
+    let uptime = "arangodb_server_statistics_server_uptime_total";
+    time::sleep(1);
+    assert(instanceManager::getMetric(uptime) > 0);
+    assert(instanceManager::getInstancesRole("dbserver")[0].getMetric(uptime) > 0);
+    assert::throws(|| instanceManager::getMetric("arangodb_server"), "argument.invalid");
+}
+
 fn test_settings_of_the_connection() {
     let before = connection::timeout();
     connection::timeout(77);

@@ -23,3 +23,16 @@ fn test_a_stopped_server_fails_and_recovers() {
     let before = agencyMgr::getServerRebootId(id);
     assert::equal(agencyMgr::bumpServerRebootId(id), before + 1);
 }
+
+fn test_a_shard_is_moved_and_a_job_awaited() {
+    let shard = db::create("moved", #{ replicationFactor: 2 }).shard("key");
+    let leader = shard.leader();
+    let follower = shard.followers()[0];
+    assert(instanceManager::moveShard("_system", "moved", shard.name, leader.id, follower.id));
+    assert::equal(shard.leader(), follower);
+
+    let job = jobs::resign_leadership(follower);
+    assert(instanceManager::waitForAgencyJob(job.id));
+    assert(!instanceManager::waitForAgencyJob(job.id, 600, "a failure", "Failed"));
+    db::drop("moved");
+}

@@ -221,6 +221,11 @@ fn connectHandle(handle) { arango::use_handle(handle) }
 /// The current connection stays usable, since scripts continue after releasing the handle of a restarted server.
 fn disconnectHandle(handle) { (handle != "" && handle == getConnectionHandle()) || arango::drop_handle(handle) }
 
+/// Closes all connections but the current one.
+///
+/// `arango::flushConnectionCache() -> ()`
+fn flushConnectionCache() { arango::drop_other_handles(); }
+
 /// Returns or sets the timeout of requests.
 ///
 /// `arango::timeout(seconds?: number) -> number | ()`

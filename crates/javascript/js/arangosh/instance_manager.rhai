@@ -59,6 +59,18 @@ fn get_rootDir() { fs::temp_dir() }
 /// `instance_manager::getStructure() -> Object`
 fn getStructure() { servers::structure() }
 
+/// Returns the servers that have a role, such as "dbserver".
+///
+/// `instance_manager::getInstancesRole(role: string) -> [server]`
+fn getInstancesRole(role) { servers::with_role(role) }
+
+/// Returns the value of a metric of the server that `arango` is connected to, summed over its labels.
+///
+/// `instance_manager::getMetric(name: string) -> number`
+///
+/// Errors: `argument.invalid` if the server has no such metric.
+fn getMetric(name) { servers::metric(servers::current_instance(), name) }
+
 /// Returns the URLs of the servers by role.
 ///
 /// `instance_manager::getTypeToUrlsMap() -> Map`
@@ -178,6 +190,40 @@ fn unsetLeader(database, logId) { logs::request_leader(logs::at(database, logId)
 ///
 /// Errors: `jobs.failed`; `wait.timeout`.
 fn resignLeaderShip(server) { jobs::resign_leadership(servers::instance_of(server)).wait_until_finished(); }
+
+/// Moves a replica of a shard of the collection `name`, and waits until it has moved. Returns true.
+///
+/// `instance_manager::moveShard(db: string, name: string, shard: string, from: any, to: any, seconds?: any) -> boolean`
+///
+/// Errors: `cluster.unknown_shard`; `change.refused`; `jobs.failed`; `wait.timeout`.
+fn moveShard(db, name, shard, from, to) { moveShard(db, name, shard, from, to, ()) }
+fn moveShard(db, name, shard, from, to, seconds) {
+    let moved = cluster::shards(name, db).find(|candidate| candidate.name == shard);
+    if moved == () {
+        throw errors::of_kind("cluster.unknown_shard", `${db}/${name} has no shard ${shard}`);
+    }
+
+    let job = jobs::move_shard(moved, #{ from: servers::instance_of(from), to: servers::instance_of(to) });
+    job.wait_until_finished(#{ timeout: seconds });
+    true
+}
+
+/// Waits until a job of the supervision has ended, and returns whether its state is `state`, "Finished" by default.
+///
+/// `instance_manager::waitForAgencyJob(id: string, tenths?: number, label?: string, state?: string) -> boolean`
+///
+/// `tenths` is the timeout in tenths of a second, 1200 by default, and `label` names the wait.
+/// Errors: `jobs.not_found`; `wait.timeout`.
+fn waitForAgencyJob(id) { waitForAgencyJob(id, ()) }
+fn waitForAgencyJob(id, tenths) { waitForAgencyJob(id, tenths, ()) }
+fn waitForAgencyJob(id, tenths, label) { waitForAgencyJob(id, tenths, label, ()) }
+fn waitForAgencyJob(id, tenths, label, state) {
+    let job = jobs::get(id);
+    let expected = state ?? "Finished";
+    let limit = #{ timeout: (tenths ?? 1200) / 10.0, label: label ?? `${job} to be ${expected}` };
+    wait::poll(|| job.state() in [expected, "Finished", "Failed"], limit);
+    job.state() == expected
+}
 
 /// Returns whether the current server has failure points.
 ///

@@ -193,6 +193,28 @@ fn launchInstance(moreArgs) { this.restartOneInstance(moreArgs) }
 /// `server.connect() -> boolean`
 fn connect() { arango::reconnect(this.endpoint, #{ keep_credentials: true, arangosh_defaults: true }) }
 
+/// Calls a function while `arango` is connected to the server, and returns its result.
+///
+/// `server.toThisInstance(action: function) -> any`
+///
+/// The connection and the database are restored afterwards, even if the function throws.
+fn toThisInstance(action) {
+    let endpoint = arango::endpoint();
+    let options = #{ database: arango::database(), keep_credentials: true, arangosh_defaults: true };
+
+    // The function may drop the handle of the former connection, so this connects again.
+    let restore = || arango::reconnect(endpoint, options);
+    this.connect();
+    errors::finally(|| js::invoke(action), restore)
+}
+
+/// Returns the value of a metric, summed over its labels.
+///
+/// `server.getMetric(name: string) -> number`
+///
+/// Errors: `argument.invalid` if the server has no such metric.
+fn getMetric(name) { servers::metric(servers::instance_of(this), name) }
+
 /// Sets a failure point.
 ///
 /// `server.debugSetFailAt(point: string) -> boolean`

@@ -103,6 +103,13 @@ impl Connections {
         lock(&self.state).by_handle.remove(handle).is_some()
     }
 
+    /// Removes all connections but the current one.
+    pub fn drop_other_handles(&self) {
+        let mut state = lock(&self.state);
+        let current = state.current.clone();
+        state.by_handle.retain(|handle, _| Some(handle) == current.as_ref());
+    }
+
     /// Handle of a connection: salted MD5 of server and credentials, in hex.
     pub fn handle_of(&self, connection: &Connection) -> String {
         let credentials = match connection.auth() {

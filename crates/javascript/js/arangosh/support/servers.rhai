@@ -183,5 +183,19 @@ fn privileged_request(method, path, body) {
     js::assign(js::pick(parsed, ["errorNum", "errorMessage"]), result)
 }
 
+/// Returns the value of a metric of an instance, summed over its labels.
+///
+/// `servers::metric(instance: Server, name: string) -> number`
+///
+/// Errors: `argument.invalid` if the server has no such metric.
+fn metric(instance, name) {
+    let lines = instance.request("GET", "/_admin/metrics/v2").body.split("\n");
+    let samples = lines.filter(|line| line.starts_with(name + " ") || line.starts_with(name + "{"));
+    if samples.is_empty() {
+        throw errors::of_kind("argument.invalid", `${instance.name} has no metric '${name}'`);
+    }
+    js::value(samples.reduce(|sum, line| sum + parse_float(line.split(" ")[-1]), 0.0))
+}
+
 /// Returns whether a server might respond to a request.
 fn may_respond(instance) { instance.state() in ["running", "unknown"] }

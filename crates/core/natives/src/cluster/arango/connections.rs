@@ -489,4 +489,22 @@ pub mod natives {
     fn drop_handle(run: &Run, handle: &str) -> Result<bool> {
         Ok(target(run).connections.drop_handle(handle))
     }
+
+    /// Closes all connections but the current one, so that their handles expire.
+    ///
+    /// `arango::drop_other_handles() -> ()`
+    ///
+    /// arangosh equivalent: `arango.flushConnectionCache()`.
+    ///
+    /// ```rhai
+    /// let coordinator = arango::handle();
+    /// arango::reconnect(cluster::find("dbserver1").endpoint);
+    /// arango::drop_other_handles();
+    /// assert::throws(|| arango::use_handle(coordinator), "arango.unknown_handle");
+    /// assert(arango::is_connected());
+    /// ```
+    fn drop_other_handles(run: &Run) -> Result<()> {
+        target(run).connections.drop_other_handles();
+        Ok(())
+    }
 }
