@@ -21,9 +21,9 @@ fn assert_pages(pages: &[(&str, &str)]) {
 
 #[test]
 fn a_method_is_found_under_both_of_its_names() {
-    let method = agencysh(&["doc", "agency.cas"]).stdout;
-    assert_eq!(method, agencysh(&["doc", "agency::cas"]).stdout);
-    for part in ["agency::cas(", "Errors: ", "arangosh equivalent: ", "Example:"] {
+    let method = agencysh(&["doc", "agency.increment"]).stdout;
+    assert_eq!(method, agencysh(&["doc", "agency::increment"]).stdout);
+    for part in ["agency::increment(", "Errors: ", "arangosh equivalent: ", "Example:"] {
         assert_contains(&method, part);
     }
 }

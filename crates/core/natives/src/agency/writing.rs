@@ -337,7 +337,6 @@ pub mod natives {
     /// `()` means no value: as `old` it matches a missing key or null, and as `new_value` it removes the key.
     /// A map is replaced together with its hidden keys, which begin with a dot.
     /// Errors: as for `set`.
-    /// arangosh equivalent: `agencyMgr.casValue`.
     ///
     /// ```rhai
     /// assert(agency::cas("Shop/owner", (), "Ada"));
@@ -368,7 +367,6 @@ pub mod natives {
     /// The hidden keys of a map, which begin with a dot, are kept unless the map has an empty key.
     /// Errors: `argument.invalid` (10) if `change` gets a value and returns `()`; `agency.cas_exhausted` (412) if other
     /// clients changed the value during each try until the timeout; as for `set`; errors of `change`.
-    /// arangosh equivalent: `agencyMgr.casValue` in a loop.
     ///
     /// ```rhai
     /// agency::set("Shop/price", 20);

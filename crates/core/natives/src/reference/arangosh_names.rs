@@ -3,7 +3,7 @@
 //! There is no table of replacements. They are read from a line in each function's documentation:
 //!
 //! ```text
-//! arangosh equivalent: `agencyMgr.casValue` in a loop.
+//! arangosh equivalent: `agencyMgr.get` in a loop.
 //! ```
 //!
 //! The names are in backticks. Words that directly follow a name, here "in a loop", are a *restriction*: the function
@@ -28,7 +28,6 @@ const MAIN_REPLACEMENTS: &[(&str, &str)] = &[
     ("SYS_LOG", "log::at"),
     ("ArangoError", "errors::make"),
     ("JS_ArangoError", "errors::make"),
-    ("agencyMgr.casValue", "agency::increment"),
 ];
 
 const CONNECTION: &str = "the functions of `arango`, which send requests to the current server";
