@@ -3,10 +3,10 @@
 //! There is no table of replacements. They are read from a line in each function's documentation:
 //!
 //! ```text
-//! arangosh equivalent: `agencyMgr.get` in a loop.
+//! arangosh equivalent: `waitFor` loops with `sleep`.
 //! ```
 //!
-//! The names are in backticks. Words that directly follow a name, here "in a loop", are a *restriction*: the function
+//! The names are in backticks. Words that directly follow a name, here "loops with", are a *restriction*: the function
 //! replaces only that use of the name.
 
 use UnmappedName::{Alternative, NotProvided};
@@ -170,8 +170,13 @@ pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
             doc.signature.callee.eq_ignore_ascii_case(&query)
                 || doc.full_name().contains(&query)
                 || doc.arangosh_equivalent.to_lowercase().contains(&query)
+                || (is_own(doc) && has_word(&doc.summary, &query))
         })
         .collect()
+}
+
+fn has_word(sentence: &str, word: &str) -> bool {
+    sentence.split([' ', ',', '.', ';', ':']).any(|own| own == word)
 }
 
 /// Returns why no built-in function replaces a name.
