@@ -4,6 +4,7 @@ mod commands_page;
 mod doc;
 mod help;
 mod howto_pages;
+mod picture;
 mod plain_rhai_page;
 mod readme;
 mod reference_pages;

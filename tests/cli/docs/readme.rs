@@ -2,7 +2,7 @@
 
 use crate::markdown;
 use crate::repl::Repl;
-use crate::support::{Folder, agencysh, assert_contains};
+use crate::support::{Folder, assert_contains};
 use crate::walkthrough::run_page;
 
 const README: &str = include_str!("../../../README.md");
@@ -29,18 +29,4 @@ fn the_repl_answers_as_shown() {
     assert_contains(&repl.run(entry), answer);
     repl.enter("exit");
     assert_eq!(repl.ended().0, 0);
-}
-
-#[test]
-fn old_names_lead_to_the_functions_in_the_table() {
-    let rows: Vec<_> = README.lines().filter(|line| line.starts_with("| `SYS_")).collect();
-    assert!(!rows.is_empty());
-
-    for row in rows {
-        let names: Vec<_> = row.split('`').skip(1).step_by(2).collect();
-        let (old_names, new_names) = names.split_at(names.len() / 2);
-        for (old, new) in old_names.iter().zip(new_names) {
-            assert_contains(&agencysh(&["doc", old]).stdout, &format!("{new}("));
-        }
-    }
 }

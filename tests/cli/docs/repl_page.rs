@@ -27,7 +27,7 @@ fn after_prompt(line: &str) -> Option<usize> {
 }
 
 /// Types an entry and returns the output.
-fn typed(repl: &mut Repl, entry: &str) -> String {
+pub(super) fn typed(repl: &mut Repl, entry: &str) -> String {
     let keys = entry.replace("<Tab>", "\t").replace('\n', "\r");
     if entry.ends_with("<Tab>") {
         repl.press(&keys);

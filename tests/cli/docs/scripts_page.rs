@@ -1,7 +1,7 @@
 //! Runs the examples in `docs/explanation/scripts.md` and `docs/guides/logs_and_jobs.md`.
 
 use crate::markdown::examples;
-use crate::support::{Folder, agencysh, agencysh_in, assert_prints};
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_prints};
 
 const SCRIPTS: &str = include_str!("../../../docs/explanation/scripts.md");
 
@@ -40,4 +40,19 @@ fn the_guide_to_logs_and_jobs_runs() {
     );
     assert_eq!(result.code, Some(0), "{}", result.stderr);
     assert!(result.stdout.contains(" leads log shop/"), "{}", result.stdout);
+}
+
+#[test]
+fn old_names_lead_to_the_functions_in_the_table() {
+    let page = include_str!("../../../docs/explanation/scripts.md");
+    let rows: Vec<_> = page.lines().filter(|line| line.starts_with("| `SYS_")).collect();
+    assert!(!rows.is_empty());
+
+    for row in rows {
+        let names: Vec<_> = row.split('`').skip(1).step_by(2).collect();
+        let (old_names, new_names) = names.split_at(names.len() / 2);
+        for (old, new) in old_names.iter().zip(new_names) {
+            assert_contains(&agencysh(&["doc", old]).stdout, &format!("{new}("));
+        }
+    }
 }
