@@ -8,14 +8,22 @@ pub(super) struct CommandGroup {
     pub(super) commands: &'static [&'static str],
 }
 
+/// The host comes first, and then the parts, in the order of the book.
 pub(super) const COMMAND_GROUPS: &[CommandGroup] = &[
     CommandGroup {
-        heading: "Scripts",
+        heading: "Scripts, servers and keys",
         has_summaries: true,
-        commands: &["run", "repl", "eval", "test", "check", "fmt", "port", "doc", "init"],
+        commands: &[
+            "run", "repl", "eval", "doc", "fmt", "cluster", "get", "ls", "search", "watch", "set", "rm", "cas", "txn",
+        ],
     },
     CommandGroup {
-        heading: "Inspect",
+        heading: "JavaScript, testing and emulation",
+        has_summaries: true,
+        commands: &["port", "test", "init", "arangod"],
+    },
+    CommandGroup {
+        heading: "Inspect a cluster",
         has_summaries: true,
         commands: &[
             "status",
@@ -32,24 +40,19 @@ pub(super) const COMMAND_GROUPS: &[CommandGroup] = &[
         ],
     },
     CommandGroup {
-        heading: "Change",
+        heading: "Change a cluster",
         has_summaries: true,
         commands: &["shard", "server", "collection", "maintenance"],
     },
     CommandGroup {
-        heading: "Keys",
+        heading: "Check scripts",
         has_summaries: true,
-        commands: &["get", "ls", "search", "watch", "set", "rm", "cas", "txn"],
+        commands: &["check"],
     },
     CommandGroup {
-        heading: "Local servers",
-        has_summaries: true,
-        commands: &["cluster", "arangod"],
-    },
-    CommandGroup {
-        heading: "For shells and editors",
+        heading: "For editors and shells",
         has_summaries: false,
-        commands: &["completions", "man", "definitions", "lsp"],
+        commands: &["lsp", "definitions", "completions", "man"],
     },
 ];
 

@@ -47,14 +47,17 @@ fn the_overview_has_a_line_for_each_command_in_its_group() {
     assert_eq!(help(&["-h"]), overview);
     assert_eq!(help(&["help"]), overview);
     for (heading, commands) in [
-        ("Scripts", "run repl eval test check fmt port doc init"),
         (
-            "Inspect",
+            "Scripts, servers and keys",
+            "run repl eval doc fmt cluster get ls search watch set rm cas txn",
+        ),
+        ("JavaScript, testing and emulation", "port test init arangod"),
+        (
+            "Inspect a cluster",
             "status doctor servers shards jobs events size can-restart ui dump replay",
         ),
-        ("Change", "shard server collection maintenance"),
-        ("Keys", "get ls search watch set rm cas txn"),
-        ("Local servers", "cluster arangod"),
+        ("Change a cluster", "shard server collection maintenance"),
+        ("Check scripts", "check"),
     ] {
         assert_eq!(group(&overview, heading).join(" "), commands);
     }
@@ -63,16 +66,16 @@ fn the_overview_has_a_line_for_each_command_in_its_group() {
 #[test]
 fn the_overview_begins_with_scripts_the_repl_and_embedding() {
     let overview = help(&["--help"]);
-    let (introduction, _) = overview.split_once("\nScripts:\n").unwrap();
+    let (introduction, _) = overview.split_once("\nScripts, servers and keys:\n").unwrap();
 
-    for text in ["agencysh run ", "agencysh port ", "# start the REPL", "To embed"] {
+    for text in ["agencysh run ", "agencysh port ", "# start the REPL", "a library"] {
         assert!(introduction.contains(text), "{text}: {introduction}");
     }
 }
 
 #[test]
 fn the_help_of_each_inspecting_command_fits_a_screen() {
-    for name in group(&help(&["--help"]), "Inspect") {
+    for name in group(&help(&["--help"]), "Inspect a cluster") {
         let text = help(&[name, "--help"]);
 
         assert_fits(&text);
@@ -151,7 +154,7 @@ fn the_manual_page_and_the_completions_are_complete() {
     for option in options(&all) {
         assert!(manual.contains(option) && completions.contains(option), "{option}");
     }
-    for name in group(&help(&["--help"]), "Inspect") {
+    for name in group(&help(&["--help"]), "Inspect a cluster") {
         assert!(manual.contains(&format!("agencysh-{name}(1)")), "{name}");
     }
 }
