@@ -39,7 +39,8 @@ const OVERVIEW_EXAMPLES: &[&str] = &[
     "                   # start the REPL",
 ];
 
-const EMBEDDING_NOTE: &str = "To embed agencysh in a harness in Rust, C or Python, see docs/guides/embedding.md.";
+const EMBEDDING_NOTE: &str =
+    "agencysh is also a library for harnesses in Rust, C and Python; see \"Embedding\" in its book.";
 
 /// The section with the examples of a command; each is what follows `agencysh`.
 pub(crate) fn examples(lines: &[&str]) -> String {
