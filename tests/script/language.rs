@@ -399,6 +399,44 @@ fn programs_give_the_result_of_a_plain_engine() {
 }
 
 #[test]
+fn reading_a_part_of_a_value_does_not_change_it() {
+    for (value, reading, result) in [
+        ("`PRMR-1234`", "x[0..6].to_lower().split(`-`).pop()", "1"),
+        ("`abc`", "x[0].to_string().split(`-`)", r#"["a"]"#),
+        ("#{ id: `abc` }", "x.id[0..2].sub_string(1).pop()", "b"),
+        (
+            "[`a b`]",
+            "x[0][0..3].to_upper().split(` `)[1][0].to_string().split(`-`).len",
+            "1",
+        ),
+        ("[[1]]", "x[0].map(|n| n + x.len()).pop()", "2"),
+        ("`12-a`", "x[..=1].parse_int().to_string().pop()", "2"),
+        ("`abc`", "x[1..x.len].len.to_string().pop()", "2"),
+        ("`abc`", "x[0..2].to_lower().split(`-`).for_each(|| 1) ?? 0", "0"),
+        ("js::value([[1]])", "x[0].map(|n| n + 1).map(|n| n * 2)", "[4]"),
+    ] {
+        for keyword in ["let", "const"] {
+            let program = format!(
+                "{keyword} x = {value}; let before = x.to_string(); let result = {reading};
+                 print(`${{x.to_string() == before}} ${{js::plain(result)}}`);"
+            );
+            assert_eq!(printed(&program).unwrap().trim(), format!("true {result}"), "{program}");
+        }
+    }
+}
+
+#[test]
+fn a_chain_changes_an_element_but_never_deletes_a_slice() {
+    let element = "let a = [#{ n: 0, next: || { this.n += 1; [1] } }]; let x = a[0].next().pop(); print(a[0].n);";
+    assert_eq!(printed(element).unwrap().trim(), "1");
+
+    let slice = "let text = `abc`; let range = 0..2; print(text[range].to_upper().len());";
+    assert_eq!(printed(slice).unwrap().trim(), "2");
+    let error = printed(&slice.replace("len", "pop")).unwrap_err();
+    assert!(error.to_string().contains("store the slice"), "{error}");
+}
+
+#[test]
 fn a_variable_of_a_switch_arm_ends_with_the_arm() {
     let program = "let c = 7; let d = 8; switch 1 { 1 => let b = 2, _ => () } print(d);";
     assert_eq!(printed(program).unwrap().trim(), "8");

@@ -180,6 +180,23 @@ pub fn pure_function(
     }
 }
 
+/// Makes a method that gets its receiver by reference and may change it, even if that is a constant.
+///
+/// It must not be declared pure, because Rhai would then not write back a receiver that an indexer has returned.
+pub fn changing_method(
+    run: impl Fn(&Call, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static,
+) -> RhaiFunc {
+    RhaiFunc::Method {
+        func: Shared::new(move |call: Option<Call>, arguments: &mut [&mut Dynamic]| {
+            run(&call.ok_or("a function was called without a context")?, arguments)
+        }),
+        has_context: true,
+        is_pure: false,
+        const_compat: true,
+        is_volatile: true,
+    }
+}
+
 /// Adds a function that converts its arguments itself and changes none of them.
 pub fn add_function(
     module: &mut Module,

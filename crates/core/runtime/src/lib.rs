@@ -123,6 +123,7 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         large_integer::register(&mut module);
         link::register_functions(&mut module);
         rewrite::node::register_function(&mut module);
+        rewrite::write_backs::register_function(&mut module);
         module.into()
     });
     engine.register_global_module(Shared::clone(&FUNCTIONS));

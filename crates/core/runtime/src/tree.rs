@@ -17,7 +17,7 @@ use agencysh_store::{Object, Value, equal};
 use rhai::{EvalAltResult, FuncRegistration, Module, Position};
 
 use crate::call;
-use crate::dispatch::add_function;
+use crate::dispatch::{add_function, changing_method};
 use crate::handle::HandleType;
 use crate::large_integer::from_unsigned;
 use crate::library::Catalogue;
@@ -389,16 +389,7 @@ fn add_by_reference(
     types: &[TypeId],
     run: impl Fn(&Call, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) {
-    let function = rhai::RhaiFunc::Method {
-        func: Arc::new(move |ctx: Option<Call>, arguments: &mut [&mut Dynamic]| {
-            run(&ctx.ok_or("a function was called without a context")?, arguments)
-        }),
-        has_context: true,
-        is_pure: false,
-        const_compat: true,
-        is_volatile: true,
-    };
-    FuncRegistration::new(name).set_into_module_raw(module, types, function);
+    FuncRegistration::new(name).set_into_module_raw(module, types, changing_method(run));
 }
 
 /// Adds the functions common to both kinds of trees. `copy` names the function that converts a tree.

@@ -83,6 +83,18 @@ pub(super) fn changing(name: &str) -> FuncRegistration {
     FuncRegistration::new(name).with_purity(false)
 }
 
+/// Adds a function that takes its first argument by reference, but only reads it. With `set_native_fn`, Rhai would
+/// write that argument back.
+pub(super) fn add_reader<A: 'static, const N: usize, const X: bool, R: Variant + Clone>(
+    module: &mut Module,
+    name: &str,
+    function: impl rhai::RhaiNativeFunc<A, N, X, R, true> + Send + Sync + 'static,
+) {
+    FuncRegistration::new(name)
+        .with_purity(true)
+        .set_into_module(module, function);
+}
+
 /// Overrides the functions of the standard package.
 pub(super) fn register(module: &mut Module) {
     module.set_native_fn("blob", |ctx: Call, length: INT| blob(&ctx, length, 0));
@@ -95,7 +107,7 @@ pub(super) fn register(module: &mut Module) {
     module.set_native_fn("to_chars", |ctx: Call, text: &str| {
         collect(&ctx, "to_chars", text.chars())
     });
-    module.set_native_fn("split", |ctx: Call, text: &mut Text| {
+    add_reader(module, "split", |ctx: Call, text: &mut Text| {
         // As in Rhai, splitting an empty string gives one empty part.
         if text.is_empty() {
             return collect(&ctx, "split", std::iter::once(""));
@@ -110,7 +122,7 @@ pub(super) fn register(module: &mut Module) {
     }
 
     for (name, order) in [("order", SortOrder::Ascending), ("order_desc", SortOrder::Descending)] {
-        module.set_native_fn(name, move |ctx: Call, array: &mut Array| {
+        add_reader(module, name, move |ctx: Call, array: &mut Array| {
             ordered(&ctx, name, array.clone(), order)
         });
     }
@@ -129,10 +141,10 @@ fn register_text_functions<T: Variant + Clone + Display>(module: &mut Module) {
     });
 
     for (name, backwards) in [("split", false), ("split_rev", true)] {
-        module.set_native_fn(name, move |ctx: Call, text: &mut Text, by: T| {
+        add_reader(module, name, move |ctx: Call, text: &mut Text, by: T| {
             split(&ctx, text, &by.to_string(), INT::MAX, backwards)
         });
-        module.set_native_fn(name, move |ctx: Call, text: &mut Text, by: T, parts: INT| {
+        add_reader(module, name, move |ctx: Call, text: &mut Text, by: T, parts: INT| {
             split(&ctx, text, &by.to_string(), parts, backwards)
         });
     }

@@ -9,7 +9,7 @@ use std::ops::{Range, RangeInclusive};
 
 use rhai::{EvalAltResult, Module, Position};
 
-use super::bounded_functions::{changing, collect};
+use super::bounded_functions::{add_reader, changing, collect};
 use super::sorting::wrong_result;
 use super::standard_functions::start_index;
 use crate::prelude::*;
@@ -19,32 +19,32 @@ const ACCEPTED: bool = true;
 const REJECTED: bool = false;
 
 pub(super) fn register(module: &mut Module) {
-    module.set_native_fn("map", map);
-    module.set_native_fn("filter", filter);
+    add_reader(module, "map", map);
+    add_reader(module, "filter", filter);
     register_for_range::<Range<INT>>(module);
     register_for_range::<RangeInclusive<INT>>(module);
-    module.set_native_fn("find", find);
-    module.set_native_fn("find", |ctx: Call, array: &mut Array, test: FnPtr| {
+    add_reader(module, "find", find);
+    add_reader(module, "find", |ctx: Call, array: &mut Array, test: FnPtr| {
         find(ctx, array, test, 0)
     });
-    module.set_native_fn("index_of", index_of);
-    module.set_native_fn("index_of", |ctx: Call, array: &mut Array, test: FnPtr| {
+    add_reader(module, "index_of", index_of);
+    add_reader(module, "index_of", |ctx: Call, array: &mut Array, test: FnPtr| {
         index_of(ctx, array, test, 0)
     });
-    module.set_native_fn("some", |ctx: Call, array: &mut Array, test: FnPtr| {
+    add_reader(module, "some", |ctx: Call, array: &mut Array, test: FnPtr| {
         let first_accepted = position(&ctx, "some", array, &test, ACCEPTED, 0)?;
         Ok(first_accepted.is_some())
     });
-    module.set_native_fn("all", |ctx: Call, array: &mut Array, test: FnPtr| {
+    add_reader(module, "all", |ctx: Call, array: &mut Array, test: FnPtr| {
         let first_rejected = position(&ctx, "all", array, &test, REJECTED, 0)?;
         Ok(first_rejected.is_none())
     });
-    module.set_native_fn("reduce", reduce);
-    module.set_native_fn("reduce", |ctx: Call, array: &mut Array, reducer: FnPtr| {
+    add_reader(module, "reduce", reduce);
+    add_reader(module, "reduce", |ctx: Call, array: &mut Array, reducer: FnPtr| {
         reduce(ctx, array, reducer, Dynamic::UNIT)
     });
 
-    module.set_native_fn("filter", |ctx: Call, map: &mut Map, test: FnPtr| {
+    add_reader(module, "filter", |ctx: Call, map: &mut Map, test: FnPtr| {
         let verdicts = verdicts_on_members(&ctx, "filter", map, &test)?;
         let kept = map.iter().zip(verdicts).filter(|(_, is_accepted)| *is_accepted);
         Ok(kept

@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 
 use rhai::{EvalAltResult, Module};
 
-use super::bounded_functions::changing;
+use super::bounded_functions::{add_reader, changing};
 use super::callbacks::verdict;
 use crate::argument::as_float;
 use crate::large_integer::as_integer;
@@ -23,7 +23,7 @@ pub(super) fn register(module: &mut Module) {
         });
     }
     for name in ["order", "order_by"] {
-        module.set_native_fn(name, move |ctx: Call, array: &mut Array, by: FnPtr| {
+        add_reader(module, name, move |ctx: Call, array: &mut Array, by: FnPtr| {
             sorted(&ctx, name, array, &by)
         });
     }

@@ -5,7 +5,7 @@ use std::any::TypeId;
 use rhai::plugin::*;
 use rhai::{FuncRegistration, Module};
 
-use super::bounded_functions::{SortOrder, check_array, check_string, ordered, replace};
+use super::bounded_functions::{SortOrder, add_reader, check_array, check_string, ordered, replace};
 use crate::argument::type_with_article;
 use crate::call;
 use crate::data_handle::open_list;
@@ -71,12 +71,14 @@ pub(super) fn replace_index_of(module: &mut Module) {
         Ok(-1)
     }
 
-    module.set_native_fn("index_of", |call: Call, array: &mut Array, text: &str| {
+    add_reader(module, "index_of", |call: Call, array: &mut Array, text: &str| {
         position(&call, array, text, 0)
     });
-    module.set_native_fn("index_of", |call: Call, array: &mut Array, text: &str, start: INT| {
-        position(&call, array, text, start)
-    });
+    add_reader(
+        module,
+        "index_of",
+        |call: Call, array: &mut Array, text: &str, start: INT| position(&call, array, text, start),
+    );
 }
 
 #[export_module]

@@ -11,7 +11,7 @@
 //! | `ordering` | a test does not order values of different types |
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
 //! | `receivers` | a closure can use the variable with which its chain begins |
-//! | `write_backs` | reading an element of a tree or a handle does not assign `()` to it |
+//! | `write_backs` | reading an element of a tree, a handle or a string does not assign `()` to it |
 //!
 //! `visit` knows the shape of the tree, `analysis` collects facts about the whole source, and `node` makes the
 //! replacements. A node keeps the expressions that it evaluates as its children, so later rules still reach them. To
@@ -35,7 +35,7 @@ mod ordering;
 mod receivers;
 mod secrets;
 pub mod visit;
-mod write_backs;
+pub(crate) mod write_backs;
 
 use std::collections::HashMap;
 
@@ -175,7 +175,7 @@ impl SyntaxTree {
         }
         if kind != TextKind::Translated {
             code.walk_up(&mut appended_lists::apply);
-            code.walk_up(&mut write_backs::apply);
+            code.walk_up(&mut |part| write_backs::apply(part, analysis));
         }
     }
 

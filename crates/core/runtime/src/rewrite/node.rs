@@ -6,10 +6,11 @@ use std::any::TypeId;
 use std::sync::Arc;
 
 use rhai::{
-    CustomExpr, Engine, EvalContext, Expr, Expression, FnCallExpr, FuncRegistration, Module, Position, RhaiFunc,
+    CustomExpr, Engine, EvalContext, Expr, Expression, FnCallExpr, FuncRegistration, Module, Position,
     ScriptFuncPayload, Span, Stmt, StmtBlock,
 };
 
+use crate::dispatch::changing_method;
 use crate::prelude::*;
 
 /// The keyword of the custom syntax. The `$` keeps scripts from writing it.
@@ -61,19 +62,10 @@ pub(crate) fn register_function(module: &mut Module) {
         TypeId::of::<Dynamic>(),
         TypeId::of::<MethodBody>(),
     ];
-    let call = |call: Option<Call>, arguments: &mut [&mut Dynamic]| match (call, arguments) {
-        (Some(call), [receiver, argument, method]) => {
-            method.take().cast::<MethodBody>()(&call, receiver, argument.take())
-        }
+    let function = changing_method(|call, arguments| match arguments {
+        [receiver, argument, method] => method.take().cast::<MethodBody>()(call, receiver, argument.take()),
         _ => Ok(Dynamic::UNIT),
-    };
-    let function = RhaiFunc::Method {
-        func: Arc::new(call),
-        has_context: true,
-        is_pure: false,
-        const_compat: true,
-        is_volatile: true,
-    };
+    });
     FuncRegistration::new(METHOD).set_into_module_raw(module, types, function);
 }
 
@@ -150,15 +142,21 @@ pub(super) fn replace_method(
 ) {
     call.args
         .push(constant(Position::NONE, Dynamic::from::<MethodBody>(Arc::new(method))));
-    // Only Rhai's parser can compute the hashes by which the function is found.
-    if let Ok(ast) = Engine::new_raw().compile_expression(format!("receiver.{METHOD}(argument, code)"))
+    let parsed = parse_method_call(&format!("{METHOD}(argument, code)"));
+    call.name = parsed.name;
+    call.hashes = parsed.hashes;
+}
+
+/// Parses a fixed step such as `name(argument)`. Only Rhai's parser can compute the hashes that find the function.
+pub(super) fn parse_method_call(step: &str) -> FnCallExpr {
+    if let Ok(ast) = Engine::new_raw().compile_expression(format!("receiver.{step}"))
         && let [Stmt::Expr(chain)] = ast.statements()
         && let Expr::Dot(pair, ..) = &**chain
-        && let Expr::MethodCall(parsed, _) = &pair.rhs
+        && let Expr::MethodCall(call, _) = &pair.rhs
     {
-        call.name = parsed.name.clone();
-        call.hashes = parsed.hashes;
+        return (**call).clone();
     }
+    unreachable!("'{step}' is not a method call")
 }
 
 /// Returns an expression with this value. Unlike Rhai's constants, it binds no environment to a function pointer.

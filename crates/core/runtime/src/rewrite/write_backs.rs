@@ -1,24 +1,43 @@
-//! Lets an indexer tell an assignment of `()` from the write-back of an element that Rhai has used up.
+//! Keeps Rhai from writing back an element that it has used up.
 //!
 //! For a tree or an object of `js`, `list[0]` is a temporary value. In `list[0].to_string().len()`, Rhai moves that
 //! value into the first method, which leaves `()` in its place. If a later method may change its own receiver, Rhai
 //! then assigns the temporary value to `list[0]`. The setter would see the same arguments as for `list[0] = ()`. So
 //! such an index gets a tag, which Rhai passes on to the setter, and which maps and arrays ignore.
+//!
+//! Rhai does the same for a slice of a string, which has no setter of ours: after `text[0..4].to_lower().pop()`, the
+//! text would lack its first four characters (docs/explanation/dependencies.md). So the step after a range gets a copy,
+//! and Rhai writes the slice back as it was. That is wrong for an element of an array or a map, which a method may
+//! change. So if only the run shows that an index is a range, such a chain is an error.
 
-use rhai::{Dynamic, Expr};
+use std::ops::{Range, RangeInclusive};
 
+use rhai::{ASTFlags, BinaryExpr, Dynamic, Expr, FnCallExpr, FuncRegistration, INT, ImmutableString, Module, Position};
+
+use super::analysis::Analysis;
 use super::node;
 use super::visit::{self, Part};
+use crate::NativeError;
+use crate::library::Catalogue;
+use crate::tree::{is_reader, is_writer};
 
 /// The tag of an index that is not the target of an assignment.
 const INNER_INDEX: i16 = i16::MIN;
+
+/// The method that returns a copy of its receiver.
+const COPY: &str = "copy__";
+
+pub(crate) fn register_function(module: &mut Module) {
+    let registration = FuncRegistration::new(COPY).with_purity(true);
+    registration.set_into_module(module, |receiver: &mut Dynamic| receiver.flatten_clone());
+}
 
 /// Returns whether an indexer's setter has to ignore these arguments.
 pub fn is_empty_write_back(index: &Dynamic, value: &Dynamic) -> bool {
     value.is_unit() && i16::try_from(index.tag()) == Ok(INNER_INDEX)
 }
 
-pub(super) fn apply(part: Part<'_>) {
+pub(super) fn apply(part: Part<'_>, analysis: &Analysis) {
     let Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) = part else {
         return;
     };
@@ -28,22 +47,91 @@ pub(super) fn apply(part: Part<'_>) {
     };
 
     // This method leaves `()` behind on purpose.
-    if steps
-        .iter()
-        .any(|step| matches!(step, Expr::MethodCall(call, _) if call.name == "take" && call.args.is_empty()))
-    {
-        return;
-    }
+    let is_take = |call: &FnCallExpr| call.name == "take" && call.args.is_empty();
+    let has_take = steps.iter().any(|step| is_method(step, is_take));
 
     // It takes one step to use an element up, and a later one to cause the write-back.
-    steps.truncate(last_method.saturating_sub(1));
-    for step in steps {
-        if !matches!(step, Expr::Property(..) | Expr::MethodCall(..)) {
-            node::wrap(step, |context, index| {
-                let mut index = node::evaluate(context, index)?.flatten();
-                index.set_tag(INNER_INDEX.into());
-                Ok(index)
+    let mut slices = Vec::new();
+    for position in 0..last_method.saturating_sub(1) {
+        if !is_index(steps[position]) {
+            continue;
+        }
+
+        let may_use_up = !is_index(steps[position + 1])
+            && !is_method(steps[position + 1], |call| {
+                is_writer(&call.name) || is_take(call) || analysis.defines(call)
             });
+        if is_range(steps[position]) {
+            if may_use_up {
+                slices.push(position);
+            }
+        } else if !has_take {
+            let later_steps = if may_use_up { &steps[position + 2..] } else { &[] };
+            let later_methods = later_steps.iter().filter_map(|step| match step {
+                Expr::MethodCall(call, _) => Some(call.name.clone()),
+                _ => None,
+            });
+            let later_methods = later_methods.collect();
+            tag(steps[position], later_methods, analysis.catalogue);
         }
     }
+
+    for position in slices.into_iter().rev() {
+        insert_copy(chain, position);
+    }
+}
+
+fn is_index(step: &Expr) -> bool {
+    !matches!(step, Expr::Property(..) | Expr::MethodCall(..))
+}
+
+fn is_method(step: &Expr, test: impl Fn(&FnCallExpr) -> bool) -> bool {
+    matches!(step, Expr::MethodCall(call, _) if test(call))
+}
+
+/// Returns whether an index is written as a range.
+fn is_range(index: &Expr) -> bool {
+    match node::inner(index) {
+        Expr::FnCall(call, _) => matches!(call.name.as_str(), ".." | "..="),
+        Expr::DynamicConstant(value, _) => holds_range(value),
+        _ => false,
+    }
+}
+
+fn holds_range(value: &Dynamic) -> bool {
+    value.is::<Range<INT>>() || value.is::<RangeInclusive<INT>>()
+}
+
+/// Makes an index carry the tag. It refuses to be a range if one of `later_methods` may cause a write-back.
+fn tag(index: &mut Expr, later_methods: Vec<ImmutableString>, catalogue: &'static Catalogue) {
+    // Rhai counts `for_each` as a change, whatever its callback does.
+    let may_change = move |method: &ImmutableString| method == "for_each" || !is_reader(catalogue, method);
+
+    node::wrap(index, move |context, expression| {
+        let mut index = node::evaluate(context, expression)?.flatten();
+        if holds_range(&index) && later_methods.iter().any(may_change) {
+            let message = "these methods could delete the slice from its string: store the slice in a variable first";
+            return Err(NativeError::bad_parameter(message).into_engine_error(expression.position()));
+        }
+        index.set_tag(INNER_INDEX.into());
+        Ok(index)
+    });
+}
+
+/// Inserts a call of [`COPY`] after the step at `position`, where the first step has position 0.
+fn insert_copy(chain: &mut Expr, position: usize) {
+    // Rhai nests a chain to the right. This skips the root, too.
+    let mut rest = chain;
+    for _ in 0..position + 2 {
+        let (Expr::Dot(pair, ..) | Expr::Index(pair, ..)) = rest else {
+            return;
+        };
+        rest = &mut pair.rhs;
+    }
+
+    let pair = BinaryExpr {
+        lhs: Expr::MethodCall(node::parse_method_call(&format!("{COPY}()")).into(), Position::NONE),
+        rhs: rest.take(),
+    };
+    *rest = Expr::Dot(pair.into(), ASTFlags::empty(), Position::NONE);
 }

@@ -7,9 +7,10 @@
 
 use std::any::TypeId;
 
+use agencysh_runtime::dispatch::changing_method;
 use agencysh_runtime::tree::open_tree;
 use agencysh_runtime::{DataHandle, dispatch};
-use rhai::{Array, Dynamic, EvalAltResult, FuncRegistration, INT, Map, Module, RhaiFunc, Shared};
+use rhai::{Array, Dynamic, EvalAltResult, FuncRegistration, INT, Map, Module};
 
 use crate::collections::collection;
 use crate::functions::function::{get_property, invoke};
@@ -294,14 +295,5 @@ fn add_mutator(
     types: &[TypeId],
     run: impl Fn(&Call, &mut [&mut Dynamic]) -> Result + Send + Sync + 'static,
 ) {
-    let function = RhaiFunc::Method {
-        func: Shared::new(move |ctx: Option<Call>, args: &mut [&mut Dynamic]| {
-            run(&ctx.ok_or("a function was called without a context")?, args)
-        }),
-        has_context: true,
-        is_pure: false,
-        const_compat: true,
-        is_volatile: true,
-    };
-    FuncRegistration::new(name).set_into_module_raw(module, types, function);
+    FuncRegistration::new(name).set_into_module_raw(module, types, changing_method(run));
 }
