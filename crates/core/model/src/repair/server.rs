@@ -339,7 +339,7 @@ pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
     let name = server.name();
     if !server.is_failed() {
         refuse!(
-            "{} is not FAILED; clean it out and stop it first",
+            "{} is not FAILED; clean it out and stop it first, or, if it has died, wait for that status",
             server_with_state(snapshot, server.id)
         );
     }
@@ -429,17 +429,17 @@ fn steps_out_of_logs(snapshot: &Snapshot, server: &Server<'_>) -> Option<String>
         return None;
     }
 
-    let mut advice = "the supervision does not replace it in replicated logs, so first:".to_owned();
-    for log in logs.iter().take(MAX_ADVISED_LOGS) {
-        advice += &format!("\n  {}", step_out_of(snapshot, log, server));
-    }
+    // The steps are on one line, because a command escapes the line breaks in a message.
+    let advised = logs.iter().take(MAX_ADVISED_LOGS);
+    let mut steps: Vec<String> = advised.map(|log| step_out_of(snapshot, log, server)).collect();
     if logs.len() > MAX_ADVISED_LOGS {
-        advice += &format!(
-            "\n  then repeat this command for {}",
-            count(logs.len() - MAX_ADVISED_LOGS, "more log")
-        );
+        let rest = count(logs.len() - MAX_ADVISED_LOGS, "more log");
+        steps.push(format!("then repeat this command for {rest}"));
     }
-    Some(advice)
+    let steps = steps.join("; ");
+    Some(format!(
+        "the supervision does not replace it in replicated logs, so first: {steps}"
+    ))
 }
 
 fn step_out_of(snapshot: &Snapshot, log: &Log<'_>, server: &Server<'_>) -> String {
