@@ -176,7 +176,8 @@ fn controlled_cluster_in(options, actions) {
     let missing = actions.find(|action| action !in supported);
     if missing != () {
         let needs = `their topology file and the permission to start programs, or a harness that has '${missing}'`;
-        throw errors::of_kind("cluster.not_ours", `this run cannot ${missing} these servers: it needs ${needs}`);
+        let message = `this run cannot ${missing} these servers: it must not be read-only, and needs ${needs}`;
+        throw errors::of_kind("cluster.not_ours", message);
     }
     cluster
 }
