@@ -27,7 +27,8 @@ pub(crate) fn for_kind(kind: &str) -> Option<&'static str> {
 
         "agency.no_target" | "arango.no_connection" => "start the run with --endpoint or --embedded",
         "arango.no_coordinator" => {
-            "--endpoint also takes a coordinator, and --embedded=3,3,1 starts one, as does `fn cluster()` in a test"
+            "--endpoint also takes a coordinator; --embedded=3,3,1 starts one, as do --simulated=3,3,1 and, in a test, \
+             `fn cluster() { #{ dbservers: 3, coordinators: 1 } }`"
         }
         "agency.unreachable" => "--embedded starts an agency of its own",
         "agency.redirect_unknown" => "add that agent with --endpoint, or remove --no-discovery",
