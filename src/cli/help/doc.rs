@@ -73,7 +73,10 @@ pub(crate) fn print_source(name: &str) -> ExitCode {
 
 /// The most similar function, namespace or arangosh name.
 fn nearest_name(name: &str) -> Option<String> {
-    nearest(name.trim(), &names()).map(str::to_owned)
+    // A function can also be looked up without its namespace.
+    let mut known = names();
+    known.extend(own_functions().map(|doc| doc.name.clone()));
+    nearest(name.trim(), &known).map(str::to_owned)
 }
 
 /// The names of the namespaces, functions and findings, and arangosh's names.

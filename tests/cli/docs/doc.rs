@@ -288,3 +288,9 @@ fn functions_of_the_language_are_documented() {
         ("type_of", "type_of(value: any) -> string"),
     ]);
 }
+
+#[test]
+fn a_word_of_its_summary_or_a_misspelt_name_leads_to_a_function() {
+    assert_contains(&agencysh(&["doc", "election"]).stdout, "agents::elect_new_leader(");
+    assert_contains(&agencysh(&["doc", "elect_new_leder"]).stderr, "'elect_new_leader'");
+}
