@@ -109,6 +109,10 @@ impl Child {
     /// Closes the pipes of a child that has ended, except those that its own children still write to.
     pub(super) fn close_pipes(&mut self) {
         self.stdin = None;
+        if let Some(script) = &mut self.script {
+            script.close();
+        }
+
         // If a reader holds the lock, it will drain the pipe itself.
         if let Some(Ok(mut output)) = self.output.as_ref().map(|output| output.try_lock()) {
             output.drain();

@@ -87,9 +87,7 @@ impl ParentTarget {
 /// file with a name, this needs no cleanup, and works whichever of the two ends first.
 pub(super) struct TargetFile {
     path: PathBuf,
-    error_file: Arc<File>,
-    /// The length of the target, after which the error begins.
-    target_bytes: u64,
+    error_file: ErrorFile,
     _folder: tempfile::TempDir,
 }
 
@@ -101,11 +99,13 @@ impl TargetFile {
         let contents = serde_json::to_vec(target)?;
         agencysh_os::atomic_file::write(&path, &contents, 0o600)?;
 
-        let error_file = File::open(&path)?;
+        let error_file = ErrorFile {
+            file: Arc::new(File::open(&path)?),
+            offset: contents.len() as u64,
+        };
         Ok(Self {
             path,
-            error_file: Arc::new(error_file),
-            target_bytes: contents.len() as u64,
+            error_file,
             _folder: folder,
         })
     }
@@ -201,16 +201,32 @@ pub(super) struct StartedScript {
     name: String,
     owner: ScriptOwner,
     pub(super) is_failure_accepted: bool,
-    /// These two are those of its [`TargetFile`].
-    error_file: Arc<File>,
-    target_bytes: u64,
+    /// Open until the script has ended.
+    error_file: Option<ErrorFile>,
+    /// The error that it has reported by then; empty if there is none.
+    error: String,
 }
 
 impl StartedScript {
-    /// Returns the start of the error that the script has reported before it ended; empty if there is none.
-    fn reported_error(&self) -> String {
+    /// Takes the error of a script that has ended, and closes its file. A run may start thousands of scripts.
+    pub(super) fn close(&mut self) {
+        if let Some(file) = self.error_file.take() {
+            self.error = file.read();
+        }
+    }
+}
+
+/// The part of a [`TargetFile`] after the target.
+#[derive(Debug, Clone)]
+struct ErrorFile {
+    file: Arc<File>,
+    offset: u64,
+}
+
+impl ErrorFile {
+    fn read(&self) -> String {
         let mut bytes = vec![0; MAX_ERROR_BYTES];
-        let length = self.error_file.read_at(&mut bytes, self.target_bytes).unwrap_or(0);
+        let length = self.file.read_at(&mut bytes, self.offset).unwrap_or(0);
         let text = bytes[..length].utf8_chunks().next().map_or("", |chunk| chunk.valid());
         if length == MAX_ERROR_BYTES {
             format!("{text}…; see its stderr")
@@ -229,11 +245,15 @@ pub(super) fn register(run: &Run, pid: INT, file: &str, target: &TargetFile) {
             None => ScriptOwner::File,
         },
         is_failure_accepted: false,
-        error_file: Arc::clone(&target.error_file),
-        target_bytes: target.target_bytes,
+        error_file: Some(target.error_file.clone()),
+        error: String::new(),
     };
-    run.extension::<Children>()
-        .with_child(pid, |child| child.script = Some(script));
+    run.extension::<Children>().with_child(pid, |child| {
+        child.script = Some(script);
+        if child.state.has_ended() {
+            child.close_pipes();
+        }
+    });
 }
 
 /// The error for a script that has ended without success. It counts as reported afterwards.
@@ -244,7 +264,7 @@ fn take_failure(child: &mut Child) -> Option<NativeError> {
     let error = match child.state {
         ChildState::Running | ChildState::Stopped | ChildState::Exited(0) => return None,
         ChildState::Exited(code) => {
-            let how = match script.reported_error().as_str() {
+            let how = match script.error.as_str() {
                 "" => format!("has failed with exit code {code}; see its stderr"),
                 error => format!("has failed with exit code {code}: {error}"),
             };
