@@ -179,6 +179,22 @@ fn only_some_forms_allow_a_missing_key() {
 }
 
 #[test]
+fn an_optional_index_skips_the_steps_that_follow_it() {
+    for chain in [
+        "none?[0].name",
+        "none?[0..6]?.len()",
+        "m?[`no`]?[`b`]?.c",
+        "m.no?[0][1].len()",
+        "[m, none][1]?[`a`].b",
+        "{ none?[`a`].b = 1; none }",
+    ] {
+        let script = format!("let none = (); let m = #{{}}; print(type_of({chain}));");
+        assert_eq!(printed(&script).unwrap(), "()\n", "{chain}");
+    }
+    assert!(printed("let rows = [()]; rows?[0][0].name").is_err());
+}
+
+#[test]
 fn the_error_of_a_missing_key_has_the_advice_that_its_line_allows() {
     let similar = r#"did you mean "ready"?"#;
     for (code, expected) in [

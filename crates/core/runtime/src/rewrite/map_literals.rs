@@ -15,7 +15,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use rhai::{Dynamic, Expr, Ident, LexError, ParseError, Position, Token};
+use rhai::{ASTFlags, Dynamic, Expr, Ident, LexError, ParseError, Position, Token};
 
 use super::visit::{Code, Part};
 
@@ -59,7 +59,7 @@ pub struct MapLiterals {
     /// The latest token that would be a key if a colon followed.
     candidate: Option<Ident>,
     /// The positions of the tokens `?[`, which the syntax tree does not always show either.
-    pub(super) optional_indexes: HashSet<Position>,
+    optional_indexes: HashSet<Position>,
 }
 
 /// A map literal whose closing brace has not been read yet.
@@ -79,7 +79,7 @@ impl MapLiterals {
     pub(crate) fn note(&mut self, token: &mut Token, pos: Position) {
         let enclosing_literal = self.open.last_mut().and_then(Option::as_mut);
         match token {
-            Token::QuestionBracket => {
+            Token::QuestionBracket if !is_ambiguous(pos) => {
                 self.optional_indexes.insert(pos);
             }
             Token::LeftBrace => self.open.push(None),
@@ -118,6 +118,25 @@ impl MapLiterals {
             }
             _ => {}
         }
+    }
+
+    /// Marks each index that is written with `?[` as optional. Rhai's parser forgets that if a dot follows the index.
+    pub(super) fn restore_optional_indexes(&self, code: &mut Code) {
+        if self.optional_indexes.is_empty() {
+            return;
+        }
+
+        code.walk_up(&mut |part| {
+            let (Part::Expression(mut link) | Part::Target(mut link)) = part else {
+                return;
+            };
+            while let Expr::Dot(pair, flags, position) | Expr::Index(pair, flags, position) = link {
+                if self.optional_indexes.contains(position) {
+                    flags.insert(ASTFlags::NEGATED);
+                }
+                link = &mut pair.rhs;
+            }
+        });
     }
 
     /// Takes the numbers out of the keys.

@@ -17,8 +17,6 @@
 //! Rhai still evaluates the chain, so nothing is copied, and methods work in place. To reject a missing key in a
 //! compound assignment, a node looks the key up just before Rhai assigns.
 
-use std::collections::HashSet;
-
 use rhai::{BinaryExpr, EvalAltResult, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock, Token};
 
 use super::member_path::MemberPath;
@@ -26,11 +24,6 @@ use super::node::{self, evaluate};
 use super::visit::{self, ChainStep, Part};
 use crate::missing_key::{ExpectedValue, MissingKey, first_keys};
 use crate::prelude::*;
-
-pub(super) struct MissingKeyRule<'a> {
-    /// The positions of the tokens `?[`. Rhai's parser forgets that one is optional if a dot follows its index.
-    pub(super) optional_indexes: &'a HashSet<Position>,
-}
 
 /// The assignments that this rule changes.
 enum AssignmentForm {
@@ -42,56 +35,52 @@ enum AssignmentForm {
     CompoundWithSideEffects,
 }
 
-impl MissingKeyRule<'_> {
-    /// Rewrites one statement or expression, without its children.
-    pub(super) fn apply(&self, part: Part<'_>) {
-        match part {
-            Part::Statement(statement) => match self.assignment_form(statement) {
-                Some(AssignmentForm::Optional) => wrap_assignment(statement, assign_if_present),
-                Some(AssignmentForm::Compound) => require_key_after_value(statement),
-                Some(AssignmentForm::CompoundWithSideEffects) => wrap_assignment(statement, assign_evaluating_once),
-                None => {}
-            },
-            Part::Expression(Expr::Coalesce(operands, _)) => {
-                if let [values @ .., _default] = &mut operands[..] {
-                    values.iter_mut().for_each(allow_last_key);
-                }
+/// Rewrites one statement or expression, without its children.
+pub(super) fn apply(part: Part<'_>) {
+    match part {
+        Part::Statement(statement) => match assignment_form(statement) {
+            Some(AssignmentForm::Optional) => wrap_assignment(statement, assign_if_present),
+            Some(AssignmentForm::Compound) => require_key_after_value(statement),
+            Some(AssignmentForm::CompoundWithSideEffects) => wrap_assignment(statement, assign_evaluating_once),
+            None => {}
+        },
+        Part::Expression(Expr::Coalesce(operands, _)) => {
+            if let [values @ .., _default] = &mut operands[..] {
+                values.iter_mut().for_each(allow_last_key);
             }
-            Part::Expression(Expr::FnCall(call, _)) => {
-                if let Some(operand) = operand_compared_with_unit(call) {
-                    allow_last_key(operand);
-                }
+        }
+        Part::Expression(Expr::FnCall(call, _)) => {
+            if let Some(operand) = operand_compared_with_unit(call) {
+                allow_last_key(operand);
             }
-            Part::Expression(chain) if self.has_optional_step(chain) => allow_all_keys(chain),
-            _ => {}
         }
+        Part::Expression(chain) if has_optional_step(chain) => allow_all_keys(chain),
+        _ => {}
     }
+}
 
-    /// Returns `None` for a statement that stays as it is.
-    fn assignment_form(&self, statement: &Stmt) -> Option<AssignmentForm> {
-        let Stmt::Assignment(assignment) = statement else {
-            return None;
-        };
-        let (operator, sides) = &**assignment;
-        let target = &sides.lhs;
+/// Returns `None` for a statement that stays as it is.
+fn assignment_form(statement: &Stmt) -> Option<AssignmentForm> {
+    let Stmt::Assignment(assignment) = statement else {
+        return None;
+    };
+    let (operator, sides) = &**assignment;
+    let target = &sides.lhs;
 
-        if self.has_optional_step(target) {
-            Some(AssignmentForm::Optional)
-        } else if !operator.is_op_assignment() || !ends_with_key(target) {
-            None
-        } else if visit::steps(target).iter().all(ChainStep::is_repeatable) {
-            Some(AssignmentForm::Compound)
-        } else {
-            Some(AssignmentForm::CompoundWithSideEffects)
-        }
+    if has_optional_step(target) {
+        Some(AssignmentForm::Optional)
+    } else if !operator.is_op_assignment() || !ends_with_key(target) {
+        None
+    } else if visit::steps(target).iter().all(ChainStep::is_repeatable) {
+        Some(AssignmentForm::Compound)
+    } else {
+        Some(AssignmentForm::CompoundWithSideEffects)
     }
+}
 
-    /// Returns whether an expression is a chain with `?.` or `?[`.
-    fn has_optional_step(&self, chain: &Expr) -> bool {
-        visit::steps(chain)
-            .iter()
-            .any(|step| step.is_optional() || self.optional_indexes.contains(&step.link.position()))
-    }
+/// Returns whether an expression is a chain with `?.` or `?[`.
+fn has_optional_step(chain: &Expr) -> bool {
+    visit::steps(chain).iter().any(ChainStep::is_optional)
 }
 
 /// Returns the `x` of `x == ()`, `x != ()` or `assert::equal(x, ())`. The `()` may also come first.

@@ -93,6 +93,7 @@ impl SyntaxTree {
 
         let mut code = Code { statements, functions };
         literals.remove_numbers(&mut code)?;
+        literals.restore_optional_indexes(&mut code);
         let analysis = Analysis::of(&mut code, catalogue);
         Ok(Self {
             code,
@@ -147,18 +148,10 @@ impl SyntaxTree {
 
     /// Applies the rules. Those that look for an operator come before those that replace it.
     pub(crate) fn rewrite(&mut self, kind: TextKind) {
-        let Self {
-            code,
-            analysis,
-            literals,
-            ..
-        } = self;
+        let Self { code, analysis, .. } = self;
         // Another language has its own rule for missing keys.
         if kind != TextKind::Translated {
-            let rule = missing_keys::MissingKeyRule {
-                optional_indexes: &literals.optional_indexes,
-            };
-            code.walk_up(&mut |part| rule.apply(part));
+            code.walk_up(&mut missing_keys::apply);
         }
         code.walk_up(&mut caught_errors::apply);
         membership::apply(code, analysis);
