@@ -429,6 +429,12 @@ fn reading_a_part_of_a_value_does_not_change_it() {
         ("`12-a`", "x[..=1].parse_int().to_string().pop()", "2"),
         ("`abc`", "x[1..x.len].len.to_string().pop()", "2"),
         ("`abc`", "x[0..2].to_lower().split(`-`).for_each(|| 1) ?? 0", "0"),
+        ("`abcdef`", "x[4..2].split(`-`).pop().len", "0"),
+        ("`abcdef`", "x[4..2][..1].split(`-`).pop().len", "0"),
+        ("`ABC`", "{ x?[0..2].to_lower().split(`-`).take() }", r#"["ab"]"#),
+        ("#{}", "x.id?[0..2].sub_string(x.len()).pop() ?? 0", "0"),
+        ("255", "x[0..4].to_string().pop()", "5"),
+        ("js::value([`A`])", "x[0].to_lower().split(`-`).take()", r#"["a"]"#),
         ("js::value([[1]])", "x[0].map(|n| n + 1).map(|n| n * 2)", "[4]"),
     ] {
         for keyword in ["let", "const"] {
@@ -446,10 +452,22 @@ fn a_chain_changes_an_element_but_never_deletes_a_slice() {
     let element = "let a = [#{ n: 0, next: || { this.n += 1; [1] } }]; let x = a[0].next().pop(); print(a[0].n);";
     assert_eq!(printed(element).unwrap().trim(), "1");
 
-    let slice = "let text = `abc`; let range = 0..2; print(text[range].to_upper().len());";
-    assert_eq!(printed(slice).unwrap().trim(), "2");
-    let error = printed(&slice.replace("len", "pop")).unwrap_err();
-    assert!(error.to_string().contains("store the slice"), "{error}");
+    let change = "let text = `abc`; text[0..2].pop().to_string(); print(text);";
+    assert_eq!(printed(change).unwrap().trim(), "ac");
+    let overload = "fn int.to_upper() { this } let text = `abc`; text[0..2].to_upper().pop(); print(text);";
+    assert_eq!(printed(overload).unwrap().trim(), "abc");
+
+    let slice = |last: &str| {
+        printed(&format!(
+            "let text = `abc`; let range = 0..2; print(text[range].to_upper().{last});"
+        ))
+    };
+    assert_eq!(slice("len()").unwrap().trim(), "2");
+    assert_eq!(slice("starts_with(`A`)").unwrap().trim(), "true");
+    for last in ["pop()", "take()"] {
+        let error = slice(last).unwrap_err();
+        assert!(error.to_string().contains("store the slice"), "{error}");
+    }
 }
 
 #[test]

@@ -86,12 +86,16 @@ const MAX_WRITER_ARGUMENTS: usize = 3;
 
 /// Functions that only read their receiver, but are not forwarded to the top level of a tree.
 const OTHER_READERS: &[&str] = &[
+    "ends_with",
     "for_each",
     "get",
     "is_empty",
     "keys",
     "len",
+    "parse_float",
+    "parse_int",
     "replaced",
+    "starts_with",
     "sub_string",
     "to_chars",
     "to_json",

@@ -168,7 +168,7 @@ impl SyntaxTree {
         }
         if kind != TextKind::Translated {
             code.walk_up(&mut appended_lists::apply);
-            code.walk_up(&mut |part| write_backs::apply(part, analysis));
+            code.walk_up(&mut |part| write_backs::apply(part, analysis.catalogue));
         }
     }
 

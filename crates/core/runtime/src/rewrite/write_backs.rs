@@ -6,15 +6,14 @@
 //! such an index gets a tag, which Rhai passes on to the setter, and which maps and arrays ignore.
 //!
 //! Rhai does the same for a slice of a string, which has no setter of ours: after `text[0..4].to_lower().pop()`, the
-//! text would lack its first four characters (docs/explanation/dependencies.md). So the step after a range gets a copy,
-//! and Rhai writes the slice back as it was. That is wrong for an element of an array or a map, which a method may
-//! change. So if only the run shows that an index is a range, such a chain is an error.
+//! text would lack its first four characters (docs/explanation/dependencies.md). So the slice is cut from a copy of the
+//! string, unless its first method is meant to change it. That is wrong for an element of an array or a map, which any
+//! method may change. So if only the run shows that an index is a range, such a chain is an error.
 
 use std::ops::{Range, RangeInclusive};
 
 use rhai::{ASTFlags, BinaryExpr, Dynamic, Expr, FnCallExpr, FuncRegistration, INT, ImmutableString, Module, Position};
 
-use super::analysis::Analysis;
 use super::node;
 use super::visit::{self, Part};
 use crate::NativeError;
@@ -37,7 +36,7 @@ pub fn is_empty_write_back(index: &Dynamic, value: &Dynamic) -> bool {
     value.is_unit() && i16::try_from(index.tag()) == Ok(INNER_INDEX)
 }
 
-pub(super) fn apply(part: Part<'_>, analysis: &Analysis) {
+pub(super) fn apply(part: Part<'_>, catalogue: &'static Catalogue) {
     let Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) = part else {
         return;
     };
@@ -46,37 +45,35 @@ pub(super) fn apply(part: Part<'_>, analysis: &Analysis) {
         return;
     };
 
-    // This method leaves `()` behind on purpose.
-    let is_take = |call: &FnCallExpr| call.name == "take" && call.args.is_empty();
-    let has_take = steps.iter().any(|step| is_method(step, is_take));
-
-    // It takes one step to use an element up, and a later one to cause the write-back.
     let mut slices = Vec::new();
-    for position in 0..last_method.saturating_sub(1) {
-        if !is_index(steps[position]) {
+    for position in 0..last_method {
+        // It takes one step to use an element up, and a later method to cause the write-back.
+        let Some(first_use) = (position..last_method).find(|&later| !is_index(steps[later])) else {
+            break;
+        };
+        // `take` leaves `()` behind on purpose.
+        let is_take = |call: &FnCallExpr| call.name == "take" && call.args.is_empty();
+        if !is_index(steps[position]) || is_method(steps[first_use], is_take) {
             continue;
         }
 
-        let may_use_up = !is_index(steps[position + 1])
-            && !is_method(steps[position + 1], |call| {
-                is_writer(&call.name) || is_take(call) || analysis.defines(call)
-            });
-        if is_range(steps[position]) {
-            if may_use_up {
-                slices.push(position);
-            }
-        } else if !has_take {
-            let later_steps = if may_use_up { &steps[position + 2..] } else { &[] };
-            let later_methods = later_steps.iter().filter_map(|step| match step {
+        if is_method(steps[first_use], |call| is_writer(&call.name)) {
+            tag(steps[position], Vec::new(), catalogue);
+        } else if is_range(steps[position]) {
+            slices.push(position);
+        } else {
+            let later_methods = steps[first_use + 1..].iter().filter_map(|step| match step {
                 Expr::MethodCall(call, _) => Some(call.name.clone()),
                 _ => None,
             });
             let later_methods = later_methods.collect();
-            tag(steps[position], later_methods, analysis.catalogue);
+            tag(steps[position], later_methods, catalogue);
         }
     }
 
     for position in slices.into_iter().rev() {
+        // The slice is copied too, because Rhai fails if it has to write `()` into the bits of an integer.
+        insert_copy(chain, position + 1);
         insert_copy(chain, position);
     }
 }
@@ -118,20 +115,27 @@ fn tag(index: &mut Expr, later_methods: Vec<ImmutableString>, catalogue: &'stati
     });
 }
 
-/// Inserts a call of [`COPY`] after the step at `position`, where the first step has position 0.
+/// Inserts a call of [`COPY`] before the step at `position`, where the first step has position 0.
 fn insert_copy(chain: &mut Expr, position: usize) {
-    // Rhai nests a chain to the right. This skips the root, too.
-    let mut rest = chain;
-    for _ in 0..position + 2 {
-        let (Expr::Dot(pair, ..) | Expr::Index(pair, ..)) = rest else {
+    // Rhai nests a chain to the right. The link of a step holds the previous step, and the rest of the chain.
+    let mut link = chain;
+    for _ in 0..position {
+        let (Expr::Dot(pair, ..) | Expr::Index(pair, ..)) = link else {
             return;
         };
-        rest = &mut pair.rhs;
+        link = &mut pair.rhs;
     }
-
-    let pair = BinaryExpr {
-        lhs: Expr::MethodCall(node::parse_method_call(&format!("{COPY}()")).into(), Position::NONE),
-        rhs: rest.take(),
+    let (Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _)) = link else {
+        return;
     };
-    *rest = Expr::Dot(pair.into(), ASTFlags::empty(), Position::NONE);
+
+    let copy = Expr::MethodCall(node::parse_method_call(&format!("{COPY}()")).into(), Position::NONE);
+    let previous = std::mem::replace(&mut pair.lhs, copy);
+    // The call is optional if the step is.
+    let flags = *flags & ASTFlags::NEGATED;
+    let pair = BinaryExpr {
+        lhs: previous,
+        rhs: link.take(),
+    };
+    *link = Expr::Dot(pair.into(), flags, Position::NONE);
 }
