@@ -182,6 +182,7 @@ fn only_some_forms_allow_a_missing_key() {
 fn an_optional_index_skips_the_steps_that_follow_it() {
     for chain in [
         "none?[0].name",
+        "none?[0][1]",
         "none?[0..6]?.len()",
         "m?[`no`]?[`b`]?.c",
         "m.no?[0][1].len()",
@@ -191,7 +192,9 @@ fn an_optional_index_skips_the_steps_that_follow_it() {
         let script = format!("let none = (); let m = #{{}}; print(type_of({chain}));");
         assert_eq!(printed(&script).unwrap(), "()\n", "{chain}");
     }
-    assert!(printed("let rows = [()]; rows?[0][0].name").is_err());
+    for script in ["let rows = [()]; rows?[0][0].name", "let rows = (); rows[0]?[1]"] {
+        assert!(printed(script).is_err(), "{script}");
+    }
 }
 
 #[test]

@@ -79,7 +79,7 @@ impl MapLiterals {
     pub(crate) fn note(&mut self, token: &mut Token, pos: Position) {
         let enclosing_literal = self.open.last_mut().and_then(Option::as_mut);
         match token {
-            Token::QuestionBracket if !is_ambiguous(pos) => {
+            Token::QuestionBracket => {
                 self.optional_indexes.insert(pos);
             }
             Token::LeftBrace => self.open.push(None),
@@ -120,7 +120,8 @@ impl MapLiterals {
         }
     }
 
-    /// Marks each index that is written with `?[` as optional. Rhai's parser forgets that if a dot follows the index.
+    /// Marks exactly those indexes as optional that are written with `?[`. Rhai's parser forgets the operator if a dot
+    /// follows the index, and takes that of the next index if one follows.
     pub(super) fn restore_optional_indexes(&self, code: &mut Code) {
         if self.optional_indexes.is_empty() {
             return;
@@ -130,10 +131,15 @@ impl MapLiterals {
             let (Part::Expression(mut link) | Part::Target(mut link)) = part else {
                 return;
             };
-            while let Expr::Dot(pair, flags, position) | Expr::Index(pair, flags, position) = link {
-                if self.optional_indexes.contains(position) {
-                    flags.insert(ASTFlags::NEGATED);
+            loop {
+                if let Expr::Index(_, flags, position) = link
+                    && !is_ambiguous(*position)
+                {
+                    flags.set(ASTFlags::NEGATED, self.optional_indexes.contains(position));
                 }
+                let (Expr::Dot(pair, ..) | Expr::Index(pair, ..)) = link else {
+                    break;
+                };
                 link = &mut pair.rhs;
             }
         });
