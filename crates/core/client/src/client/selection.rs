@@ -31,6 +31,7 @@ pub(super) struct EndpointSelector<'a> {
     accepts_coordinator: bool,
     /// The target of a redirect that has not been followed yet.
     redirect: Option<Choice>,
+    /// The number of attempts in a row that were redirected.
     redirects: usize,
     max_redirects: usize,
     /// The endpoints whose latest attempt was rejected, in the order of their first rejections.
@@ -127,6 +128,7 @@ impl<'a> EndpointSelector<'a> {
 
     /// Records an attempt that may succeed later. `is_cut_short` means that it had less time than usual.
     pub(super) fn failed(&mut self, choice: &Choice, mut error: AttemptError, is_cut_short: bool) {
+        self.redirects = 0;
         self.leave(&choice.endpoint, &error);
         self.rejections.retain(|(endpoint, _)| *endpoint != choice.endpoint);
         if matches!(error, AttemptError::Http(_)) {
@@ -156,6 +158,7 @@ impl<'a> EndpointSelector<'a> {
 
     /// Records an attempt that would fail again. Returns whether this is the first rejection of its endpoint.
     pub(super) fn rejected(&mut self, choice: Choice, error: ClientError) -> bool {
+        self.redirects = 0;
         self.endpoints.rotate(&choice.endpoint);
         self.endpoints.forget(&choice.endpoint);
 

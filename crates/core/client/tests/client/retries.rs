@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::ClientError;
+use agencysh_client::{ClientError, ClientOptions, Discovery};
 use agencysh_control::Stop;
 use serde_json::json as value;
 
@@ -129,6 +129,22 @@ fn an_unreachable_leader_is_reported_as_such() {
     let error = mocks.read_error_at_timeout(&[&follower.url], "agency.no_leader");
     let source = std::error::Error::source(&error).unwrap().to_string();
     assert!(source.contains("mock.invalid:1"), "{source}");
+}
+
+#[test]
+fn repeated_redirects_to_an_unreachable_leader_are_no_loop() {
+    // The number of attempts, which depends on the timeout, must not decide the error.
+    for seconds in 1..=8 {
+        let mocks = Mocks::new();
+        let follower = mocks.agent(|request| redirect(307, &format!("{CLOSED_PORT}{}", request.target)));
+        let options = ClientOptions {
+            timeout: Duration::from_secs(seconds),
+            discovery: Discovery::Redirects,
+            ..ClientOptions::default()
+        };
+        let error = mocks.client_with(&[&follower.url], options).get("x").unwrap_err();
+        assert_eq!(error.kind(), "agency.no_leader", "after {seconds} s");
+    }
 }
 
 /// Spec: MD30
