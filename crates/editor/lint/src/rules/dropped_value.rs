@@ -19,7 +19,11 @@ pub(super) fn comparison(node: Node<'_>) -> Option<Diagnostic> {
 
 /// Reports a write with a precondition whose result is dropped, so that nobody notices if it was not applied.
 pub(super) fn conditional_write(call: Node<'_>) -> Option<Diagnostic> {
-    let name = call.method().filter(|_| is_built_in_method(call))?;
+    let name = call.method()?;
+    if !is_built_in_method(call) {
+        return None;
+    }
+
     let is_conditional = match name {
         "cas" => true,
         "write" | "transact" => call.arguments().flat_map(elements).any(has_precondition),
