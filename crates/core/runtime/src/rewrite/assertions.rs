@@ -203,8 +203,8 @@ impl AssertionRule<'_> {
     }
 }
 
-/// What an assertion or a wait expects of one part of its condition. `assert(a && !b)` claims that `a` is true and `b`
-/// is false.
+/// The expected truth value of one part of the condition of an assertion or a wait. `assert(a && !b)` claims that `a`
+/// is true and `b` is false.
 #[derive(Clone, Copy)]
 struct Claim {
     checker: Checker,
