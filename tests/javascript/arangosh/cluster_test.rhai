@@ -100,9 +100,8 @@ fn test_a_function_can_run_on_another_server() {
 
 fn test_metrics_are_read_by_name() {
     let uptime = "arangodb_server_statistics_server_uptime_total";
-    time::sleep(1);
-    assert(instanceManager::getMetric(uptime) > 0);
-    assert(instanceManager::getInstancesRole("dbserver")[0].getMetric(uptime) > 0);
+    wait::poll(|| instanceManager::getMetric(uptime) > 0);
+    wait::poll(|| instanceManager::getInstancesRole("dbserver")[0].getMetric(uptime) > 0);
     assert::throws(|| instanceManager::getMetric("arangodb_server"), "argument.invalid");
 }
 
