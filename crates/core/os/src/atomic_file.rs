@@ -4,7 +4,7 @@
 //! |---|---|
 //! | is the user's, and may exist | [`replace`] |
 //! | is the user's, and must not exist | [`create`] |
-//! | is named as an output, so it may be a pipe or `/dev/stdout` | [`write_output`], [`open_output`] |
+//! | is named as an output, so it may be a pipe or `/dev/stdout` | [`OutputKind`](crate::output_file::OutputKind) |
 //! | is our own, with a mode of our choice | [`write`](fn@write) |
 //!
 //! None of them writes through a symbolic link at the end of the path. A caller that expects one resolves it first.
@@ -123,15 +123,7 @@ pub fn create(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<(
     staged.commit_new([path.to_owned()]).map(drop)
 }
 
-/// Like [`replace`], but a pipe, a device or a file descriptor such as `/dev/stdout` is written directly.
-pub fn write_output(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
-    if is_stream(path) {
-        return open_output(path)?.write_all(content.as_ref());
-    }
-    replace(path, content)
-}
-
-/// Like [`write_output`], for output that others read while it grows: a file is replaced by an empty one at once.
+/// Opens a stream such as `/dev/stdout` for writing, or [replaces](replace) a file by an empty one.
 pub fn open_output(path: &Path) -> io::Result<File> {
     // If stdout or stderr is redirected to a file, reopening it would give two writers that overwrite each other.
     match descriptor_of(path) {
@@ -213,7 +205,7 @@ fn not_a_file() -> io::Error {
 }
 
 /// Returns whether a path is a pipe, a character device or a file descriptor, which a rename must not replace.
-fn is_stream(path: &Path) -> bool {
+pub fn is_stream(path: &Path) -> bool {
     let file_type = path.symlink_metadata().map(|metadata| metadata.file_type());
     descriptor_of(path).is_some() || file_type.is_ok_and(|kind| kind.is_fifo() || kind.is_char_device())
 }
@@ -231,7 +223,6 @@ fn descriptor_of(path: &Path) -> Option<u32> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::fd::AsRawFd;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     use super::*;
@@ -267,7 +258,7 @@ mod tests {
         for (name, target) in [("link", "file"), ("dangling", "missing"), ("here", ".")] {
             symlink(target, at(name)).unwrap();
             create(&at(name), "new", DEFAULT_MODE).unwrap_err();
-            write_output(&at(name), "new").unwrap_err();
+            replace(&at(name), "new").unwrap_err();
             open_output(&at(name)).unwrap_err();
             path_below(folder.path(), &Path::new(name).join("file")).unwrap_err();
             write(&at(name), b"new", 0o600).unwrap();
@@ -275,13 +266,5 @@ mod tests {
 
         assert_eq!(fs::read_to_string(at("file")).unwrap(), "old");
         assert!(!at("missing").exists());
-    }
-
-    #[test]
-    fn an_output_may_be_a_pipe() {
-        let (reader, writer) = io::pipe().unwrap();
-        write_output(Path::new(&format!("/dev/fd/{}", writer.as_raw_fd())), "report").unwrap();
-        drop(writer);
-        assert_eq!(io::read_to_string(reader).unwrap(), "report");
     }
 }

@@ -1,5 +1,7 @@
 //! Processes that are not children of this one.
 
+use std::path::Path;
+
 use nix::unistd::Pid;
 
 /// The state of a process that has not ended.
@@ -24,6 +26,13 @@ impl ForeignProcess {
     /// Finds a running process.
     pub fn find(pid: Pid) -> Option<Self> {
         proc_stat(pid).map(|(start_time, _)| Self { pid, start_time })
+    }
+
+    /// Returns whether one of its arguments ends with this path; `None` on systems without `/proc`.
+    pub fn has_argument(&self, path: &Path) -> Option<bool> {
+        let line = std::fs::read(format!("/proc/{}/cmdline", self.pid)).ok()?;
+        let path = path.as_os_str().as_encoded_bytes();
+        Some(line.split(|byte| *byte == 0).any(|argument| argument.ends_with(path)))
     }
 
     /// Returns `None` once the last thread of the process has ended, even if its parent has not reaped it yet.

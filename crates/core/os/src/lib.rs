@@ -1,7 +1,7 @@
 //! Files, ports, threads, processes and memory: what agencysh needs from the operating system beyond `std`.
 //!
-//! The modules are independent of each other, except that several need to know which process owns something, or
-//! whether it still runs.
+//! The modules are independent of each other, except that `output_file` writes through `atomic_file`, and that several
+//! need to know which process owns something, or whether it still runs.
 
 pub mod atomic_file;
 mod causes;
@@ -9,6 +9,7 @@ pub mod detached;
 pub mod directory_lock;
 pub mod foreign_process;
 pub mod memory;
+pub mod output_file;
 mod owner;
 pub mod port_reservation;
 pub mod proc_stat;
