@@ -19,6 +19,9 @@ use crate::{HostError, InterruptHandle};
 /// during an election until its [timeout](Self::with_timeout). It never applies a write twice: if it cannot find out
 /// whether a write was applied, the error has the kind `agency.unknown_outcome`. Other common kinds are
 /// `agency.unreachable`, `agency.no_leader`, `agency.timeout` and `agency.unauthorized`.
+///
+/// A write fails with `agency.type_error` if its path points into an array, or if its value has the wrong type, as a
+/// map has for [`Self::push`]. Only [`Self::write`] and [`Self::transact`] send whatever they are given.
 #[derive(Debug, Clone)]
 pub struct AgencyClient(pub(crate) agencysh_client::AgencyClient);
 
@@ -66,7 +69,7 @@ impl AgencyClient {
         Ok(self.0.remove(path)?)
     }
 
-    /// Adds `step` to the integer at a path, and returns the new value. A missing key counts as 0.
+    /// Adds `step` to the integer at a path, and returns the new value. A missing key and null count as 0.
     pub fn increment(&self, path: &str, step: i64) -> Result<i64, HostError> {
         let _secrets = self.0.control().credentials().enter();
         Ok(self.0.increment(path, step)?)

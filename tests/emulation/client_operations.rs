@@ -53,15 +53,14 @@ impl Leader {
         self.log.len() as u64
     }
 
-    fn read(&self, path: &str) -> Value {
-        let mut tree = self.values.get(path).cloned();
-        for segment in path.rsplit('/').filter(|segment| !segment.is_empty()) {
-            tree = Some(match tree {
-                Some(inner) => json!({ segment: inner }),
-                None => json!({}),
-            });
+    fn read(&self, paths: &[Value]) -> Value {
+        let mut tree = json!({});
+        for path in paths.iter().filter_map(Value::as_str) {
+            let Some(value) = self.values.get(path) else { continue };
+            let segments = path.split('/').filter(|segment| !segment.is_empty());
+            *segments.fold(&mut tree, |parent, segment| &mut parent[segment]) = value.clone();
         }
-        tree.unwrap_or_default()
+        tree
     }
 }
 
@@ -79,7 +78,7 @@ impl Agency {
 
         match path {
             "/_api/agency/read" => {
-                let tree = leader.read(body[0][0].as_str().unwrap());
+                let tree = leader.read(body[0].as_array().unwrap());
                 respond_json(200, &json!([tree]).to_string())
             }
             "/_api/agency/write" => {

@@ -228,7 +228,7 @@ fn the_second_of_two_equal_jobs_ends_without_harm() {
 #[test]
 fn a_rolling_restart_leaves_the_maintenance_that_an_operator_has_started_meanwhile() {
     let mut world = World::start(Subject::Servers, 1, 1);
-    let restart = row("servers::rolling_restart", &[]).option("roles", r#"["agent"]"#);
+    let restart = row("servers::rolling_restart", &[]).option("roles", r#"["dbserver"]"#);
     let last_write = world
         .requests_of(&restart)
         .iter()

@@ -43,7 +43,7 @@ pub(crate) struct ListedRequest {
     pub(crate) is_write: bool,
     follows_write: bool,
     port: Option<u16>,
-    body: String,
+    pub(crate) body: String,
 }
 
 pub(crate) struct Gate {

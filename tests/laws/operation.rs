@@ -28,6 +28,8 @@ pub(crate) enum Exemption {
     SameCall,
     Ready,
     Slips,
+    /// The part of the law *a slip destroys nothing* in which the value that the call names has another type.
+    StoredType,
     Cheap,
     /// The part of the law *a small question is cheap* in which the database of the subject grows.
     SameDatabase,

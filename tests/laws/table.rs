@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::operation::Exemption::{
     Cheap, Elections, Once, OtherCollections, OtherElements, OtherIds, OtherJobs, Ready, SameCall, SameDatabase, Slips,
+    StoredType,
 };
 use crate::operation::{Code, Operation, Subject, row};
 use crate::slips::ANY_VALUE;
@@ -23,6 +24,7 @@ const NOT_OPERATIONS: [(&str, &[&str]); 5] = [
 
 const RAW: &str = "a raw request reports the first answer";
 const PROTOCOL: &str = "the protocol's own calls send what they are given";
+const BY_NAME: &str = "it replaces the value that it names";
 const OWN_CONDITION: &str = "it waits for the caller's condition";
 const ONE_OWNER: &str = "the processes of a cluster have one owner";
 const WHOLE: &str = "its subject is the whole cluster";
@@ -87,9 +89,12 @@ fn writes_of_keys() -> Vec<Operation> {
     let push = r#"agency.push("Test/own/list", 9)"#;
     vec![
         row("agency::set", &[COUNT_PATH, "1"])
+            .exempt(StoredType, BY_NAME)
             .effect(COUNT)
             .accepts("1", ANY_VALUE),
-        row("agency::remove", &[COUNT_PATH]).effect(r#"!agency.exists("Test/own/count")"#),
+        row("agency::remove", &[COUNT_PATH])
+            .exempt(StoredType, BY_NAME)
+            .effect(r#"!agency.exists("Test/own/count")"#),
         row("agency::increment", &[COUNT_PATH, "1"])
             .effect(COUNT)
             .compare_result()
@@ -99,12 +104,14 @@ fn writes_of_keys() -> Vec<Operation> {
             .compare_result()
             .accepts("1", ANY_VALUE),
         row("agency::update", &[COUNT_PATH, "|count| (count ?? 0) + 1"])
+            .exempt(StoredType, BY_NAME)
             .effect(COUNT)
             .compare_result(),
         row(
             "agency::update",
             &[r#""Test/own""#, "|own| #{ count: (own?.count ?? 0) + 1 }"],
         )
+        .exempt(StoredType, BY_NAME)
         .exempt(OtherElements, "the list is a part of its value")
         .effect(COUNT),
         row("agency::push", &[LIST_PATH, "4"])

@@ -136,7 +136,8 @@ impl Agency {
 
     /// Replaces the value at a path and returns the log index.
     ///
-    /// Errors: TypeError for unsupported values; ``agency.operation_failed`` for keys with ``/``::
+    /// Errors: TypeError for unsupported values; ``agency.operation_failed`` for keys with ``/``;
+    /// ``agency.type_error`` for a path that points into a list::
     ///
     ///     agency.set("Target/Jobs/1", {"type": "moveShard", "shard": "s1"})
     #[pyo3(signature = (path, value, *, timeout=None))]
@@ -200,7 +201,7 @@ impl Agency {
         optional(py, value.as_ref())
     }
 
-    /// Adds ``step`` to the integer at a path, or to 0 if the key does not exist, and returns the new value.
+    /// Adds ``step`` to the integer at a path, or to 0 if it is missing or null, and returns the new value.
     ///
     /// No two clients get the same result. Errors: ``agency.type_error`` for a value that is not a 64-bit integer;
     /// `PreconditionFailed` if other clients keep changing it::
@@ -212,9 +213,11 @@ impl Agency {
         self.run(py, timeout, |client| client.increment(&path, step))
     }
 
-    /// Appends to the array at a path and returns the log index::
+    /// Appends to the array at a path and returns the log index.
     ///
-    ///     agency.push("Target/Todo", "s1")
+    /// Errors: ``agency.type_error`` for a value that is neither a list nor null::
+    ///
+    ///     agency.push("Shop/queue", "Ada")
     #[pyo3(signature = (path, value, *, timeout=None))]
     fn push(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>, timeout: Option<f64>) -> PyResult<u64> {
         let path = self.writable_path(py, path)?;

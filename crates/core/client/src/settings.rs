@@ -245,9 +245,7 @@ impl ConnectionSettings {
             ..TlsOptions::default()
         };
 
-        let mut tls = given.or(defaults);
-        tls.insecure = self.insecure.unwrap_or(tls.insecure);
-        tls
+        given.or(defaults).with_insecure(self.insecure)
     }
 
     /// Returns the route, if `proxy` or `connect_to` is given.

@@ -3,7 +3,7 @@
 use agencysh_model::{Change, Tree, paths};
 
 use super::error::bad_argument;
-use super::{AgencyClient, Outcome, Result};
+use super::{AgencyClient, CheckedWrite, ClientError, Result};
 
 /// The result of one attempt to send a [`Change`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub enum CommitResult {
     QueueChanged,
     /// Another client has queued a job that concerns the change, so it has to be decided again.
     Overtaken,
-    /// The basis of the decision has changed at these absolute paths. The list is empty if they are not known.
+    /// The basis of the decision has changed at these absolute paths.
     Outdated(Vec<String>),
 }
 
@@ -24,7 +24,7 @@ impl AgencyClient {
     /// same.
     ///
     /// # Errors
-    /// As for [`AgencyClient::write`].
+    /// As for [`AgencyClient::write_checked`].
     pub fn commit(&self, change: &Change) -> Result<CommitResult> {
         let transaction = if change.depends_on_queue() {
             let queue = Tree::new(self.read_value(&[paths::TODO_JOBS, paths::SERVER_LOCKS])?);
@@ -38,24 +38,18 @@ impl AgencyClient {
             return Ok(CommitResult::Applied);
         };
 
-        let transactions = [transaction];
-        match self.write(&transactions)?.outcome(0) {
-            Outcome::Applied { .. } => return Ok(CommitResult::Applied),
-            Outcome::PreconditionFailed => {}
-            Outcome::Forbidden | Outcome::OperationFailed => {
-                return Err(bad_argument("the agency has rejected the transaction"));
+        match self.write_checked(&transaction) {
+            Ok(CheckedWrite::Applied { .. }) => Ok(CommitResult::Applied),
+            Ok(CheckedWrite::PreconditionFailed { paths: failed }) => {
+                if change.depends_on_queue() && failed.iter().any(|path| path == paths::TODO_JOBS) {
+                    return Ok(CommitResult::QueueChanged);
+                }
+                Ok(CommitResult::Outdated(failed))
             }
+            Err(ClientError::Forbidden { .. } | ClientError::OperationFailed { .. }) => {
+                Err(bad_argument("the agency has rejected the transaction"))
+            }
+            Err(error) => Err(error),
         }
-
-        // The response does not say which preconditions have failed. Without a preview, only those paths are unknown.
-        let Ok(preview) = self.preview(&transactions) else {
-            return Ok(CommitResult::Outdated(Vec::new()));
-        };
-        // If none fails now, a job has come and gone.
-        let failed = preview.failed;
-        if change.depends_on_queue() && (failed.is_empty() || failed.iter().any(|path| path == paths::TODO_JOBS)) {
-            return Ok(CommitResult::QueueChanged);
-        }
-        Ok(CommitResult::Outdated(failed))
     }
 }

@@ -62,6 +62,12 @@ pub enum ClientError {
     /// The current value is not an integer, or the new one would overflow.
     #[error("the value of '{path}' is not an integer that can be incremented")]
     NotAnInteger { path: String },
+    /// An operator for arrays would replace a value of another type.
+    #[error("the value of '{path}' is not an array, so nothing was written")]
+    NotAnArray { path: String },
+    /// A write would replace an array on the way to its path by a map.
+    #[error("the path '{path}' points into the array '{array}', so nothing was written; update the array as a whole")]
+    PathThroughArray { path: String, array: String },
     /// Other clients changed the value during each attempt until the timeout. `last` is the value before the last
     /// attempt.
     #[error("'{path}' was changed by other clients during each of {tries} attempts")]
@@ -163,7 +169,7 @@ impl ClientError {
             Self::UnknownOutcome { .. } => "agency.unknown_outcome",
             Self::OperationFailed { .. } => "agency.operation_failed",
             Self::Forbidden { .. } => "agency.forbidden",
-            Self::NotAnInteger { .. } => "agency.type_error",
+            Self::NotAnInteger { .. } | Self::NotAnArray { .. } | Self::PathThroughArray { .. } => "agency.type_error",
             Self::CasExhausted { .. } => "agency.cas_exhausted",
             Self::RedirectLoop { .. } => "agency.redirect_loop",
             Self::RedirectUnknown { .. } => "agency.redirect_unknown",

@@ -9,8 +9,11 @@
 //! before and after it. The copy may or may not include the entries in between. It does no harm to set or delete a
 //! value twice, so these entries are applied if they do nothing else. The whole tree comes from a poll, which has an
 //! exact index.
+//!
+//! Up to ArangoDB 3.11, a key can expire by its `ttl`, which the log need not show. So the values of such an agency are
+//! read again every few seconds.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agencysh_model::{Scope, Tree, paths};
 use agencysh_store::{Object, Store, Value, overlap};
@@ -25,6 +28,9 @@ const MAX_SMALL_BYTES: usize = 32 << 10;
 /// A copy that is further behind than this many entries is read again. A watch may have skipped them all.
 const MAX_LAG: u64 = 10_000;
 
+/// How long a value is trusted if its keys may expire.
+const EXPIRY_CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
 /// How far an agent has got.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LogPosition {
@@ -32,6 +38,7 @@ pub(super) struct LogPosition {
     pub(super) commit_index: u64,
     /// A follower may lag behind.
     is_of_leader: bool,
+    has_expiring_keys: bool,
 }
 
 impl AgencyClient {
@@ -42,8 +49,14 @@ impl AgencyClient {
             term: config["term"].as_u64().unwrap_or(0),
             commit_index: config["commitIndex"].as_u64().unwrap_or(0),
             is_of_leader: own_id(&config).is_some_and(|id| config["leaderId"] == *id),
+            has_expiring_keys: config["version"].as_str().is_some_and(obeys_ttl),
         })
     }
+}
+
+fn obeys_ttl(version: &str) -> bool {
+    let minor = version.strip_prefix("3.").and_then(|rest| rest.split('.').next());
+    minor.is_some_and(|minor| minor.parse::<u32>().is_ok_and(|minor| minor < 12))
 }
 
 /// Reads a part of one agency repeatedly, for a wait.
@@ -53,6 +66,8 @@ pub struct Mirror {
     scope: Scope,
     is_small: bool,
     copy: Option<LocalCopy>,
+    /// When the value has to be read again, whatever the log says.
+    valid_until: Option<Instant>,
 }
 
 impl Mirror {
@@ -70,6 +85,11 @@ impl Mirror {
     /// As for [`AgencyClient::read`].
     pub fn evaluate<T>(&mut self, client: &AgencyClient, scope: &mut Scope, rule: impl FnMut(&Tree) -> T) -> Result<T> {
         scope.evaluate(|scope| self.read(client, client.widened(scope)), rule)
+    }
+
+    /// Returns whether a key may have expired since the last download.
+    pub(super) fn is_outdated(&self, client: &AgencyClient) -> bool {
+        self.valid_until.is_some_and(|end| client.runtime().now() >= end)
     }
 
     pub(super) fn read_within(
@@ -90,6 +110,7 @@ impl Mirror {
         };
 
         if is_same
+            && !self.is_outdated(client)
             && let Some(position) = position
             && let Some(copy) = &mut self.copy
             && copy.catch_up(client, scope, position, budget)?
@@ -107,8 +128,10 @@ impl Mirror {
         before: Option<LogPosition>,
         budget: &RetryBudget<'_>,
     ) -> Result<Tree> {
+        let has_expiring_keys = before.map_or(self.valid_until.is_some(), |position| position.has_expiring_keys);
         *self = Self {
             scope: scope.clone(),
+            valid_until: has_expiring_keys.then(|| client.runtime().now() + EXPIRY_CHECK_INTERVAL),
             ..Self::default()
         };
 

@@ -11,7 +11,7 @@
 //! * `selection`: chooses the endpoint of each attempt, and decides when to give up
 //! * `silence`: leaves an agent that does not respond, once another one leads
 //! * `write`: transactions with client ids; `once`: applies each at most once, even after a lost response
-//! * `operations`: a method for each everyday operation
+//! * `operations`: a method for each everyday operation; `checked_write`: keeps it from destroying an array or a map
 //! * `deserialize`: reads of large values into the caller's type
 //! * `watch`: poll, watch, wait
 //! * `changes`: subscription to changes; `mirror`: keeps a large value up to date from the log
@@ -30,6 +30,7 @@
 mod asynchronous;
 mod blocking;
 mod changes;
+mod checked_write;
 mod commit;
 mod deserialize;
 mod discovery;
@@ -74,12 +75,13 @@ use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 
 pub use asynchronous::AsyncAgencyClient;
 pub use changes::ChangeSubscription;
+pub use checked_write::CheckedWrite;
 pub use commit::CommitResult;
 pub use error::ClientError;
 pub use members::{Member, ServerList};
 pub use mirror::Mirror;
 pub use options::{ClientAuth, ClientOptions, Discovery};
-pub use preview::Preview;
+pub use preview::{Preview, PreviewStep};
 pub use request::{AgencyRequest, is_read_only_request};
 pub(crate) use response::excerpt;
 pub use response::{MAX_RESPONSE_DEPTH, truncated};

@@ -1,18 +1,20 @@
 //! A method for each everyday operation.
 //!
-//! Paths are relative to `/arango` unless they begin with `/`. The methods that write refuse an empty key.
+//! Paths are relative to `/arango` unless they begin with `/`. The methods that write refuse an empty key, and a
+//! path that passes through an array.
 //!
 //! Most methods are a single read or a single transaction. Those whose write depends on the current value, such as
 //! `update` and `unique_id`, share the compare-and-swap loop in `swap_with_retries`. The parsers for transactions as
 //! scripts write them are here as well.
 
 use agencysh_model::{is_valid_key, paths};
-use agencysh_store::{absolute_path, segments};
+use agencysh_store::{Store, absolute_path, segments};
 use serde_json::{Map, Value, json};
 
+use super::checked_write::with_type_preconditions;
 use super::error::bad_argument;
 use super::retry::MIN_ATTEMPT_TIMEOUT;
-use super::{AgencyClient, ClientError, Outcome, Result, RetryBudget, Transaction, finish};
+use super::{AgencyClient, CheckedWrite, ClientError, Outcome, Result, RetryBudget, Transaction, finish};
 use crate::http::Response;
 
 pub(super) const WRONG_RESULT_COUNT: &str = "wrong number of results";
@@ -86,7 +88,8 @@ impl AgencyClient {
     /// Replaces the value at a path; returns the log index.
     ///
     /// # Errors
-    /// [`ClientError::OperationFailed`] for values with `/` in an object's key, and others.
+    /// [`ClientError::OperationFailed`] for values with `/` in an object's key,
+    /// [`ClientError::PathThroughArray`], and others.
     pub fn set(&self, path: &str, value: Value) -> Result<u64> {
         self.apply_operation(path, json!({"op": "set", "new": value}))
     }
@@ -99,7 +102,7 @@ impl AgencyClient {
         self.apply_operation(path, json!({"op": "delete"}))
     }
 
-    /// Adds `step` to the integer at a path and returns the new value; a missing key counts as 0.
+    /// Adds `step` to the integer at a path and returns the new value; a missing key and null count as 0.
     ///
     /// This is a compare-and-swap that is retried after concurrent changes until the timeout, so no two clients get the
     /// same result. The agency's own operator, [`Transaction::increment`], does not report the value.
@@ -110,8 +113,8 @@ impl AgencyClient {
     pub fn increment(&self, path: &str, step: i64) -> Result<i64> {
         self.update_counter(path, |current| {
             let old = match current {
+                None | Some(Value::Null) => 0,
                 Some(value) => value.as_i64()?,
-                None => 0,
             };
             let new = old.checked_add(step)?;
             Some(CounterUpdate { result: new, new })
@@ -121,7 +124,7 @@ impl AgencyClient {
     /// Appends to the array at a path; returns the log index.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// [`ClientError::NotAnArray`] for another value than an array or null, and as for [`Self::set`].
     pub fn push(&self, path: &str, value: Value) -> Result<u64> {
         self.apply_operation(path, json!({"op": "push", "new": value}))
     }
@@ -137,7 +140,7 @@ impl AgencyClient {
     /// Inserts at the front of the array at a path; returns the log index.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// [`ClientError::NotAnArray`] for another value than an array or null, and as for [`Self::set`].
     pub fn prepend(&self, path: &str, value: Value) -> Result<u64> {
         self.apply_operation(path, json!({"op": "prepend", "new": value}))
     }
@@ -174,7 +177,7 @@ impl AgencyClient {
     /// Removes all elements that equal `element` from the array at a path; returns the log index.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// [`ClientError::NotAnArray`] for another value than an array or null, and as for [`Self::set`].
     pub fn erase(&self, path: &str, element: Value) -> Result<u64> {
         self.apply_operation(path, json!({"op": "erase", "val": element}))
     }
@@ -182,7 +185,7 @@ impl AgencyClient {
     /// Replaces all elements that equal `old_element` in the array at a path; returns the log index.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// [`ClientError::NotAnArray`] for another value than an array or null, and as for [`Self::set`].
     pub fn replace(&self, path: &str, old_element: Value, new_element: Value) -> Result<u64> {
         self.apply_operation(path, json!({"op": "replace", "val": old_element, "new": new_element}))
     }
@@ -202,9 +205,13 @@ impl AgencyClient {
             Some(new) => assignment(path, &new),
         };
         let budget = self.budget();
-        let is_swapped = self.swap(path, old.as_ref(), change.clone())?;
-        if is_swapped || old.is_some() {
-            return Ok(is_swapped);
+        if old.is_some() {
+            return self.swap(path, old.as_ref(), change);
+        }
+
+        let creation = with_type_preconditions(&change.clone().when_missing(path), &Store::default());
+        if self.apply(path, creation)?.is_some() {
+            return Ok(true);
         }
 
         // No precondition holds for both a missing key and null, so look whether the key that exists is null.
@@ -218,7 +225,11 @@ impl AgencyClient {
     /// Applies `change` if the key is exactly as [`Self::get`] has returned it in `old`.
     fn swap(&self, path: &str, old: Option<&Value>, change: Transaction) -> Result<bool> {
         let condition = match old {
-            None => json!({"oldEmpty": true}),
+            // The parents of a key that exists are maps, but those of a missing one may be anything.
+            None => {
+                let result = self.write_checked(&change.when_missing(path))?;
+                return Ok(matches!(result, CheckedWrite::Applied { .. }));
+            }
             // Agents treat a missing key as an empty object.
             Some(old) if *old == json!({}) => json!({"old": {}, "oldEmpty": false}),
             Some(old) => json!({"old": old}),
@@ -227,7 +238,7 @@ impl AgencyClient {
     }
 
     /// Returns a client with the time that is left of a budget, but at least enough for an agent that responds.
-    fn with_remaining_time(&self, budget: &RetryBudget<'_>) -> Self {
+    pub(super) fn with_remaining_time(&self, budget: &RetryBudget<'_>) -> Self {
         let min_timeout = MIN_ATTEMPT_TIMEOUT.min(self.timeout());
         self.clone().with_timeout(budget.remaining().max(min_timeout))
     }
@@ -249,7 +260,7 @@ impl AgencyClient {
             let edits = new
                 .as_ref()
                 .map(|new| add_edits(Transaction::new(), &absolute_path(path), old, new));
-            let write = edits.filter(|edits| !edits.is_empty());
+            let write = edits.transpose()?.filter(|edits| !edits.is_empty());
             let value_afterwards = new.or_else(|| old.cloned());
             Ok((value_afterwards, write))
         })
@@ -295,12 +306,14 @@ impl AgencyClient {
     /// Applies one operator; returns the log index.
     fn apply_operation(&self, path: &str, operation: Value) -> Result<u64> {
         let path = Self::writable_path(path)?;
-        let index = self.apply(&path, Transaction::new().operation(&path, operation))?;
-        index.ok_or(ClientError::OperationFailed { path })
+        match self.write_checked(&Transaction::new().operation(&path, operation))? {
+            CheckedWrite::Applied { index } => Ok(index),
+            CheckedWrite::PreconditionFailed { .. } => Err(ClientError::OperationFailed { path }),
+        }
     }
 
     /// Applies a transaction on `path`; returns its log index, or `None` if the precondition failed.
-    fn apply(&self, path: &str, transaction: Transaction) -> Result<Option<u64>> {
+    pub(super) fn apply(&self, path: &str, transaction: Transaction) -> Result<Option<u64>> {
         match self.write(&[transaction])?.outcome(0) {
             Outcome::Applied { index } => Ok(Some(index)),
             Outcome::PreconditionFailed => Ok(None),
@@ -399,20 +412,30 @@ fn assignment(path: &str, value: &Value) -> Transaction {
 
 /// Adds the operations that turn `old` into `new`. An object is edited member by member: a read omits its hidden keys,
 /// which begin with a dot, so replacing it as a whole would delete them.
-fn add_edits(mut edits: Transaction, path: &str, old: Option<&Value>, new: &Value) -> Transaction {
-    match (old, new) {
-        (Some(old), new) if old == new => edits,
-        (Some(Value::Object(old)), Value::Object(new)) if old.keys().chain(new.keys()).all(|key| is_valid_key(key)) => {
-            for removed in old.keys().filter(|key| !new.contains_key(*key)) {
-                edits = edits.delete(format!("{path}/{removed}"));
-            }
-            for (key, value) in new {
-                edits = add_edits(edits, &format!("{path}/{key}"), old.get(key), value);
-            }
-            edits
+fn add_edits(mut edits: Transaction, path: &str, old: Option<&Value>, new: &Value) -> Result<Transaction> {
+    let (old, new) = match (old, new) {
+        (Some(old), new) if old == new => return Ok(edits),
+        (Some(Value::Object(old)), Value::Object(new)) => (old, new),
+        _ => return Ok(edits.set(path, new)),
+    };
+
+    for key in old.keys().filter(|key| !new.contains_key(*key)).chain(new.keys()) {
+        if old.get(key) == new.get(key) {
+            continue;
         }
-        _ => edits.set(path, new),
+        if !is_valid_key(key) {
+            return Err(bad_argument(format!(
+                "no path leads to the key '{key}' of '{path}', so it cannot be updated; set the map as a whole"
+            )));
+        }
+
+        let member = format!("{path}/{key}");
+        edits = match new.get(key) {
+            Some(value) => add_edits(edits, &member, old.get(key), value)?,
+            None => edits.delete(member),
+        };
     }
+    Ok(edits)
 }
 
 fn invalid_transaction(reason: &str) -> ClientError {

@@ -21,6 +21,9 @@ const VERSIONS: [&str; 2] = [paths::PLAN_VERSION, paths::CURRENT_VERSION];
 /// A query returns hidden keys only if one of its paths is hidden. This path has that effect, and need not exist.
 const HIDDEN_PATH: &str = "/.hidden";
 
+/// A step quotes the values that it changes, so the steps of many pushes to one array would take quadratic space.
+const MAX_STEPS: usize = 100;
+
 /// Preview of transactions against the current tree.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 pub struct Preview {
@@ -40,6 +43,17 @@ pub struct Preview {
     /// The transaction that restores the old values. It applies only to this cluster, and only while the new values are
     /// unchanged. `None` if nothing changes.
     pub undo: Option<Json>,
+    /// A step for each of the first 100 transactions, for sending them one by one.
+    pub steps: Vec<PreviewStep>,
+}
+
+/// Preview of one transaction against the result of those before it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize)]
+pub struct PreviewStep {
+    /// As [`Preview::guarded`]. `None` if its own preconditions fail.
+    pub guarded: Option<Json>,
+    /// As [`Preview::undo`].
+    pub undo: Option<Json>,
 }
 
 impl Preview {
@@ -48,6 +62,16 @@ impl Preview {
         let previous = store.clone();
         let outcome = apply(store, &transaction.to_value());
         self.applied.push(matches!(outcome, TransactionOutcome::Applied { .. }));
+
+        if self.steps.len() < MAX_STEPS {
+            self.steps.push(match outcome {
+                TransactionOutcome::PreconditionFailed { .. } => PreviewStep::default(),
+                _ => PreviewStep {
+                    guarded: Some(guarded_transaction(transaction, &previous)),
+                    undo: undo_transaction(&exact_changes(&previous, store), store),
+                },
+            });
+        }
 
         match outcome {
             TransactionOutcome::Applied { .. } => {
@@ -79,7 +103,7 @@ impl AgencyClient {
             preview.apply_and_record(transaction, &mut store);
         }
 
-        add_exact_changes("", Some(before.root()), Some(store.root()), &mut preview.changes);
+        preview.changes = exact_changes(&before, &store);
         preview.guarded = transactions.first().map(|first| guarded_transaction(first, &before));
         preview.undo = undo_transaction(&preview.changes, &store);
         Ok(preview)
@@ -89,7 +113,7 @@ impl AgencyClient {
     ///
     /// A write to `/a/b` also replaces `/a` if that is not an object, which a read of `/a/b` does not reveal. Such
     /// parents are added to the paths, and everything is read again, so that the result comes from a single request.
-    fn read_affected(&self, transactions: &[Transaction]) -> Result<Store> {
+    pub(super) fn read_affected(&self, transactions: &[Transaction]) -> Result<Store> {
         let written = || transactions.iter().flat_map(Transaction::operations);
         let checked = transactions.iter().flat_map(Transaction::preconditions);
         let mut paths: BTreeSet<String> = written().chain(checked).map(|(path, _)| path.clone()).collect();
@@ -138,6 +162,12 @@ fn replaced_node<'a>(store: &Store, path: &'a str) -> &'a str {
     parents(path)
         .find(|parent| store.get(parent).and_then(Value::as_object).is_none())
         .unwrap_or(path)
+}
+
+fn exact_changes(before: &Store, after: &Store) -> Vec<TreeChange> {
+    let mut changes = Vec::new();
+    add_exact_changes("", Some(before.root()), Some(after.root()), &mut changes);
+    changes
 }
 
 /// Appends the differences at and below `path`, which is empty for the root. `None` stands for a missing key.

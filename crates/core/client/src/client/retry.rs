@@ -11,6 +11,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
+use agencysh_logging::secrets::is_secret_name;
 use agencysh_os::lock;
 use serde::Serialize;
 use serde_json::Value;
@@ -19,8 +20,9 @@ use super::discovery::AGENCY_API;
 use super::error::{bad_argument, unknown_outcome};
 use super::selection::{Choice, EndpointSelector};
 use super::silence::{Leadership, OnSilence};
+use super::status::HEALTH_TIMEOUT;
 use super::write::{TRANSACT_PATH, WRITE_PATH};
-use super::{AgencyClient, ClientError, Discovery, Result, Runtime, classify, velocypack};
+use super::{AgencyClient, ClientAuth, ClientError, Discovery, Result, Runtime, classify, velocypack};
 use crate::agent_config::CONFIG_PATH;
 use crate::http::{Endpoint, HttpError, Identity, Request, Response, recorded_path};
 use crate::log;
@@ -299,7 +301,7 @@ impl AgencyClient {
                 }
                 Ok(NextStep::Return(response))
             }
-            Attempt::Redirected(location) => Ok(self.record_redirect(call, selector, choice, location)),
+            Attempt::Redirected(location) => Ok(self.record_redirect(call, selector, choice, location).await),
             Attempt::MaybeExecuted(error) if !call.is_idempotent => {
                 log::agency(self.control(), || {
                     format!("{} may have executed {call}: {}", endpoint.url(), error.summary())
@@ -324,7 +326,7 @@ impl AgencyClient {
 
     /// Tells `selector` that the chosen endpoint has redirected to `location`. If the client may not go there, that
     /// counts as a rejection by the chosen endpoint.
-    fn record_redirect(
+    async fn record_redirect(
         &self,
         call: &ApiCall<'_>,
         selector: &mut EndpointSelector<'_>,
@@ -334,7 +336,7 @@ impl AgencyClient {
         log::agency(self.control(), || {
             format!("{} redirects {call} to {}", choice.endpoint.url(), location.url())
         });
-        let leader = match self.redirect_target(&choice.endpoint, location) {
+        let leader = match self.redirect_target(call, &choice.endpoint, location).await {
             Ok(leader) => leader,
             Err(error) => return rule_out_endpoint(selector, choice, error),
         };
@@ -389,11 +391,20 @@ impl AgencyClient {
     }
 
     /// Returns where to send a request that `from` has redirected.
-    fn redirect_target(&self, from: &Endpoint, location: Endpoint) -> Result<Endpoint> {
+    async fn redirect_target(&self, call: &ApiCall<'_>, from: &Endpoint, location: Endpoint) -> Result<Endpoint> {
         if let Some(known) = self.inner.endpoints.find(&location) {
             return Ok(known);
         }
-        if self.inner.options.discovery == Discovery::Off {
+        let is_allowed = match self.inner.options.discovery {
+            Discovery::Off => false,
+            Discovery::Redirects => true,
+            Discovery::Full => {
+                let is_unverified = location.is_tls() && self.inner.options.access.tls.insecure;
+                let needs_trust = is_unverified || self.has_credentials(call);
+                !needs_trust || self.is_host_of_agency(from, &location).await
+            }
+        };
+        if !is_allowed {
             return Err(ClientError::RedirectUnknown {
                 endpoint: from.url(),
                 location: location.url(),
@@ -405,6 +416,24 @@ impl AgencyClient {
             return Err(HttpError::PlaintextAuth { endpoint }.into());
         }
         Ok(location)
+    }
+
+    /// Returns whether a server that gets this call can see credentials or a client certificate.
+    fn has_credentials(&self, call: &ApiCall<'_>) -> bool {
+        let access = &self.inner.options.access;
+        let has_secret_header = call.headers.iter().any(|(name, _)| is_secret_name(name));
+        !matches!(access.auth, ClientAuth::None) || access.tls.client_cert.is_some() || has_secret_header
+    }
+
+    /// Returns whether `from` has redirected to its own host, or to one of the cluster. A gateway may name any other.
+    async fn is_host_of_agency(&self, from: &Endpoint, location: &Endpoint) -> bool {
+        let known = self.known_servers();
+        if from.has_same_host(location) || known.has_host_of(location) {
+            return true;
+        }
+
+        // The leader may have joined since the pool was read. The check of identity takes the pool from the response.
+        self.fetch_config(from, HEALTH_TIMEOUT).await.is_ok() && known.has_host_of(location)
     }
 
     /// Sends a request once to one agent.

@@ -189,7 +189,7 @@ impl AgencyClient {
                 }
             }
 
-            let needs_read = may_have_changed(&poll, next, path);
+            let needs_read = may_have_changed(&poll, next, path) || mirror.is_outdated(self);
             // The position moves only past entries that were received, or that the following read covers.
             if needs_read || poll.first_index.is_some() {
                 next = poll.commit_index.saturating_add(1);

@@ -54,7 +54,7 @@ impl HttpClient {
     /// # Errors
     /// [`HttpError::CaFile`], [`HttpError::ClientCert`].
     pub fn new(options: HttpOptions) -> Result<Self> {
-        let dialer = Dialer::new(options.routing.clone(), options.tls.client_config()?);
+        let dialer = Dialer::new(options.routing.clone(), &options.tls)?;
         Ok(Self {
             dialer: dialer.into(),
             pool: Arc::default(),
@@ -242,6 +242,10 @@ impl HttpClient {
                 // the id from the preceding connection is accepted.
                 if !is_admitted && !has_asked {
                     let answer = self.request_identity(request, &mut connection, recipient, time)?;
+                    // The user has named this server, so the cause to report is that the credentials are wrong.
+                    if answer.status == 401 && known.is_listed_in_file(&recipient.endpoint) {
+                        return move_body(answer, sink);
+                    }
                     self.verify_identity(&mut connection, recipient, &answer, request)?;
                     has_asked = true;
                     time = time.restarted();
@@ -352,9 +356,15 @@ impl HttpClient {
     /// Checks that the request may go to this server, with its credentials.
     fn check_allowed(&self, request: &Request, endpoint: &Endpoint) -> Result<()> {
         self.check_host(endpoint)?;
-        if request.auth.is_some() && !self.may_authenticate_to(endpoint) {
+        if !self.may_authenticate_to(endpoint) && request.is_confidential() {
             return Err(HttpError::PlaintextAuth {
                 endpoint: endpoint.to_string(),
+            });
+        }
+        if request.auth.is_some() && self.options.known.leaves_prefix(&request.url) {
+            return Err(HttpError::BadUrl {
+                url: request.url.clone(),
+                reason: "`..` would take the credentials out of the endpoint's path".to_owned(),
             });
         }
         Ok(())

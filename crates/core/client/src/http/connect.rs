@@ -21,8 +21,8 @@ use ureq::unversioned::transport::Transport;
 use super::proxy::TunnelError;
 use super::transport::adapter;
 use super::{
-    Endpoint, HttpError, HttpPhase, PollingTransport, Proxy, Result, Routing, UreqResult, current_request, tls,
-    to_ureq_error,
+    Endpoint, HttpError, HttpPhase, PollingTransport, Proxy, Result, Routing, TlsOptions, UreqResult, current_request,
+    tls, to_ureq_error,
 };
 
 /// How long an address of a name may be silent before the next one is tried as well (RFC 8305 §5).
@@ -33,14 +33,22 @@ const CONNECTION_ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 pub(super) struct Dialer {
     pub(super) routing: Routing,
     tls: Arc<ClientConfig>,
+    /// Replaces `tls` for servers on the loopback interface.
+    loopback_tls: Option<Arc<ClientConfig>>,
 }
 
 impl Dialer {
-    pub(super) fn new(routing: Routing, tls: ClientConfig) -> Self {
-        Self {
+    pub(super) fn new(routing: Routing, tls: &TlsOptions) -> Result<Self> {
+        let loopback_tls = if tls.trusts_loopback && tls.ca_file.is_none() {
+            Some(tls.clone().with_insecure(Some(true)).client_config()?.into())
+        } else {
+            None
+        };
+        Ok(Self {
             routing,
-            tls: tls.into(),
-        }
+            tls: tls.client_config()?.into(),
+            loopback_tls,
+        })
     }
 
     /// Opens a connection for the current request, which is encrypted if the endpoint asks for that.
@@ -50,7 +58,10 @@ impl Dialer {
             return Ok(plain.boxed());
         };
 
-        let mut config = Arc::clone(&self.tls);
+        let mut config = match &self.loopback_tls {
+            Some(config) if self.routing.stays_on_loopback(endpoint) => Arc::clone(config),
+            _ => Arc::clone(&self.tls),
+        };
         if endpoint.is_http2() {
             Arc::make_mut(&mut config).alpn_protocols = vec![b"h2".to_vec()];
         }

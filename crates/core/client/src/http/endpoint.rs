@@ -4,10 +4,11 @@
 //! addressed by URL, so an endpoint can also be turned into one, and be found in one. A Unix socket has no host, so its
 //! URL has a made-up one that encodes the socket's path in hex.
 
-use std::path::PathBuf;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
 
 use agencysh_logging::secrets::mask_endpoint;
-
+use percent_encoding::percent_decode_str;
 use url::{Position, Url};
 
 /// Port of an endpoint without one.
@@ -238,6 +239,19 @@ impl Endpoint {
         matches!(self, Self::Tcp { tls: true, .. })
     }
 
+    /// Returns whether the host is `localhost` or a loopback address.
+    pub(crate) fn is_loopback(&self) -> bool {
+        matches!(self, Self::Tcp { host, .. } if is_loopback_host(host))
+    }
+
+    /// Returns whether both name the same host, whatever their ports, or the same socket.
+    pub fn has_same_host(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Tcp { host, .. }, Self::Tcp { host: other, .. }) => host == other,
+            _ => self == other,
+        }
+    }
+
     /// Returns whether requests use HTTP/2.
     pub fn is_http2(&self) -> bool {
         matches!(
@@ -254,7 +268,7 @@ impl Endpoint {
         let is_below_prefix = match self {
             // Parsing resolves `..`, as the proxy would.
             Self::Tcp { prefix, .. } if !prefix.is_empty() => {
-                url::Url::parse(url).is_ok_and(|url| std::path::Path::new(url.path()).starts_with(prefix))
+                Url::parse(url).is_ok_and(|url| Path::new(url.path()).starts_with(prefix) && !hides_parent(url.path()))
             }
             _ => true,
         };
@@ -266,6 +280,18 @@ impl Endpoint {
         let bytes = hex::decode(host.strip_suffix(UNIX_SUFFIX)?).ok()?;
         String::from_utf8(bytes).ok().map(PathBuf::from)
     }
+}
+
+/// Returns whether a path has a `..` that only some proxies see, as in `..%2f`, `..%5c` or `..;`.
+fn hides_parent(path: &str) -> bool {
+    let decoded = percent_decode_str(path).decode_utf8_lossy();
+    decoded.split(['/', '\\', ';']).any(|segment| segment == "..")
+}
+
+/// Returns whether a host is `localhost` or a loopback address. Other names are not resolved.
+pub(super) fn is_loopback_host(host: &str) -> bool {
+    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    host == "localhost" || address.is_ok_and(|address| address.is_loopback())
 }
 
 /// Splits what follows the scheme into the result of `parse_address` and the path prefix, which is empty if there is

@@ -74,8 +74,8 @@ pub enum HttpError {
         expected: String,
         answer: Box<super::Response>,
     },
-    /// A given endpoint leads to another agency than the client first reached; the request was not sent.
-    #[error("'{endpoint}' leads to a different agency from the one this client first reached")]
+    /// A given endpoint leads to another agency than the client knows; the request was not sent.
+    #[error("'{endpoint}' leads to a different agency from the one this client first reached, or has in its topology")]
     OtherAgency { endpoint: String },
     /// The check of the server's id got no response; the request was not sent.
     #[error(transparent)]

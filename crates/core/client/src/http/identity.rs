@@ -3,7 +3,8 @@
 //! A cluster lists the addresses that its servers use among themselves. Behind a tunnel, or after a restart, another
 //! cluster may listen there. So on each connection to such a *learnt* address, the first request asks the server for
 //! its id. The addresses that the user has *given* are trusted, except that an agency client stays with the agency that
-//! it first reached. [`HttpClient`](super::HttpClient) requests the id, and [`KnownServers`] checks the response.
+//! it first reached. The addresses in a topology file are both: they may be used like given ones, but the file may be
+//! stale. [`HttpClient`](super::HttpClient) requests the id, and [`KnownServers`] checks the response.
 //!
 //! An agency is recognized by its *pool*, the list of members that each agent reports. Members can be replaced, so two
 //! pools count as the same agency if they share at least one id.
@@ -138,6 +139,22 @@ impl KnownServers {
         }
     }
 
+    /// Records an agent that a file lists with its id. Only its agency will be accepted.
+    pub fn expect_agent(&self, id: &str, address: &Endpoint) {
+        let mut known = lock(&self.0);
+        known.expect(address, Identity::AnyAgent);
+        known.pool.push(Agent {
+            id: id.to_owned(),
+            endpoint: address.url(),
+            is_leader: false,
+        });
+    }
+
+    /// Records a DB-server or coordinator that a file lists with its id.
+    pub fn expect_server(&self, id: &str, address: &Endpoint) {
+        lock(&self.0).expect(address, Identity::Server(vec![id.to_owned()]));
+    }
+
     /// Sets the credentials for requesting a server's id if a request's own do not suffice. The first call wins.
     pub(crate) fn set_credentials(&self, auth: &ClientAuth, tls: &TlsOptions) {
         lock(&self.0)
@@ -188,6 +205,12 @@ impl KnownServers {
         lock(&self.0).given.contains(endpoint)
     }
 
+    /// Returns whether a file lists this endpoint with the id of its server.
+    pub(super) fn is_listed_in_file(&self, endpoint: &Endpoint) -> bool {
+        let known = lock(&self.0);
+        known.given.contains(endpoint) && known.learnt.contains_key(endpoint)
+    }
+
     /// The endpoints that the user has given.
     pub fn given(&self) -> Vec<Endpoint> {
         lock(&self.0).given.iter().cloned().collect()
@@ -196,6 +219,23 @@ impl KnownServers {
     /// The addresses that the cluster has named.
     pub fn learnt(&self) -> Vec<Endpoint> {
         lock(&self.0).learnt.keys().cloned().collect()
+    }
+
+    /// Returns whether a URL begins with the path prefix of a given endpoint, but may lead out of it.
+    pub(super) fn leaves_prefix(&self, url: &str) -> bool {
+        let known = lock(&self.0);
+        let begins_below = known.given.iter().any(|endpoint| {
+            let has_prefix = matches!(endpoint, Endpoint::Tcp { prefix, .. } if !prefix.is_empty());
+            has_prefix && url.starts_with(&(endpoint.url() + "/"))
+        });
+        begins_below && !known.given.iter().any(|endpoint| endpoint.serves(url))
+    }
+
+    /// Returns whether a given or learnt address has the same host as `endpoint`.
+    pub(crate) fn has_host_of(&self, endpoint: &Endpoint) -> bool {
+        let known = lock(&self.0);
+        let mut addresses = known.given.iter().chain(known.learnt.keys());
+        addresses.any(|address| address.has_same_host(endpoint))
     }
 
     /// The server that has to be at an address, if that is a learnt one.
@@ -224,7 +264,7 @@ impl KnownServers {
         // With TLS, the certificate must be checked as the target would check it. Without TLS, the user must have given
         // this very endpoint, or none with TLS.
         let is_protected = if endpoint.is_tls() {
-            required.insecure || (!tls.insecure && tls.ca_file == required.ca_file)
+            required.insecure || (!tls.accepts_any_at(endpoint) && tls.ca_file == required.ca_file)
         } else {
             known.given.contains(endpoint) || !known.given.iter().any(Endpoint::is_tls)
         };
@@ -257,11 +297,11 @@ impl KnownServers {
         }
 
         // This given server belongs to no agency that we can see. An agent that has lost its data may still be
-        // inspected, and a coordinator may get requests other than the agency's.
+        // inspected. A coordinator may get requests other than the agency's, unless a file lists an agent there.
         if shown.has_incomplete_pool {
             request.method == "GET"
         } else {
-            !request.url.contains("/_api/agency/")
+            !request.url.contains("/_api/agency/") && !known.learnt.contains_key(&recipient.endpoint)
         }
     }
 
@@ -332,6 +372,11 @@ impl Knowledge {
         }
         self.agent_endpoints.insert(endpoint.clone());
         true
+    }
+
+    fn expect(&mut self, address: &Endpoint, identity: Identity) {
+        self.given.insert(address.clone());
+        self.learnt.insert(address.clone(), identity);
     }
 
     /// Records which server is expected at an address. Given addresses are trusted, and so are never recorded.

@@ -39,7 +39,10 @@ pub(crate) use message::SilenceVerdict;
 pub use message::{Auth, MAX_BODY_BYTES, Redirect, Request, Response, SilenceCheck, possible_methods};
 pub use options::HttpOptions;
 pub use proxy::{Proxy, ProxyUrlError};
-pub use record::{LostResponse, RecordedBodies, RequestOutcome, RequestRecord, recorded_path, set_request_listener};
+pub use record::{
+    AfterRequest, LostResponse, RecordedBodies, RequestOutcome, RequestRecord, recorded_path, set_request_listener,
+    set_request_observer,
+};
 pub use routing::{ConnectTo, ConnectToError, Routing};
 pub use tls::{KeyFileError, TlsOptions, crypto_provider, read_certified_key};
 

@@ -18,7 +18,7 @@ pub struct HttpOptions {
     pub known: KnownServers,
     /// Servers that may be contacted, even after redirects; `None` means all.
     pub hosts: Option<Arc<AllowedHosts>>,
-    /// Endpoints without TLS that may receive credentials; `None` means all.
+    /// Endpoints without TLS that may receive credentials or a body; `None` means all.
     pub plaintext_auth: Option<Vec<Endpoint>>,
 }
 

@@ -37,6 +37,31 @@ pub fn set_request_listener(control: &RunControl, listener: impl Fn(RequestRecor
         .get_or_init(|| Box::new(listener));
 }
 
+/// Called with the outcome of one request.
+pub type AfterRequest = Box<dyn FnOnce(RequestOutcome)>;
+
+type BeforeRequest = Box<dyn Fn(&Request) -> Option<AfterRequest> + Send + Sync>;
+
+#[derive(Default)]
+struct RequestObserver(OnceLock<BeforeRequest>);
+
+/// Sets the function that is called before each request of a run, and may ask to be told its outcome. It can thus see
+/// what the request changes. A second one is ignored.
+pub fn set_request_observer(
+    control: &RunControl,
+    observer: impl Fn(&Request) -> Option<AfterRequest> + Send + Sync + 'static,
+) {
+    let slot = control.extension::<RequestObserver>();
+    slot.0.get_or_init(|| Box::new(observer));
+}
+
+impl Request {
+    /// The body, if it is JSON or VelocyPack.
+    pub fn decoded_body(&self) -> Option<Value> {
+        decode(&self.body)
+    }
+}
+
 /// A request that has ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestRecord {
@@ -168,7 +193,15 @@ pub(super) fn recorded(
     send: impl FnOnce(Request) -> Result<Response>,
 ) -> Result<Response> {
     control.check().map_err(HttpError::Stopped)?;
-    let send = |request| send_and_log(request, control, send);
+    let observer = control.extension::<RequestObserver>();
+    let after = observer.0.get().and_then(|observer| observer(&request));
+    let send = |request| {
+        let result = send_and_log(request, control, send);
+        if let Some(after) = after {
+            after(RequestOutcome::of(&result));
+        }
+        result
+    };
 
     let listener = control.extension::<RequestListener>();
     let Some(listener) = listener.0.get() else {

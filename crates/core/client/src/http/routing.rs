@@ -6,6 +6,7 @@ use std::str::FromStr;
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
+use super::endpoint::is_loopback_host;
 use super::endpoint::parse_address;
 use super::{Endpoint, HttpError, Proxy, Result};
 
@@ -73,6 +74,14 @@ impl Routing {
         }
     }
 
+    /// Returns whether a server has a loopback address, from which neither a proxy nor a mapping leads elsewhere.
+    pub(super) fn stays_on_loopback(&self, endpoint: &Endpoint) -> bool {
+        let Endpoint::Tcp { host, port, .. } = endpoint else {
+            return false;
+        };
+        self.proxy().is_none() && is_loopback_host(host) && is_loopback_host(self.address(host, *port).0)
+    }
+
     /// The proxy for a connection to this server.
     pub(super) fn proxy_for(&self, host: &str, port: u16, is_tls: bool) -> Result<Option<Proxy>> {
         if self.proxy.is_some() || !self.uses_variables {
@@ -109,12 +118,12 @@ fn proxy_variable(name: &str) -> Option<String> {
 /// Entries are separated by commas or spaces. Each is `*`, `HOST:PORT`, an IP address, a range such as `10.0.0.0/8`, or
 /// a domain, which includes its subdomains. Names are not resolved, so a range matches only literal addresses.
 fn bypasses_proxy(host: &str, port: u16, exceptions: &str) -> bool {
-    let name = host.trim_matches(['[', ']']);
-    let address = name.parse::<IpAddr>().ok();
-    if name == "localhost" || address.is_some_and(|address| address.is_loopback()) {
+    if is_loopback_host(host) {
         return true;
     }
 
+    let name = host.trim_matches(['[', ']']);
+    let address = name.parse::<IpAddr>().ok();
     exceptions.to_ascii_lowercase().split([',', ' ']).any(|entry| {
         if entry == "*" || entry == format!("{host}:{port}") {
             return true;

@@ -126,8 +126,8 @@ fn after_a_failover_a_lost_write_is_sent_again_with_its_id_and_the_new_term() {
     assert_eq!(client.set("x", value!(1)).unwrap(), 50);
 
     let sent = sent(&server);
-    assert_eq!(sent[0][0][1], value!({ "/.agency/term": { "old": 1 } }));
-    assert_eq!(sent[1][0][1], value!({ "/.agency/term": { "old": 2 } }));
+    assert_eq!(sent[0][0][1]["/.agency/term"], value!({ "old": 1 }));
+    assert_eq!(sent[1][0][1]["/.agency/term"], value!({ "old": 2 }));
     assert_eq!(sent[0][0][2], sent[1][0][2]);
 }
 

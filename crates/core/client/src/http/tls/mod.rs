@@ -16,7 +16,7 @@ use std::sync::Arc;
 use rustls::sign::SingleCertAndKey;
 use rustls::{AlertDescription, CertificateError, ClientConfig};
 
-use super::{HttpError, Result};
+use super::{Endpoint, HttpError, Result};
 use crate::CredentialFile;
 pub use key_file::{KeyFileError, read_certified_key};
 pub(super) use transport::handshake;
@@ -39,6 +39,8 @@ pub fn crypto_provider() -> rustls::crypto::CryptoProvider {
 pub struct TlsOptions {
     /// Accept any certificate.
     pub insecure: bool,
+    /// Accept any certificate of a server on the loopback interface, unless there is a `ca_file`.
+    pub trusts_loopback: bool,
     /// PEM file with the certificates to trust instead of the machine's authorities: other CAs, or the servers' own.
     pub ca_file: Option<CredentialFile>,
     /// PEM file with the client certificate and its chain, for servers that ask for one.
@@ -53,6 +55,7 @@ impl TlsOptions {
     /// Accepts any certificate, and presents none.
     pub const INSECURE: Self = Self {
         insecure: true,
+        trusts_loopback: false,
         ca_file: None,
         client_cert: None,
         client_key: None,
@@ -65,6 +68,7 @@ impl TlsOptions {
         if self.ca_file.is_none() {
             self.ca_file = defaults.ca_file;
             self.insecure |= defaults.insecure;
+            self.trusts_loopback |= defaults.trusts_loopback;
         }
         if self.client_cert.is_none() && self.client_key.is_none() {
             self.client_cert = defaults.client_cert;
@@ -72,6 +76,21 @@ impl TlsOptions {
         }
         self.verify_depth = self.verify_depth.or(defaults.verify_depth);
         self
+    }
+
+    /// Applies the setting `insecure`, if it is given. False asks for the verification of every server.
+    #[must_use]
+    pub fn with_insecure(mut self, insecure: Option<bool>) -> Self {
+        if let Some(insecure) = insecure {
+            self.insecure = insecure;
+            self.trusts_loopback = false;
+        }
+        self
+    }
+
+    /// Returns whether this server may have any certificate.
+    pub fn accepts_any_at(&self, endpoint: &Endpoint) -> bool {
+        self.insecure || (self.trusts_loopback && self.ca_file.is_none() && endpoint.is_loopback())
     }
 
     /// Trusts the same servers, but presents no certificate to them.

@@ -566,6 +566,37 @@ fn waits_for(timeout: Duration, polls: Vec<&'static str>) -> (bool, Vec<u64>) {
 }
 
 #[test]
+fn a_key_that_expires_without_a_log_entry_is_noticed() {
+    for (version, padding, is_noticed) in [("3.11.8", 0, true), ("3.9.1", 40_000, true), ("3.12.7", 0, false)] {
+        let mocks = Mocks::new();
+        let clock = mocks.clock.clone();
+        let server = mocks.agent(move |request| match request.target.split('?').next().unwrap() {
+            "/_api/agency/config" => {
+                let config = value!({
+                    "leaderId": "AGNT-1", "configuration": {"id": "AGNT-1"}, "commitIndex": 10, "version": version,
+                });
+                json(200, &config.to_string())
+            }
+            "/_api/agency/read" => {
+                let mut x = value!({"padding": "x".repeat(padding)});
+                if clock.elapsed() < Duration::from_secs(12) {
+                    x["lease"] = value!(true);
+                }
+                json(200, &value!([{"arango": {"x": x}}]).to_string())
+            }
+            _ => json(200, r#"{"result":{"commitIndex":10,"log":[]}}"#),
+        });
+
+        let has_expired = |x: Option<&Value>| Ok::<_, ClientError>(x.unwrap().get("lease").is_none());
+        let result = mocks
+            .client(&[&server.url])
+            .wait_until("x", Duration::from_secs(30), has_expired);
+
+        assert_eq!(result.is_ok(), is_noticed, "{version}");
+    }
+}
+
+#[test]
 fn changes_are_noticed_in_all_forms_of_poll_responses() {
     for (description, polls) in [
         (
