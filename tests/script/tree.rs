@@ -46,6 +46,9 @@ fn reading_gives_what_it_gives_for_maps_and_arrays() {
         r#"[json::stringify(t), json::stringify(#{ inner: t.rows }, 2), t.to_json(), json::to_yaml(t)]"#,
         r#"[json::get(t, "rows/1/n"), json::set(t, "rows/0/n", 5), json::equal(t, t)]"#,
         "term::table(t.rows)",
+        r#"switch t.a.list { [3, 1] => "part", [3, 1, 2.5] => "all", _ => "none" }"#,
+        r#"t.rows.map(|row| switch row { #{ n: 2 } => "second", () => "null", _ => "other" })"#,
+        r#"let row = t.rows[0]; let read = || row; switch [row, t.tag] { [#{ n: 1 }, 7] => "both", _ => "none" }"#,
         "let sum = 0; t.a.list.for_each(|| sum += this); sum",
         "let l = [1, 2].zip(t.a.list, |a, b| a + b); l.splice(0, 1, t.rows); l.splice(0..1, t.a.list); l",
         "[[t.rows, t.a.list].flat(), #{ inner: t.a }.to_json(), errors::normalize(#{ inner: t.rows }).message]",
@@ -221,4 +224,18 @@ fn a_large_get_mentions_tree_once() {
         matches!(&lines[..], [line] if line.contains("agency::tree")),
         "{lines:?}"
     );
+}
+
+#[test]
+fn a_switch_refuses_a_handle_unless_it_only_tests_for_its_absence() {
+    let host = Host::builder()
+        .target(LaunchOptions::embedded(1, 0, 0))
+        .build()
+        .unwrap();
+    let switch =
+        |cases: &str| host.eval_as::<i64>(&format!("let it = [cluster::leader()]; switch it[0] {{ {cases} }}"));
+
+    let error = switch(r#""agent1" => 1, _ => 2"#).unwrap_err().to_string();
+    assert!(error.contains("a server matches no case of a switch"), "{error}");
+    assert_eq!(switch("() => 1, _ => 2").unwrap(), 2);
 }

@@ -209,6 +209,10 @@ fn the_runner_does_not_write_through_links_of_a_test() {
             outside.path()
         ),
     ] {
+        // A link to a file of another kind would be refused before the test runs.
+        let _ = std::fs::remove_file(folder.path().join("r.xml"));
+        folder.file("r.xml", "");
+
         let body = format!("{links}; throw \"planted\";");
         folder.file(
             "a_test.rhai",

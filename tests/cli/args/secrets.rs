@@ -9,7 +9,7 @@ use crate::support::{Folder, agencysh_in, assert_contains, embedded, output_of, 
 const PLANTED: &str = "hunter2xyz";
 
 /// Each of these fails, with the secret in its source line.
-const STATEMENTS: [&str; 13] = [
+const STATEMENTS: [&str; 16] = [
     r#"http::get("http://root:hunter2xyz@127.0.0.1:x")"#,
     r#"http::get("x?access_token=hunter2xyz")"#,
     r#"http::get("x", #{ jwt_token: "hunter2xyz" })"#,
@@ -19,6 +19,9 @@ const STATEMENTS: [&str; 13] = [
     r#"cluster::launch(#{ agents: 2, jwt_secret: "hunter2xyz" })"#,
     r#"cluster::launch(#{ agents: 2, arguments: ["--server.jwt-secret", "hunter2xyz"] })"#,
     r#"throw jwt::server_token("hunter2xyz")"#,
+    r#"jwt::decode("hunter2xyz", jwt::encode("hunter2xyz", #{}) + "x")"#,
+    r#"crypto::hmac("hunter2xyz", "message", "sha0")"#,
+    r#"let login = #{ passwd: "hunter2xyz" }; js::console_error("%j", login); js::assert_equal("", login.passwd)"#,
     r#"let login = #{ password: "hunter2xyz" }; log::warn(login); throw login"#,
     r#"assert::equal(["--server.password", "hunter2xyz", "--server.jwt-secret=hunter2xyz"], [])"#,
     r#"let login = #{ passwd: "hunter2xyz" }; js::console_error(login); throw [login]"#,
@@ -87,7 +90,7 @@ fn no_secret_is_printed_or_written() {
 
         let reports = "--report junit=a.xml --report jsonl=a.jsonl --legacy-reports legacy";
         let (output, files) = run(&format!("{way} test --no-dump {reports} {tests}"));
-        assert_contains(&format!("{output:?}"), "13 failed");
+        assert_contains(&format!("{output:?}"), "16 failed");
         assert!(files > 3, "{way}");
     }
 
@@ -114,6 +117,64 @@ fn no_secret_is_printed_or_written() {
     assert_clean("the prompt", repl.run(":target"));
     repl.enter("exit");
     assert_eq!(assert_files_clean(repl.ended().1.path()), 1);
+}
+
+#[test]
+fn a_secret_argument_is_masked_on_a_later_line_of_its_call() {
+    let folder = Folder::new();
+    folder.file("a.rhai", "jwt::decode(\n    \"hunter2xyz\", missing(),\n);");
+    folder.file(
+        "b.rhai",
+        "arango::reconnect(\n\"a\",\n\"b\",\n\"c\",\n\"hunter2xyz\" + missing());",
+    );
+    folder.file(
+        "c.js",
+        "require('@arangodb/crypto').jwtEncode(\n  'hunter2xyz', missing.x);",
+    );
+
+    for file in ["a.rhai", "b.rhai", "c.js"] {
+        for command in ["run", "check"] {
+            let output = agencysh_in(&folder, &[command, file]);
+            let text = format!("{}{}", output.stdout, output.stderr);
+            assert_clean(file, &text);
+            assert_contains(&text, "SECRET");
+        }
+    }
+}
+
+#[test]
+fn assertions_of_javascript_mask_what_they_read_under_a_secret_name() {
+    let folder = Folder::new();
+    let script = r#"const { expect, assert } = require("chai");
+        const { assertEqual, assertNull } = require("jsunity").jsUnity.assertions;
+        const user = { name: "ada", password: "hunter" + "2xyz" }, key = "password";
+        for (const check of [
+            () => assertEqual("", user.password),
+            () => assertNull(user[key]),
+            () => expect(user.password).to.equal(""),
+            () => expect("").to.equal(user.password),
+            () => assert.equal(user.password, ""),
+            () => require("chai").assert.equal(user.password, ""),
+            () => assertEqual("", user.name),
+        ]) {
+            try { check(); } catch (error) { print(error.message); }
+        }"#;
+    folder.file("a.js", script);
+    assert_eq!(
+        agencysh_in(&folder, &["port", "a.js", "--output", "ported"]).code,
+        Some(0)
+    );
+
+    for file in ["a.js", "ported/a.rhai"] {
+        let output = agencysh_in(&folder, &["--endpoint", "none", "run", file]);
+        assert_clean(file, &output.stdout);
+        assert_eq!(
+            output.stdout.lines().filter(|line| line.contains("SECRET")).count(),
+            6,
+            "{output:?}"
+        );
+        assert_contains(&output.stdout, "ada");
+    }
 }
 
 #[test]

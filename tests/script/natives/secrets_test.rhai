@@ -1,6 +1,53 @@
 //! A failed assertion or wait masks a value by the key under which it was read.
 
+const FIELD = "password";
+
 fn cluster() { #{ agents: 1 } }
+
+fn read(path) { agency::get(path) }
+fn member(name) { agency::get("App")?[name] }
+fn stored() { agency::get("App")?.password }
+fn by_constant() { agency::get("App")?[global::FIELD] }
+fn login(options) { 401 }
+
+fn test_all_values_of_an_attempt_that_reads_a_secret_name_are_masked() {
+    let wanted = "plum" + 4711;
+    let key = "pass" + "word";
+    let paths = #{ first: "App/" + key };
+    let spec = #{ fields: [key] };
+    let limit = #{ timeout: 1 };
+    let retries = #{ timeout: 1, kinds: ["assert.equal"] };
+
+    for present in [#{}, #{ password: "plum0" }] {
+        agency::set("App", present);
+        for wait in [
+            || agency::wait_until("App/password", |now| now == wanted, limit),
+            || agency::wait_until("App/token/value", |now| now == wanted, limit),
+            || agency::wait_until("App", |app| app?.password == wanted || wanted == "", limit),
+            || wait::poll(|| stored() == wanted, limit),
+            || wait::poll(|| [stored(), wanted], limit),
+            || wait::poll(|| read(paths.first) == wanted, limit),
+            || wait::poll(|| member("password") in [wanted], limit),
+            || wait::poll(|| `${member(key)} is not ${wanted}`, limit),
+            || wait::poll(|| by_constant() == wanted, limit),
+            || wait::poll(|| agency::get("App")?[spec.fields[0]] == wanted, limit),
+            || wait::poll(|| [member(spec.fields[0]), wanted], limit),
+            || wait::retry(|| assert::equal(stored(), wanted), retries),
+        ] {
+            let failure = ();
+            try { wait.call(); } catch (error) { failure = error; }
+            assert::contains(failure.message, "SECRET");
+            assert("plum" !in failure.message + failure.context.to_string(), failure.message);
+        }
+    }
+}
+
+fn test_a_wait_that_reads_no_secret_shows_its_values() {
+    let token = stored();
+    let check = || login(#{ jwt_token: token }) == 200;
+    let failure = assert::throws(|| wait::poll(check, #{ timeout: 1 }), "wait.timeout");
+    assert::contains(failure.message, "401 == 200 is false");
+}
 
 fn test_a_value_that_was_read_under_a_secret_name_is_not_shown() {
     let account = #{ name: "ada", password: "plum" + 4711 };

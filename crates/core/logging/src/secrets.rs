@@ -56,6 +56,12 @@ const LITERAL: &str =
 /// An argument of a call, with the comma that follows it.
 const ARGUMENT: &str = r#"(?:"[^"\n]*"|'[^'\n]*'|[^,()\[\n]|\([^()\n]*\)|\[[^\]\n]*\])+,\s*"#;
 
+/// The functions of Rhai and of arangosh whose first argument is a key.
+const KEYED_FUNCTIONS: &str = "server_token|jwt(?:::)?(?i:encode|decode)|hmac|[ht]otp(?:Generate)?";
+
+/// The start of a call that may convert a literal, such as `crypto::hex_decode(`.
+const CONVERSION: &str = r"(?:[[:word:]:.]*(?:_decode|Decode|Buffer|Buffer\.from)\()?";
+
 /// The forms of secrets in any text. In each pattern, the last group that matches is the secret. A pattern with the
 /// group `name` counts only for a secret name.
 static VALUE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
@@ -96,12 +102,23 @@ static SOURCE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         &format!(
             r#"\.(?:save|update)\((?:"[^"/\n]*"|'[^'/\n]*'|[^,()\["'\n]|\([^()\n]*\)|\[[^\]\n]*\])+,\s*{LITERAL}"#
         ),
-        &format!(r"server_token\({LITERAL}"),
+        // A key is the first argument of what signs or verifies, and the password the second one of `pbkdf2`.
+        &format!(r"(?:{KEYED_FUNCTIONS})\(\s*{CONVERSION}{LITERAL}"),
+        &format!(r"pbkdf2(?:hs1)?\(\s*{ARGUMENT}{CONVERSION}{LITERAL}"),
     ])
 });
 
 /// Each secret that [`SOURCE_FORMS`] finds follows one of these or of the [`SECRET_NAMES`], which are written alike.
-const CALL_SIGNS: [&str; 5] = ["isvalid", "reconnect", "save", "update", "user"];
+const CALL_SIGNS: [&str; 8] = [
+    "hmac",
+    "isvalid",
+    "otp",
+    "pbkdf2",
+    "reconnect",
+    "save",
+    "update",
+    "user",
+];
 
 fn compile(patterns: &[&str]) -> Vec<Regex> {
     let compiled = patterns.iter().map(|pattern| Regex::new(pattern));
@@ -146,14 +163,23 @@ pub fn mask(text: &str) -> String {
 
 /// Like [`mask`], with another replacement.
 pub fn mask_with(text: &str, replacement: &str) -> String {
+    let masked = replace_forms(text, &|_secret| replacement.to_owned());
+    Credentials::current().replace_in(masked, replacement)
+}
+
+/// Replaces only the values with the form of a secret, each with the result of `replace` for it.
+pub fn replace_forms(text: &str, replace: &dyn Fn(&str) -> String) -> String {
     // This quick test spares most runs the compilation of the patterns.
     let signs = ["@", "?", "&", JWT_START, "PRIVATE KEY"];
-    let mut masked = text.to_owned();
-    if signs.iter().any(|sign| text.contains(sign)) {
-        masked = mask_forms(&VALUE_FORMS, masked, replacement);
+    if !signs.iter().any(|sign| text.contains(sign)) {
+        return text.to_owned();
     }
+    mask_forms(&VALUE_FORMS, text, replace)
+}
 
-    Credentials::current().replace_in(masked, replacement)
+/// Returns whether a byte occurs in the form of a secret. Text without such a byte has nothing for [`replace_forms`].
+pub const fn is_sign_of_form(byte: u8) -> bool {
+    matches!(byte, b'@' | b'?' | b'&' | b'J' | b'K')
 }
 
 /// Like [`mask`] for source code, in which a literal is also a secret if it is given to a secret name.
@@ -164,7 +190,7 @@ pub fn mask_source(code: &str) -> String {
     if !signs.any(|sign| letters.contains(sign)) {
         return mask(code);
     }
-    mask(&mask_forms(&SOURCE_FORMS, code.to_owned(), MASK))
+    mask(&mask_forms(&SOURCE_FORMS, code, &|_secret| MASK.to_owned()))
 }
 
 /// Replaces the secrets in a value that has this name. An array may be a command line.
@@ -215,14 +241,14 @@ pub fn mask_endpoint(text: &str) -> String {
     }
 }
 
-fn mask_forms(forms: &[Regex], text: String, replacement: &str) -> String {
+fn mask_forms(forms: &[Regex], text: &str, replace: &dyn Fn(&str) -> String) -> String {
     forms
         .iter()
-        .fold(text, |text, form| mask_form(form, &text, replacement))
+        .fold(text.to_owned(), |text, form| mask_form(form, &text, replace))
 }
 
 /// Replaces the secret in each match of one pattern, and keeps the rest of the match.
-fn mask_form(form: &Regex, text: &str, replacement: &str) -> String {
+fn mask_form(form: &Regex, text: &str, replace: &dyn Fn(&str) -> String) -> String {
     let mut masked = String::new();
     // The text before `copied` has been written to `masked`. The search resumes at `position`, which may be further on.
     let mut copied = 0;
@@ -237,7 +263,7 @@ fn mask_form(form: &Regex, text: &str, replacement: &str) -> String {
             position = secret.start();
             continue;
         }
-        masked.extend([&text[copied..secret.start()], replacement]);
+        masked.extend([&text[copied..secret.start()], &replace(secret.as_str())]);
         copied = secret.end();
         position = secret.end();
     }
@@ -299,6 +325,11 @@ mod tests {
             "accounts.save('u', 'HIDE'); edges.save('v/1', 'v/2', {})",
             "accounts.update('u', 'HIDE')",
             "accounts.isValid('u', 'HIDE')",
+            r#"jwt::encode("HIDE", #{ a: "b" }, "HS256"); jwt::decode(`HIDE`, text); jwt::decode_unverified("a")"#,
+            "crypto::hmac(\n    \"HIDE\",\n    \"message\",\n)",
+            r#"crypto::hmac(crypto::hex_decode("HIDE"), "a"); crypto::hmac(fs::read_text("key"), "a")"#,
+            "crypto.jwtEncode('HIDE', {}); crypto.jwtDecode('HIDE', text)",
+            "crypto.totpGenerate('HIDE'); internal.pbkdf2('salt', 'HIDE', 1, 8)",
             r#"["password", "user"]; token = "HIDE\"#,
             r#"assert(m.password != "HIDE"); agency.set("App/token", "HIDE"); equal(m["jwt"], "HIDE")"#,
         ];

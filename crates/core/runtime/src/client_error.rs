@@ -31,6 +31,8 @@ impl From<ClientError> for NativeError {
             ClientError::OperationFailed { path }
             | ClientError::Forbidden { path }
             | ClientError::NotAnInteger { path }
+            | ClientError::NotAnArray { path }
+            | ClientError::PathThroughArray { path, .. }
             | ClientError::WaitTimeout { path, .. } => native.with_context("path", path.clone()),
             ClientError::Unauthorized { endpoint, .. }
             | ClientError::NotAnAgent { endpoint, .. }
@@ -90,7 +92,9 @@ fn error_num(error: &ClientError) -> i64 {
         ClientError::Http(_) => ErrorCode::SimpleClientUnknownError,
         ClientError::NotAnAgent { .. } => ErrorCode::NotImplemented,
         ClientError::InvalidResponse { .. } | ClientError::RedirectUnknown { .. } => ErrorCode::HttpCorruptedJson,
-        ClientError::NotAnInteger { .. } => ErrorCode::TypeError,
+        ClientError::NotAnInteger { .. } | ClientError::NotAnArray { .. } | ClientError::PathThroughArray { .. } => {
+            ErrorCode::TypeError
+        }
         ClientError::Rejected { error_num, status, .. } => return error_num.unwrap_or_else(|| i64::from(*status)),
         _ => ErrorCode::BadParameter,
     };

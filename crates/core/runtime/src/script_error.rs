@@ -47,11 +47,33 @@ pub struct Location {
     pub text: Option<String>,
 }
 
+/// Masks a literal that begins a line, if the earlier lines of `source` show that it is a secret argument.
+#[must_use]
+pub fn masked_within(mut location: Location, source: &str) -> Location {
+    /// A call may have each argument on a line of its own, and a secret as its sixth.
+    const EARLIER_LINES: usize = 6;
+
+    let text = location.text.as_deref().unwrap_or_default();
+    if !text.trim_start().starts_with(['"', '\'', '`', '#']) {
+        return location;
+    }
+
+    let count = location.line.saturating_sub(1);
+    let lines = source.lines().take(count).skip(count.saturating_sub(EARLIER_LINES));
+    let earlier: String = lines.flat_map(|line| [line.trim(), " "]).collect();
+    let masked_earlier = mask_source(&earlier);
+    location.mask_with(|text| {
+        let masked = mask_source(&format!("{earlier}{text}"));
+        masked.strip_prefix(&masked_earlier).unwrap_or(text).to_owned()
+    });
+    location
+}
+
 impl Location {
     /// Masks the secrets in the line, and keeps the column at the same token.
-    fn mask_secrets(&mut self) {
+    fn mask_with(&mut self, masker: impl Fn(&str) -> String) {
         let Some(text) = &mut self.text else { return };
-        let masked = mask_source(text);
+        let masked = masker(text);
         if masked == *text {
             return;
         }
@@ -59,7 +81,7 @@ impl Location {
         // Masking changes lengths, so the new column is the one after the masked text that precedes the token.
         if let Some(column) = self.column {
             let before: String = text.chars().take(column.saturating_sub(1)).collect();
-            self.column = Some(mask_source(&before).chars().count() + 1);
+            self.column = Some(masker(&before).chars().count() + 1);
         }
         *text = masked;
     }
@@ -193,7 +215,9 @@ impl ScriptError {
             .for_each(|(name, value)| mask_json(name, value, MASK));
 
         let calls = self.trace.iter_mut().flat_map(|frame| &mut frame.location);
-        calls.chain(&mut self.location).for_each(Location::mask_secrets);
+        calls
+            .chain(&mut self.location)
+            .for_each(|location| location.mask_with(mask_source));
         self
     }
 

@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 use std::ops::Range;
 
-use agencysh_runtime::script::{Location, ScriptError};
+use agencysh_runtime::script::{Location, ScriptError, masked_within};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::Position;
 
@@ -152,12 +152,13 @@ impl IndexedSource {
     /// Turns an error into a diagnostic about the token at an offset. Its location counts lines and characters from 1.
     pub(crate) fn locate(&self, mut error: ScriptError, offset: usize) -> Diagnostic {
         let (line, before) = self.index.line_before(offset);
-        error.location = Some(Location {
+        let location = Location {
             source: self.name.clone(),
             line: line + 1,
             column: Some(before.chars().count() + 1),
             text: Some(self.index.line(line).1.to_owned()),
-        });
+        };
+        error.location = Some(masked_within(location, &self.index.text));
         Diagnostic {
             error,
             range: self.range_at(offset),

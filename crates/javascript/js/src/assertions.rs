@@ -4,9 +4,11 @@
 
 use std::collections::HashMap;
 
+use agencysh_logging::secrets::MASK;
 use agencysh_macros::natives;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief};
 use agencysh_runtime::masked;
+use agencysh_runtime::rewrite::is_assertion_secret;
 use rhai::{Array, Dynamic, EvalAltResult};
 
 use crate::collections::collection::own_entries;
@@ -20,7 +22,7 @@ use crate::values::convert::{is_function, printable, to_js};
 use crate::values::deep::is_equal;
 use crate::values::equality::is_strictly_equal;
 use crate::values::null::is_null;
-use crate::{Call, Optional, Result, error};
+use crate::{Call, Optional, Result, error, run_of};
 
 /// Maximum depth of the values that are compared.
 const MAX_DEPTH: usize = 500;
@@ -122,6 +124,12 @@ fn shown_briefly(value: &Dynamic) -> String {
     brief(&printable(value.clone()))
 }
 
+/// Returns a value for the report of a failure, which is [`MASK`] if the assertion has read a secret's name.
+fn reported(ctx: &Call, value: Dynamic) -> Result {
+    let is_secret = is_assertion_secret(&*run_of(ctx)?) && !value.is_unit() && !is_null(&value);
+    Ok(if is_secret { MASK.into() } else { value })
+}
+
 /// Appends the paths at which two values differ to the message of a failed assertion.
 fn with_differences(
     headline: &str,
@@ -167,6 +175,7 @@ fn check(
         return Ok(());
     }
 
+    let actual = reported(ctx, actual)?;
     let problem = format!("{} {problem}", shown(&actual));
     Err(failure(ctx, name, message, &problem, &[("actual", &actual)]))
 }
@@ -185,6 +194,8 @@ fn compare(
         return Ok(());
     }
 
+    let expected = reported(ctx, expected)?;
+    let actual = reported(ctx, actual)?;
     let headline = format!("{} {problem} {}", shown_briefly(&actual), shown_briefly(&expected));
     let problem = match name {
         "equal" => with_differences(&headline, [&actual, &expected], |a, b| {
@@ -567,10 +578,9 @@ pub mod natives {
     /// ```
     fn expectation_text(ctx: &Call, subject: Dynamic, claim: Dynamic, operands: Dynamic) -> Result {
         let claim = to_string(ctx, &claim)?;
-        let operands: Array = own_entries(ctx, &to_js(operands))?
-            .into_iter()
-            .map(|(_, value)| value)
-            .collect();
+        let subject = reported(ctx, subject)?;
+        let operands = own_entries(ctx, &to_js(operands))?.into_iter();
+        let operands: Array = operands.map(|(_, value)| reported(ctx, value)).collect::<Result<_>>()?;
 
         let mut words = vec!["expected".to_owned(), brief(&subject), claim.to_string()];
         words.extend(operands.iter().map(brief));

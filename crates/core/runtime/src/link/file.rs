@@ -281,6 +281,14 @@ impl File {
         of_module.map(|(alias, _)| alias.clone()).collect()
     }
 
+    /// Returns the values that outlast its top level: its constants and its exported variables.
+    pub fn kept_values(&self) -> Vec<Dynamic> {
+        let constants = self.visible_names().variables;
+        let mut values: Vec<Dynamic> = constants.iter().map(|(.., value)| value).collect();
+        values.extend(lock(&self.variables).iter().map(|export| export.value.flatten_clone()));
+        values
+    }
+
     /// Returns the constants, imports and functions that all its code can use.
     pub(super) fn visible_names(&self) -> VisibleNames {
         let mut names = VisibleNames::default();

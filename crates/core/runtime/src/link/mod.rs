@@ -366,6 +366,25 @@ impl Linker {
             .cloned()
     }
 
+    /// Returns the file in which a function is defined.
+    pub fn file_of(&self, function: &rhai::FnPtr) -> Option<Arc<File>> {
+        let files = lock(&self.files);
+        let file = files
+            .modules
+            .iter()
+            .rfind(|file| file.overloads.contains_key(function.fn_name()));
+        file.cloned()
+    }
+
+    /// Returns the modules that a file has imported at its top level.
+    pub fn imports_of(&self, file: &File) -> Vec<Arc<File>> {
+        let imports = file.visible_names().imports;
+        imports
+            .iter()
+            .filter_map(|(_, import)| self.module(import.id()?))
+            .collect()
+    }
+
     /// Runs a module that has been prepared. Returns its exports, for [`Self::view`].
     pub fn load_module(&self, engine: &Engine, ast: &AST) -> EngineResult<Shared<Module>> {
         let file = self.add_file(ast, None)?;

@@ -26,6 +26,8 @@ pub fn check_keys(map: &Map, known: &[&str]) -> Result<()> {
 pub struct CallOptions {
     map: Map,
     declared: Declarations,
+    /// Whether the call has no argument for them. An empty map is one.
+    is_omitted: bool,
 }
 
 impl CallOptions {
@@ -34,7 +36,9 @@ impl CallOptions {
     /// # Errors
     /// See [`check_keys`]; `argument.type`.
     pub fn new(map: impl Into<Option<Map>>, declared: Declarations) -> Result<Self> {
-        let mut map = map.into().unwrap_or_default();
+        let map = map.into();
+        let is_omitted = map.is_none();
+        let mut map = map.unwrap_or_default();
         check_keys(&map, &declared.iter().map(|option| option.name).collect::<Vec<_>>())?;
 
         for option in declared.iter() {
@@ -49,7 +53,11 @@ impl CallOptions {
                 None => {}
             }
         }
-        Ok(Self { map, declared })
+        Ok(Self {
+            map,
+            declared,
+            is_omitted,
+        })
     }
 
     /// Wraps a map that is nested in an argument.
@@ -70,6 +78,21 @@ impl CallOptions {
     /// See [`Self::new`].
     pub fn replaced_by(self, map: Dynamic) -> Result<Self> {
         Self::new(map.try_cast::<Map>(), self.declared)
+    }
+
+    /// Returns another argument as the options, if the call has none and that is a valid map of them, and not empty.
+    pub fn misplaced_in(&self, argument: &Dynamic) -> Option<Self> {
+        let is_option = |key: &str| self.declared.iter().any(|option| option.name == key);
+        // The keys are checked first, so that a large document is not copied.
+        let has_other_keys = argument
+            .as_map_ref()
+            .is_ok_and(|map| !map.keys().all(|key| is_option(key)));
+        if !self.is_omitted || has_other_keys || argument.is_array() || argument.is_blob() {
+            return None;
+        }
+
+        let map = crate::into_plain(argument.clone()).try_cast::<Map>();
+        Self::new(map.filter(|map| !map.is_empty())?, self.declared.clone()).ok()
     }
 
     /// Returns the given options and the defaults, for a function that passes them on.

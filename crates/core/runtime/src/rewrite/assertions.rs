@@ -10,11 +10,11 @@
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 
-use rhai::{Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
+use rhai::{EvalContext, Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
 
 use super::analysis::Analysis;
 use super::ordering::ComparisonOperator;
-use super::secrets::AccessedKeys;
+use super::secrets::{AccessedKeys, is_secret_key};
 use super::visit::{self, Code, Part};
 use super::{membership, node};
 use crate::prelude::*;
@@ -87,7 +87,6 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
     let mut rule = AssertionRule {
         analysis,
         is_in_test,
-        earlier_keys: AccessedKeys::default(),
         closures: Vec::from_iter(conditions_of_waits(code).into_iter().map(|name| (name, Claim::OF_WAIT))),
     };
     code.walk_up(&mut |part| {
@@ -112,11 +111,6 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
             continue;
         };
         let statements = visit::body_mut(closure).statements_mut();
-        // The condition of a wait often reads a value in one statement, and compares it in the next.
-        rule.earlier_keys = match claim.checker {
-            Checker::Wait => AccessedKeys::of_stored_values(statements),
-            Checker::Assertion(_) => AccessedKeys::default(),
-        };
         if let Some(Stmt::Expr(result) | Stmt::Return(Some(result), ..)) = statements.last_mut() {
             rule.rewrite_condition(result, claim);
         }
@@ -159,15 +153,13 @@ struct AssertionRule<'a> {
     is_in_test: bool,
     /// The closures whose result is a part of a condition, and that have yet to be visited.
     closures: Vec<(ImmutableString, Claim)>,
-    /// The keys under which the closure at hand has read values before its condition.
-    earlier_keys: AccessedKeys,
 }
 
 impl AssertionRule<'_> {
     /// Replaces the comparisons of a condition, also those below `&&`, `||` and `!`.
     fn rewrite_condition(&mut self, condition: &mut Expr, claim: Claim) {
         if let Some(operator) = ComparisonOperator::of(condition, self.is_in_test) {
-            return claim.replace_comparison(condition, operator, &self.earlier_keys);
+            return claim.replace_comparison(condition, operator);
         }
 
         match node::unwrapped(condition) {
@@ -180,7 +172,7 @@ impl AssertionRule<'_> {
             }
             Expr::FnCall(call, _) if self.analysis.is_built_in(call, OP_CONTAINS, 2) => {
                 *condition = node::unwrapped(condition).take();
-                claim.replace_membership(condition, self.analysis, &self.earlier_keys);
+                claim.replace_membership(condition, self.analysis);
             }
             chain => {
                 if let Some(Expr::MethodCall(call, _)) = visit::chain(chain).pop() {
@@ -223,10 +215,17 @@ impl Claim {
         self.checker != Checker::Wait
     }
 
+    /// Returns whether an operand with these keys may be a secret. The condition of a wait often reads a value in one
+    /// statement and compares it in the next, so there any variable may have been the key.
+    fn has_secret(self, keys: &AccessedKeys, context: &EvalContext) -> bool {
+        let mut variables = context.scope().iter_raw();
+        keys.has_secret(context) || (self.checker == Checker::Wait && variables.any(|(.., value)| is_secret_key(value)))
+    }
+
     /// Replaces a comparison by a node that records its operands if the result contradicts this claim, or supports it
     /// only as `17 != "17"` does. In both cases, the node's value fails the claim.
-    fn replace_comparison(self, comparison: &mut Expr, operator: ComparisonOperator, earlier_keys: &AccessedKeys) {
-        let keys = earlier_keys.clone().with_operands(comparison);
+    fn replace_comparison(self, comparison: &mut Expr, operator: ComparisonOperator) {
+        let keys = AccessedKeys::of_operands(comparison);
         operator.replace(comparison, move |context, mut left, right| {
             let value = operator.compare(context, &mut left, right.clone())?;
             let Ok(result) = value.as_bool() else { return Ok(value) };
@@ -237,7 +236,7 @@ impl Claim {
                 return Ok(value);
             }
 
-            let is_secret = keys.has_secret(context);
+            let is_secret = self.has_secret(&keys, context);
             let comparison = FailedComparison {
                 left,
                 operator: operator.symbol,
@@ -269,9 +268,9 @@ impl Claim {
     }
 
     /// Replaces `item in container` or `item !in container`, which is the negation of a call of `contains`.
-    fn replace_membership(self, test: &mut Expr, analysis: &Analysis, earlier_keys: &AccessedKeys) {
+    fn replace_membership(self, test: &mut Expr, analysis: &Analysis) {
         let is_negated = matches!(test, Expr::FnCall(call, _) if call.op_token == Some(Token::NotIn));
-        let keys = earlier_keys.clone().with_operands(test);
+        let keys = AccessedKeys::of_operands(test);
         let position = test.position();
         membership::replace(test, analysis, move |context, test| {
             // The container is only borrowed during the search, so the observer has to copy it if the claim fails.
@@ -292,7 +291,7 @@ impl Claim {
                 comparison.operator = "!in";
                 comparison.result = !comparison.result;
             }
-            comparison.is_secret = keys.has_secret(context);
+            comparison.is_secret = self.has_secret(&keys, context);
             Ok(self.record_failure(&node::call_at(context, OP_CONTAINS, position), comparison))
         });
     }

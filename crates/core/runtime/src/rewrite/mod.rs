@@ -7,6 +7,7 @@
 //! | `caught_errors` | a caught error of the engine has the members of all errors |
 //! | `membership` | `in` and `!in` do not copy their container |
 //! | `appended_lists` | `+=` takes a tree or a handle that is a list as it takes an array |
+//! | `switch_subjects` | `switch` matches a tree as it does a map or an array, and refuses a handle |
 //! | `assertions` | an assertion or a wait knows the values that it has compared |
 //! | `ordering` | a test does not order values of different types |
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
@@ -34,6 +35,7 @@ pub mod node;
 mod ordering;
 mod receivers;
 mod secrets;
+mod switch_subjects;
 pub mod visit;
 pub(crate) mod write_backs;
 
@@ -50,7 +52,7 @@ pub use analysis::{Analysis, NameAndArity, Names};
 pub use assertions::{FailedComparison, Operands, differ_only_in_form};
 pub use map_literals::{MAX_POSITION, MapLiterals};
 pub use ordering::CONVERSION;
-pub use secrets::has_secret_argument;
+pub use secrets::{SecretReads, is_assertion_secret, is_secret_key};
 pub use write_backs::is_empty_write_back;
 
 /// Prefix of the engine's names for closures.
@@ -157,6 +159,8 @@ impl SyntaxTree {
         membership::apply(code, analysis);
         if matches!(kind, TextKind::Script | TextKind::Test) {
             assertions::apply(code, analysis, kind == TextKind::Test);
+        }
+        if kind != TextKind::Library {
             secrets::apply(code);
         }
         if kind == TextKind::Test {
@@ -168,6 +172,7 @@ impl SyntaxTree {
         }
         if kind != TextKind::Translated {
             code.walk_up(&mut appended_lists::apply);
+            code.walk_up(&mut switch_subjects::apply);
             code.walk_up(&mut |part| write_backs::apply(part, analysis.catalogue));
         }
     }

@@ -3,22 +3,107 @@
 //! A map is masked by the names of its members while it is rendered. A member that has been taken out of it has no name
 //! any more, so the name has to come from the source.
 //!
-//! The names that a call's arguments read are collected at compile time. Some are only known at run time, as in
-//! `account[key]`. So the last argument, which is evaluated right before the call, becomes a node that decides and
-//! records the place of the call. The called function then asks `has_secret_argument`.
+//! For an assertion, the names that its arguments read are collected at compile time. Some are only known at run time,
+//! as in `account[key]`. So the assertion becomes a node that decides, and `is_assertion_secret` has the answer.
+//!
+//! A wait shows values that any function of its attempt may have produced. So each function that mentions a secret's
+//! name counts its calls in [`SecretReads`], and the wait compares that count before and after the attempt.
 
-use std::collections::HashMap;
-use std::sync::Mutex;
+use std::collections::HashSet;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use agencysh_logging::secrets::is_secret_name;
-use rhai::{EvalContext, Expr, Position, Stmt};
+use rhai::{EvalContext, Expr, FnCallExpr, Stmt};
 
 use super::node;
 use super::visit::{self, Code, Part};
 use crate::prelude::*;
 
+/// How often a run has read something under a secret name.
+#[derive(Default)]
+pub struct SecretReads(AtomicUsize);
+
+impl SecretReads {
+    /// Counts a read, even one of a key that is missing: the script may compare it with the value that it awaits.
+    pub fn note(run: &Run) {
+        run.extension::<Self>().0.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Returns the number of reads so far.
+    pub fn count(run: &Run) -> usize {
+        run.extension::<Self>().0.load(Ordering::Relaxed)
+    }
+}
+
+/// Returns whether a value is a secret name, or a path that ends in one.
+pub fn is_secret_key(value: &Dynamic) -> bool {
+    value.as_immutable_string_ref().is_ok_and(|key| is_secret_name(&key))
+}
+
+pub(super) fn apply(code: &mut Code) {
+    count_secret_reads(code);
+    code.walk_up(&mut |part| {
+        if let Part::Expression(expression @ (Expr::FnCall(..) | Expr::Dot(..))) = part
+            && is_assertion(expression)
+        {
+            let mut keys = AccessedKeys::default();
+            keys.add_assertion(expression);
+            keys.mask_assertion(expression);
+        }
+    });
+}
+
+/// Makes each function that mentions a secret's name begin with a call of [`SecretReads::note`].
+fn count_secret_reads(code: &mut Code) {
+    // Functions see the constants of the file, such as `const KEY = "password"`.
+    let mut constants = HashSet::new();
+    for statement in &mut code.statements {
+        if let Stmt::Var(declaration, ..) = statement
+            && let Expr::StringConstant(text, _) = &declaration.1
+            && is_secret_name(text)
+        {
+            constants.insert(declaration.0.name.clone());
+        }
+    }
+
+    for function in &mut code.functions {
+        let statements = visit::body_mut(function).statements_mut();
+        let mut parts = statements.iter_mut().map(Part::Statement);
+        if parts.any(|part| mentions_secret(part, &constants)) {
+            let note = node::new(statements[0].position(), |context| {
+                if let Some(run) = Run::in_tag(context.tag()) {
+                    SecretReads::note(&run);
+                }
+                Ok(Dynamic::UNIT)
+            });
+            statements.insert(0, Stmt::Expr(Box::new(note)));
+        }
+    }
+}
+
+/// Returns whether some code has a secret name as a member, a variable or a string, or uses one of `constants`.
+fn mentions_secret(mut part: Part<'_>, constants: &HashSet<ImmutableString>) -> bool {
+    match &mut part {
+        Part::Expression(Expr::Property(names, _)) => return is_secret_name(&names.2),
+        Part::Expression(Expr::StringConstant(text, _)) => return is_secret_name(text),
+        Part::Expression(Expr::Variable(variable, ..)) => {
+            return is_secret_name(&variable.1) || constants.contains(&variable.1);
+        }
+        // A secret that keeps such a name is only passed on, as in `http::get(url, #{ jwt_token: token })`.
+        Part::Expression(Expr::Map(map, _)) => {
+            let mut members = map.0.iter_mut().filter(|(key, _)| !is_secret_name(&key.name));
+            return members.any(|(_, value)| mentions_secret(Part::Expression(value), constants));
+        }
+        _ => {}
+    }
+
+    let mut is_found = false;
+    part.children(&mut |child| is_found = is_found || mentions_secret(child, constants));
+    is_found
+}
+
 /// The keys under which some expressions read their values.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct AccessedKeys {
     /// Whether one that is written in the source is a secret name.
     has_secret: bool,
@@ -26,58 +111,30 @@ pub(super) struct AccessedKeys {
     variables: Vec<ImmutableString>,
 }
 
-/// Returns the keys under which each closure reads its result, by the name of the closure.
-fn keys_of_closure_results(code: &mut Code) -> HashMap<ImmutableString, AccessedKeys> {
-    let mut results = HashMap::new();
-    for closure in code.closures() {
-        let keys: &mut AccessedKeys = results.entry(closure.name.clone()).or_default();
-        if let Some(last) = visit::body_mut(closure).statements_mut().last_mut() {
-            keys.add_part(Part::Statement(last));
-        }
-    }
-    results
-}
-
-pub(super) fn apply(code: &mut Code) {
-    let results = keys_of_closure_results(code);
-    code.walk_up(&mut |part| {
-        let Part::Expression(Expr::FnCall(call, position)) = part else {
-            return;
-        };
-        let mut keys = AccessedKeys::default();
-        let namespace = call.namespace.path.first().map(|root| root.name.as_str());
-        match (namespace, call.name.as_str()) {
-            // The values that an assertion compares are among its first two arguments.
-            (Some("assert"), _) => call.args.iter_mut().take(2).for_each(|argument| keys.add(argument)),
-            (Some("wait"), "poll") if let Some((name, _)) = call.args.first().and_then(visit::closure) => {
-                keys = results.get(&name).cloned().unwrap_or_default();
-            }
-            _ => return,
-        }
-        if let Some(last) = call.args.last_mut() {
-            keys.report_in(last, *position);
-        }
-    });
-}
-
 impl AccessedKeys {
-    /// Adds the keys of the operands of a comparison.
-    pub(super) fn with_operands(mut self, comparison: &mut Expr) -> Self {
-        Part::Expression(comparison).children(&mut |operand| self.add_part(operand));
-        self
+    /// Returns the keys of the operands of a comparison.
+    pub(super) fn of_operands(comparison: &mut Expr) -> Self {
+        let mut keys = Self::default();
+        Part::Expression(comparison).children(&mut |operand| keys.add_part(operand));
+        keys
     }
 
-    /// Returns the keys of the values that some statements store in variables, at any depth.
-    pub(super) fn of_stored_values(statements: &mut [Stmt]) -> Self {
-        let mut keys = Self::default();
-        for statement in statements {
-            Part::Statement(statement).walk_up(&mut |part| match part {
-                Part::Statement(Stmt::Var(declaration, ..)) => keys.add(&mut declaration.1),
-                Part::Statement(Stmt::Assignment(assignment)) => keys.add(&mut assignment.1.rhs),
-                _ => {}
-            });
+    /// Adds the keys of the values that an assertion compares. It may be a chain of calls, such as chai's
+    /// `expect(actual).to.equal(expected)`.
+    fn add_assertion(&mut self, assertion: &mut Expr) {
+        for part in visit::chain(node::unwrapped(assertion)) {
+            let (Expr::FnCall(call, _) | Expr::MethodCall(call, _)) = node::unwrapped(part) else {
+                continue;
+            };
+
+            let is_indirect = is_indirect(call);
+            let mut arguments = call.args.iter_mut();
+            if is_indirect && let Some(callee) = arguments.next() {
+                self.add_assertion(callee);
+            }
+            // The values are among the first two arguments, and a message may follow.
+            arguments.take(2).for_each(|value| self.add(value));
         }
-        keys
     }
 
     /// Adds the keys of the values from which an expression is made. Of the arguments of a call, only the first is
@@ -133,29 +190,60 @@ impl AccessedKeys {
 
     /// Returns whether one of the keys is a secret name now.
     pub(super) fn has_secret(&self, context: &EvalContext) -> bool {
-        let is_secret = |variable: &ImmutableString| {
-            let value = context.scope().get(variable);
-            value.is_some_and(|value| value.as_immutable_string_ref().is_ok_and(|key| is_secret_name(&key)))
-        };
+        let is_secret = |variable: &ImmutableString| context.scope().get(variable).is_some_and(is_secret_key);
         self.has_secret || self.variables.iter().any(is_secret)
     }
 
-    /// Makes the last argument of the call at `position` record whether the call has a secret.
-    fn report_in(self, last_argument: &mut Expr, position: Position) {
+    /// Makes [`is_assertion_secret`] true while an assertion is evaluated with a secret among its keys.
+    fn mask_assertion(self, assertion: &mut Expr) {
+        /// Restores the counter even if a function of the embedding program panics, since the host stays usable.
+        struct Leave<'a>(&'a AtomicUsize);
+        impl Drop for Leave<'_> {
+            fn drop(&mut self) {
+                self.0.fetch_sub(1, Ordering::Relaxed);
+            }
+        }
+
         if !self.has_secret && self.variables.is_empty() {
             return;
         }
-
-        node::wrap(last_argument, move |context, argument| {
-            let value = node::evaluate(context, argument)?;
-            if let Some(run) = Run::in_tag(context.tag()) {
-                let place = (context.source().map(str::to_owned), position);
-                let secret_call = if self.has_secret(context) { Some(place) } else { None };
-                *lock(&run.extension::<SecretCall>().0) = secret_call;
+        node::wrap(assertion, move |context, assertion| {
+            if !self.has_secret(context) {
+                return node::evaluate(context, assertion);
             }
-            Ok(value)
+
+            let running = Run::in_tag(context.tag()).map(|run| run.extension::<SecretAssertions>());
+            let running = running.unwrap_or_default();
+            running.0.fetch_add(1, Ordering::Relaxed);
+            let _leave = Leave(&running.0);
+            node::evaluate(context, assertion)
         });
     }
+}
+
+/// Returns whether a chain has the name of an assertion of Rhai, jsunity or chai, or of a user's own.
+fn is_assertion(chain: &mut Expr) -> bool {
+    let is_assertion_name = |name: &str| name == "expect" || name.contains("assert");
+    let mut parts = visit::chain(node::unwrapped(chain)).into_iter();
+    parts.any(|part| match node::unwrapped(part) {
+        Expr::Variable(variable, ..) => is_assertion_name(&variable.1),
+        Expr::Property(names, _) => is_assertion_name(&names.2),
+        Expr::StringConstant(name, _) => is_assertion_name(name),
+        // The comparisons in the condition of `assert` have their own keys.
+        Expr::FnCall(call, _) if call.name == "assert" => false,
+        Expr::FnCall(call, _) if is_indirect(call) => call.args.iter_mut().take(2).any(is_assertion),
+        Expr::FnCall(call, _) | Expr::MethodCall(call, _) => {
+            is_assertion_name(&call.name) || call.namespace.path.iter().any(|module| is_assertion_name(&module.name))
+        }
+        _ => false,
+    })
+}
+
+/// Returns whether a call may be one with which translated JavaScript reaches a function or a member, as in
+/// `js::invoke(f, …)` or `js::apply_method(object, "name", […])`.
+fn is_indirect(call: &FnCallExpr) -> bool {
+    let is_of_js = call.namespace.path.first().is_some_and(|module| module.name == "js");
+    is_of_js && !call.name.starts_with("assert")
 }
 
 fn is_length(step: &Expr) -> bool {
@@ -166,12 +254,11 @@ fn is_length(step: &Expr) -> bool {
     }
 }
 
-/// The source and the position of the call that is about to get a secret.
+/// The number of assertions with a secret that are being evaluated.
 #[derive(Default)]
-struct SecretCall(Mutex<Option<(Option<String>, Position)>>);
+struct SecretAssertions(AtomicUsize);
 
-/// Returns whether the assertion or the wait that is being called must not show its values.
-pub fn has_secret_argument(call: &Call, run: &Run) -> bool {
-    let place = lock(&run.extension::<SecretCall>().0).clone();
-    place.is_some_and(|(source, position)| source.as_deref() == call.call_source() && position == call.call_position())
+/// Returns whether the assertion that is being called must not show its values.
+pub fn is_assertion_secret(run: &Run) -> bool {
+    run.extension::<SecretAssertions>().0.load(Ordering::Relaxed) > 0
 }

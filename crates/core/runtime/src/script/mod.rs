@@ -24,7 +24,7 @@ mod runtime_checks;
 mod script_text;
 mod timeout_trace;
 
-pub use crate::script_error::{Cause, FoldedFrame, Frame, Location, ScriptError, split_causes};
+pub use crate::script_error::{Cause, FoldedFrame, Frame, Location, ScriptError, masked_within, split_causes};
 pub use call_state::CallState;
 pub use exit::{ExitRequest, abort, exit};
 pub use script_text::{

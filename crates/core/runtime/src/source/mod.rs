@@ -12,7 +12,7 @@ use crate::language::Translation;
 use crate::library::SOURCE_PREFIX;
 use crate::lock;
 use crate::rewrite::{CLOSURE_PREFIX, Names};
-use crate::script_error::{Location, ScriptError};
+use crate::script_error::{Location, ScriptError, masked_within};
 
 /// Source texts by the name that errors use for them.
 #[derive(Debug, Default)]
@@ -143,13 +143,14 @@ impl Sources {
     pub fn location(&self, name: &str, position: Position) -> Option<Location> {
         let line = position.line()?;
         let text = self.text(name);
-        let text = text.and_then(|text| text.lines().nth(line - 1).map(str::to_owned));
-        Some(Location {
+        let text = text.as_deref().unwrap_or_default();
+        let location = Location {
             source: name.to_owned(),
             line,
             column: position.position(),
-            text,
-        })
+            text: text.lines().nth(line - 1).map(str::to_owned),
+        };
+        Some(masked_within(location, text))
     }
 
     /// Returns the names of all sources, sorted.

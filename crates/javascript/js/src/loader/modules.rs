@@ -62,6 +62,11 @@ struct JsonSource {
     text: String,
 }
 
+/// Returns the object `module` of a file, if it has used one.
+pub fn existing_module_object(file: &File) -> Option<Dynamic> {
+    Some(file.extension::<FileObjects>()?.module.get()?.clone().into())
+}
+
 fn objects_of<'a>(ctx: &Call, file: Option<&'a File>) -> Result<&'a FileObjects> {
     let objects = file.and_then(File::extension);
     objects.ok_or_else(|| error::type_error(ctx, "only the scripts of a host are modules"))

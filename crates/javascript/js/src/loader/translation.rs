@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use agencysh_runtime::language::Translation;
-use agencysh_runtime::script::{Location, ScriptError};
+use agencysh_runtime::script::{Location, ScriptError, masked_within};
 use rhai::{Expr, FnCallExpr, ScriptFuncDef};
 
 /// Functions of `js` that test a value. They neither fail nor run a script.
@@ -106,12 +106,13 @@ impl TranslatedScript {
     pub fn source_location(&self, name: &str, line: usize) -> Location {
         let text = self.source.lines().nth(line.saturating_sub(1)).unwrap_or_default();
         let indentation = text.chars().take_while(|letter| letter.is_whitespace()).count();
-        Location {
+        let location = Location {
             source: name.to_owned(),
             line,
             column: Some(indentation + 1),
             text: Some(text.to_owned()),
-        }
+        };
+        masked_within(location, &self.source)
     }
 }
 

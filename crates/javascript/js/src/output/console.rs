@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
-use agencysh_logging::secrets::mask;
+use agencysh_logging::secrets::{MASK, mask, mask_json};
 use agencysh_macros::natives;
 use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, LogLevels, log};
 use agencysh_runtime::{OutputSink, lock};
@@ -20,6 +20,22 @@ fn format_each(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<Vec<
     values.iter().map(|value| printed(ctx, value, style)).collect()
 }
 
+/// Formats a value for `%j`. In the log, its members are masked by their names.
+fn json_text(ctx: &Call, value: &Dynamic, style: PrintStyle) -> Result<String> {
+    let text = to_string(ctx, &json::stringify(ctx, value, &Dynamic::UNIT, Dynamic::UNIT)?)?;
+    if style == PrintStyle::Log
+        && let Ok(original) = serde_json::from_str::<serde_json::Value>(&text)
+    {
+        let mut masked = original.clone();
+        mask_json("", &mut masked, MASK);
+        // JavaScript writes some numbers differently, so its text stays if it can.
+        if masked != original {
+            return Ok(masked.to_string());
+        }
+    }
+    Ok(text.into())
+}
+
 /// Formats a value for a placeholder such as `%d`. Returns `None` if `letter` is not a known placeholder.
 fn placeholder(ctx: &Call, letter: char, value: &Dynamic, style: PrintStyle) -> Result<Option<String>> {
     let number = as_number(value).unwrap_or(f64::NAN);
@@ -27,7 +43,7 @@ fn placeholder(ctx: &Call, letter: char, value: &Dynamic, style: PrintStyle) -> 
         's' | 'o' | 'O' => printed(ctx, value, style)?,
         'd' | 'i' => number_to_string(number.trunc()),
         'f' => format!("{number:.6}"),
-        'j' => to_string(ctx, &json::stringify(ctx, value, &Dynamic::UNIT, Dynamic::UNIT)?)?.into(),
+        'j' => json_text(ctx, value, style)?,
         _ => return Ok(None),
     }))
 }

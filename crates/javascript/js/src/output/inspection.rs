@@ -28,8 +28,17 @@ pub fn parts(value: &Dynamic) -> Vec<Dynamic> {
     let Some(object) = JsObject::of(value) else {
         return Vec::new();
     };
-    if let Some(Function::OfHandle { handle, .. }) = object.function().as_deref() {
-        return vec![handle.clone()];
+    match object.function().as_deref() {
+        Some(Function::OfHandle { handle, .. }) => return vec![handle.clone()],
+        Some(Function::Variadic { function, .. }) => return vec![function.clone()],
+        Some(Function::Bound {
+            function,
+            this,
+            arguments,
+        }) => {
+            return [function, this].into_iter().chain(arguments).cloned().collect();
+        }
+        _ => {}
     }
 
     let mut parts = iterable_elements(&object).unwrap_or_default();

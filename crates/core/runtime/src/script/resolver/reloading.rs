@@ -6,9 +6,11 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hasher};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use super::{ModuleSource, Resolver};
 use crate::library;
+use crate::link::File;
 use crate::lock;
 use crate::script::script_text;
 
@@ -68,16 +70,36 @@ impl Resolver {
             return;
         }
 
-        let UsedModules { by_id, dropped } = &mut *lock(&self.used);
         let mut outdated = Vec::new();
-        for (id, module) in by_id.iter_mut() {
+        for (id, module) in &mut lock(&self.used).by_id {
             let hash = content_hash(&module.file);
             if hash != module.content_hash {
                 module.content_hash = hash;
                 outdated.push(id.clone());
             }
         }
+        self.drop_with_importers(outdated);
+    }
 
+    /// Drops the loaded modules for which `is_outdated` is true, and their importers, unless a script is paused.
+    ///
+    /// Those of the standard library are not considered.
+    pub fn drop_modules(&self, is_outdated: impl Fn(Arc<File>) -> bool) {
+        if self.linker.is_paused() {
+            return;
+        }
+
+        let mut ids: Vec<String> = lock(&self.used).by_id.keys().cloned().collect();
+        ids.retain(|id| {
+            let exports = lock(&self.loaded).get(id).cloned();
+            let file = exports.and_then(|exports| self.linker.module(exports.id()?));
+            file.is_some_and(&is_outdated)
+        });
+        self.drop_with_importers(ids);
+    }
+
+    fn drop_with_importers(&self, mut outdated: Vec<String>) {
+        let UsedModules { by_id, dropped } = &mut *lock(&self.used);
         while let Some(id) = outdated.pop() {
             let Some(module) = by_id.get_mut(&id) else { continue };
             lock(&self.loaded).remove(&id);
