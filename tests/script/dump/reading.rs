@@ -35,6 +35,10 @@ const STATE: &str = r#"{"index":1,"term":2,"agency":{"arango":{"a":1}},
     "log":[{"_key":"00000000000000000001","term":2,"clientId":"me","timestamp":"2026-11-28 10:00:00 UTC",
             "request":{"/arango/a":{"op":"set","new":1}}}]}"#;
 
+fn default_tree(dump: &Dump) -> Json {
+    dump.tree(None, &keep_going).unwrap().0.into()
+}
+
 #[test]
 fn all_dump_formats_are_read() {
     let leader = mock_agent(
@@ -69,7 +73,7 @@ fn all_dump_formats_are_read() {
         assert_eq!(dump.agent(None).unwrap().name, "two");
 
         for agent in ["one", "B", "11", &follower.url] {
-            let tree = dump.tree(Some(agent), &keep_going).unwrap();
+            let (tree, _) = dump.tree(Some(agent), &keep_going).unwrap();
             assert_eq!(
                 Json::from(&tree),
                 serde_json::json!({ "arango": { "a": 0 } }),
@@ -77,10 +81,7 @@ fn all_dump_formats_are_read() {
             );
         }
 
-        assert_eq!(
-            dump.tree(None, &keep_going).map(Json::from).unwrap(),
-            serde_json::json!({ "arango": { "a": 1 } })
-        );
+        assert_eq!(default_tree(&dump), serde_json::json!({ "arango": { "a": 1 } }));
         assert_eq!(
             dump.log(Some("one"), &keep_going)
                 .unwrap()
@@ -111,7 +112,7 @@ fn dumps_without_a_manifest_are_read() {
     let dump = open(folder.path());
     assert!(dump.manifest().is_none());
     assert_eq!(dump.agents().len(), 3);
-    assert_eq!(dump.tree(None, &keep_going).map(Json::from).unwrap()["arango"]["a"], 8);
+    assert_eq!(default_tree(&dump)["arango"]["a"], 8);
     let error = dump.tree(Some("A"), &keep_going).unwrap_err();
     assert!(error.to_string().contains("no log to replay"), "{error}");
     assert_eq!(dump.log(Some("8"), &keep_going).unwrap_err().kind(), "dump.missing");
@@ -133,7 +134,7 @@ fn a_recorded_state_is_a_dump_as_well() {
     for path in [plain, packed] {
         let dump = open(&path);
         assert!(dump.agents().is_empty());
-        assert_eq!(dump.tree(None, &keep_going).map(Json::from).unwrap()["arango"]["a"], 1);
+        assert_eq!(default_tree(&dump)["arango"]["a"], 1);
         assert_eq!(
             dump.log(None, &keep_going).unwrap().as_array().map(<[Value]>::len),
             Some(1)
@@ -157,7 +158,7 @@ fn trees_are_found_in_any_wrapper() {
         "\u{feff}{\"arango\":{\"Plan\":{\"Version\":3}}}",
     ] {
         std::fs::write(&path, text).unwrap();
-        let tree = open(&path).tree(None, &keep_going).map(Json::from).unwrap();
+        let tree = default_tree(&open(&path));
         assert_eq!(tree["arango"]["Plan"]["Version"], 3, "{text}");
     }
 }
@@ -186,7 +187,7 @@ fn archives_may_have_a_folder_or_a_single_response() {
         }
         archive.finish().unwrap();
 
-        let tree = open(&path).tree(None, &keep_going).map(Json::from).unwrap();
+        let tree = default_tree(&open(&path));
         assert_eq!(tree, serde_json::json!({"arango": {"a": 7}}), "{names:?}");
     }
 }

@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_control::{RunControl, Stop};
+use agencysh_logging::secrets::{DATA_MASK, mask_with};
 use agencysh_os::{POLL_INTERVAL, lock};
 use time::OffsetDateTime;
 use time::macros::format_description;
@@ -156,7 +157,7 @@ fn new_manifest(options: &DumpOptions, started: String, ended: String) -> Manife
         version: 1,
         program: concat!("agencysh ", env!("CARGO_PKG_VERSION")).to_owned(),
         cluster: options.number,
-        reason: options.reason.clone(),
+        reason: mask_with(&options.reason, DATA_MASK),
         test: options.test.clone(),
         started,
         ended,

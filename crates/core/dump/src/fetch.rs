@@ -16,7 +16,7 @@ use agencysh_os::with_causes;
 use serde_json::{Value, json};
 use tempfile::SpooledTempFile;
 
-use super::filter::Filter;
+use super::filter::{Filter, mask};
 use super::manifest::{AgentRecord, COORDINATOR, ErrorRecord, FileRecord};
 use super::options::{AgentProcessState, DumpTarget};
 use super::pack::{DumpWriter, NamedPart, PartWriter, finish_part};
@@ -315,13 +315,6 @@ impl Fetcher<'_> {
         fetched.add_error(file, "agency.refused", Some(response.status), message);
         Ok(())
     }
-}
-
-fn mask(text: &[u8]) -> io::Result<Vec<u8>> {
-    let mut filter = Filter::new(Vec::new(), None);
-    filter.write_all(text)?;
-    let (masked, _summary) = filter.finish()?;
-    Ok(masked)
 }
 
 /// Parses a configuration whose syntax the filter has accepted. It may still be too large, or have an invalid value.

@@ -121,5 +121,9 @@ fn wrapped_lines_do_not_pose_as_the_next_step_or_break_a_command() {
 
     let output = agencysh(&["doctor", "--only", "job-malformed", &dump]).stdout;
     let steps: Vec<&str> = output.lines().filter(|line| line.starts_with("    next:")).collect();
-    assert_eq!(steps, [format!("    next:  agencysh jobs '{id}'")], "{output}");
+    assert_eq!(
+        steps,
+        [format!("    next:  agencysh jobs '{id}' --dump {dump}")],
+        "{output}"
+    );
 }

@@ -1,5 +1,7 @@
 //! `replay`: output and exit codes.
 
+use serde_json::json;
+
 use crate::support::{Folder, agencysh, assert_exit};
 
 /// A log with three entries and the resulting tree.
@@ -56,4 +58,44 @@ fn unusable_dumps_exit_with_2() {
     }
 
     assert_eq!(agencysh(&["replay", "/no/such/dump"]).code, Some(2));
+}
+
+#[test]
+fn a_saved_response_is_current_only_if_its_log_leads_to_its_tree() {
+    let folder = Folder::new();
+    let tree = |value: u64| json!({"arango": {"n": value}});
+    let state = |shown: u64, indexes: &[u64]| {
+        let entries = indexes
+            .iter()
+            .map(|index| json!({"_key": index, "request": {"arango/n": index}}));
+        json!({"index": 5, "agency": tree(shown), "log": entries.collect::<Vec<_>>()})
+    };
+    let compacted = |shown: u64| {
+        let mut state = state(shown, &[4, 5]);
+        state["compaction"] = json!({"_key": 4, "readDB": [tree(4)]});
+        state
+    };
+
+    for (response, value, code) in [
+        (state(5, &[1, 2, 3, 4, 5]), 5, 0),
+        (compacted(5), 5, 0),
+        // A follower has sent these. Its log is newer than its tree, but the leader may be further ahead.
+        (state(2, &[1, 2, 3, 4, 5]), 5, 3),
+        (compacted(4), 5, 3),
+        // Any agent may have sent these.
+        (state(4, &[1, 2, 4, 5]), 4, 3),
+        (state(2, &[1, 2, 4, 5]), 2, 3),
+        (state(4, &[4, 5]), 4, 3),
+        (compacted(2), 2, 3),
+        (json!({"read_db": [tree(2)]}), 2, 3),
+    ] {
+        let file = folder.file("response.json", response.to_string());
+        let result = agencysh(&["get", &file, "n"]);
+        assert_eq!(
+            (result.stdout, result.code),
+            (format!("{value}\n"), Some(code)),
+            "{response}"
+        );
+        assert_eq!(result.stderr.contains("may be stale"), code == 3, "{response}");
+    }
 }

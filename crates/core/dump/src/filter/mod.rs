@@ -1,10 +1,10 @@
 //! Masks secrets in the response bodies of agents on their way into an archive.
 //!
 //! A body can be too large for memory, so [`Filter`] parses it as JSON while it streams, and buffers only a little.
-//! The keys that lead to a value determine its [`Zone`], which says whether the value is a secret as a whole, is
-//! searched for secrets, or is left alone. Keys and whitespace never change. From the first syntax error on, the rest
-//! of the body is searched for secrets as plain text, or dropped if the error is within a secret. The filter can also
-//! select one member of the outermost object, and drop everything else.
+//! The keys that lead to a value determine its [`Zone`], which says whether the value is a secret as a whole, and what
+//! it is searched for. Whitespace never changes. From the first syntax error on, the rest of the body is searched for
+//! secrets as plain text, or dropped where the end of a secret is unknown. The filter can also select one member of the
+//! outermost object, and drop everything else.
 //!
 //! Three types share the work:
 //!
@@ -17,12 +17,13 @@
 
 #[cfg(test)]
 mod tests;
+mod text;
 pub(crate) mod zone;
 
 use std::borrow::Cow;
 use std::io::{self, Write};
 
-use agencysh_logging::secrets::{DATA_MASK, mask_with};
+use agencysh_logging::secrets::{DATA_MASK, is_secret_option, is_sign_of_form};
 use zone::Zone;
 
 /// Text that is not JSON is masked in pieces of about this size.
@@ -64,6 +65,14 @@ pub(super) struct BodySummary {
     pub(super) has_member: bool,
     /// Size of the unfiltered body.
     pub(super) bytes: u64,
+}
+
+/// Returns a complete body without its secrets.
+pub(super) fn mask(text: &[u8]) -> io::Result<Vec<u8>> {
+    let mut filter = Filter::new(Vec::new(), None);
+    filter.write_all(text)?;
+    let (masked, _summary) = filter.finish()?;
+    Ok(masked)
 }
 
 /// Writes a body to `out` without secrets. The output is complete only after [`Filter::finish`].
@@ -286,6 +295,8 @@ struct Masker {
     zone: Zone,
     /// The key of the next value is `op`, so the value may be one of the [`OPERATORS`].
     is_after_op_key: bool,
+    /// The latest key is `reason`. That of a job is free text, although it is in the description of the cluster.
+    is_after_reason_key: bool,
 }
 
 impl Masker {
@@ -345,9 +356,9 @@ impl Masker {
     /// Consumes a key, which determines how its value is treated.
     fn process_key(&mut self, chunk: &mut Chunk<'_>) -> Result<(), ParseStop> {
         let key = chunk.peek_string()?;
-        chunk.parsed += key.len() + QUOTES_BYTES;
         self.expected = ExpectedToken::Colon;
         self.is_after_op_key = key == b"op";
+        self.is_after_reason_key = key == b"reason";
 
         if let MemberSelection::SearchingKey(selected) = self.selection
             && self.containers.len() == 1
@@ -359,6 +370,12 @@ impl Masker {
         // Most of a dump describes the cluster. No key leads out of that zone, so its keys are not even decoded.
         if self.zone != Zone::Cluster {
             self.zone = self.zone.of_member(&decoded(key));
+        }
+
+        let length = key.len() + QUOTES_BYTES;
+        match masked_key(key, self.zone) {
+            Some(masked) => self.replace_token(chunk, length, &masked),
+            None => chunk.parsed += length,
         }
         Ok(())
     }
@@ -405,12 +422,23 @@ impl Masker {
         let length = content.len() + QUOTES_BYTES;
 
         let is_operator = self.is_after_op_key && OPERATORS.iter().any(|operator| operator.as_bytes() == content);
-        if !is_operator && let Some(masked) = masked_string(content, self.zone) {
+        let is_reason = self.is_after_reason_key && self.zone == Zone::Cluster;
+        let zone = if is_reason { Zone::Foreign } else { self.zone };
+        if !is_operator && let Some(masked) = masked_string(content, zone) {
             self.replace_token(chunk, length, &masked);
         } else {
             chunk.parsed += length;
         }
         self.end_value(chunk);
+
+        // In a list of arguments, the next element is the value of an option.
+        let is_in_list = self
+            .containers
+            .last()
+            .is_some_and(|list| list.kind == ContainerKind::Array);
+        if is_in_list && content.starts_with(b"--") && is_secret_option(&decoded(content)) {
+            self.zone = Zone::Secret;
+        }
         Ok(())
     }
 
@@ -480,11 +508,18 @@ impl Masker {
         }
 
         let length = text_piece_length(data, end);
-        for piece in data[..length].utf8_chunks() {
-            let masked = mask_with(piece.valid(), DATA_MASK);
-            self.output.extend_from_slice(masked.as_bytes());
-            self.output.extend_from_slice(piece.invalid());
+        let piece = String::from_utf8_lossy(&data[..length]);
+        let masked = text::mask_unparsed(&piece);
+        if masked == piece {
+            self.output.extend_from_slice(&data[..length]);
+            return length;
         }
+
+        // A secret that reaches the end of this piece may go on in the next one.
+        if masked.ends_with(DATA_MASK) {
+            self.zone = Zone::Secret;
+        }
+        self.output.extend_from_slice(masked.as_bytes());
         length
     }
 }
@@ -498,8 +533,8 @@ fn text_piece_length(text: &[u8], end: ChunkEnd) -> usize {
         return 0;
     }
 
-    // A piece ends after a line break or a quote if there is one, so that a secret is not cut in two.
-    let last_break = text.iter().rposition(|byte| b"\n\"".contains(byte));
+    // A piece ends after a line break or a comma if there is one, so that a secret stays with its name.
+    let last_break = memchr::memrchr(b'\n', text).or_else(|| memchr::memrchr(b',', text));
     last_break.map_or(text.len(), |at| at + 1)
 }
 
@@ -513,13 +548,31 @@ fn masked_string(content: &[u8], zone: Zone) -> Option<String> {
         return Some(DATA_MASK.to_owned());
     }
 
-    if !zone.is_searched() {
+    if !zone.is_searched() && !may_have_secret(content) {
         return None;
     }
 
-    let text = decoded(content);
-    let masked = mask_with(&text, DATA_MASK);
-    if masked == text { None } else { Some(masked) }
+    let original = decoded(content);
+    let masked = text::mask_string(&original, zone);
+    if masked == original { None } else { Some(masked) }
+}
+
+/// Returns the replacement for a key whose value is in `zone`, or `None` if it has no secret.
+fn masked_key(key: &[u8], zone: Zone) -> Option<String> {
+    if zone == Zone::Cluster || !may_have_secret(key) {
+        return None;
+    }
+
+    let original = decoded(key);
+    let masked = text::mask_key(&original);
+    if masked == original { None } else { Some(masked) }
+}
+
+/// The quick test that most strings of a dump fail: whether a JSON string may have the form of a secret, or an option
+/// with its value. It has no early exit, so that the compiler can test many bytes at once.
+fn may_have_secret(content: &[u8]) -> bool {
+    let is_sign = |byte: u8| is_sign_of_form(byte) | matches!(byte, b'=' | b' ' | b'\\');
+    content.iter().fold(false, |found, byte| found | is_sign(*byte))
 }
 
 /// Resolves the escape sequences in the contents of a JSON string, as far as they are valid.

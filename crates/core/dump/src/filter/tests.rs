@@ -123,7 +123,7 @@ fn known_secrets_are_masked_wherever_they_occur() {
 }
 
 #[test]
-fn the_description_of_the_cluster_is_never_masked() {
+fn the_names_in_the_description_of_the_cluster_are_never_masked() {
     for text in [
         r#"{"arango":{"Plan":{"Databases":{"password":{"name":"inventory"}}},"Shop":{"password":"HIDE"}}}"#,
         r#"{"/arango/Current/Collections/Users":{"op":"set","new":{"hash":{"token":"inventory"}}}}"#,
@@ -135,6 +135,86 @@ fn the_description_of_the_cluster_is_never_masked() {
     ] {
         assert_eq!(masked(text, &["inventory"]), text.replace("HIDE", "***"));
     }
+}
+
+#[test]
+fn the_form_of_a_secret_is_masked_in_any_zone() {
+    for (text, secret) in [
+        (
+            r#"{"arango":{"Target":{"Failed":{"1":{"reason":"got $ from x"}}}}}"#,
+            "eyJa.b.c",
+        ),
+        (
+            r#"{"/arango/Target/Failed/1":{"new":{"reason":"tried $"}}}"#,
+            "opensesame",
+        ),
+        (r#"{"arango":{"Current":{"a":["http://$@h:1/x"]}}}"#, "root:pw"),
+        (
+            r#"{"agencysh":{"Users":{"ann":{"extra":{"feed":"https://$@h/"}}}}}"#,
+            "ann:pw",
+        ),
+        (r#"{"/arango/Target/HotBackup":{"a":"https://h/?token=$"}}"#, "pw"),
+    ] {
+        assert_eq!(
+            masked(&text.replace('$', secret), &["opensesame"]),
+            text.replace('$', "***")
+        );
+    }
+}
+
+#[test]
+fn keys_with_the_form_of_a_secret_are_masked_and_stay_distinct() {
+    let text = masked(
+        r#"{"tree":{"eyJa.b.c":1,"eyJa.b.d":2},"log":{"/tree/eyJa.b.c":1}}"#,
+        &[],
+    );
+    assert!(!text.contains("eyJ"), "{text}");
+
+    let value: Value = serde_json::from_str(&text).unwrap();
+    let keys: Vec<&String> = value["tree"].as_object().unwrap().keys().collect();
+    assert_eq!(keys.len(), 2);
+    assert_eq!(value["log"][format!("/tree/{}", keys[0])], 1);
+}
+
+#[test]
+fn the_value_of_a_secret_option_is_masked() {
+    for text in [
+        r#"{"args":["--server.password","HIDE","--server.username","ann","--server.jwt-secret=HIDE"]}"#,
+        r#"{"arango":{"Plan":{"a":["--password","HIDE","b","--token=HIDE"]}}}"#,
+        r#"{"a":["--password"],"b":"--password","c":"d","e":["--jwt-secret-file","f","--password",null]}"#,
+        r#"["arangosh --server.password HIDE --quiet --token=HIDE x","PASSWORD=HIDE"]"#,
+    ] {
+        assert_eq!(masked(text, &[]), text.replace("HIDE", "***"));
+    }
+    assert_eq!(
+        masked(r#"["--token=a b","--token",7]"#, &[]),
+        r#"["--token=***","--token","***"]"#
+    );
+}
+
+#[test]
+fn members_after_a_syntax_error_are_masked_by_their_names() {
+    for (before, after) in [
+        (
+            r#"{"a":x,"password":"b\", c","d":1}"#,
+            r#"{"a":x,"password":***,"d":1}"#,
+        ),
+        (
+            r#"{"a":x,"\/app\/token\/b":{"new":"c"}}"#,
+            r#"{"a":x,"\/app\/token\/b":***"#,
+        ),
+        (r#"[x,{"hash":"a","salt":"b"}]"#, r#"[x,{"hash":***,"salt":***}]"#),
+        (r#"[x,"--password","a","b"]"#, r#"[x,"--password",***,"b"]"#),
+        (
+            "Bad token\nAuthorization: Basic a\nHost: b",
+            "Bad token\nAuthorization: ***\nHost: b",
+        ),
+    ] {
+        assert_eq!(masked(before, &[]), after);
+    }
+
+    let text = format!("x \"password\":[{}\"hidden\"]", "1,".repeat(TEXT_PIECE_BYTES));
+    assert_eq!(run(text.as_bytes(), &[], None, 100_000).0, b"x \"password\":***");
 }
 
 #[test]

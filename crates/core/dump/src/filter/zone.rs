@@ -15,6 +15,12 @@ const AGENT_MEMBERS: [&str; 3] = ["configuration", "lastAcked", "leaderId"];
 /// The members of an operation in the log. Their values belong to the path of the operation.
 const OPERANDS: [&str; 3] = ["new", "old", "val"];
 
+/// The secrets of the licence and of a user, apart from those with a secret name.
+const ACCOUNT_SECRETS: [&str; 3] = ["license", "hash", "salt"];
+
+/// The member of a backup's transfer with the settings of a remote storage.
+const BACKUP_SETTINGS: &str = "config";
+
 /// The part of a response that a value belongs to.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Zone {
@@ -31,12 +37,12 @@ pub(super) enum Zone {
     Backup,
     /// `/agencysh` itself.
     Emulator,
-    /// The description of the cluster. It has no secrets, but it has the names of databases, collections, indexes and
-    /// attributes. These must stay even if they equal a secret name or a password, or the diagnosis would change.
+    /// The description of the cluster. It has the names of databases, collections, indexes and attributes. These must
+    /// stay even if they equal a secret name or a password, or the diagnosis would change.
     Cluster,
     /// `/agencysh/Users` itself. Its keys are the names of users, even if they look like secret names.
     Users,
-    /// The licence, or a user. It is masked only by name, because the name of a user may equal a password.
+    /// The licence, or a user. It is not searched for credentials, because the name of a user may equal a password.
     Account,
     /// The value of a secret name, with all that it contains.
     Secret,
@@ -45,6 +51,12 @@ pub(super) enum Zone {
 /// Returns whether the strings and numbers at a path of the agency's tree are secrets.
 pub fn is_secret_path(path: &str) -> bool {
     Zone::Foreign.of_member(path).is_secret()
+}
+
+/// Returns whether a key may have a secret below it, whatever keys precede it.
+pub(super) fn may_lead_to_secret(key: &str) -> bool {
+    let mut names = key.split('/');
+    names.any(|name| is_secret_name(name) || ACCOUNT_SECRETS.contains(&name) || name == BACKUP_SETTINGS)
 }
 
 impl Zone {
@@ -58,7 +70,7 @@ impl Zone {
         self == Self::Secret
     }
 
-    /// Returns whether the strings in this zone are searched for secrets.
+    /// Returns whether the strings in this zone are searched for credentials. The form of a secret counts in any zone.
     pub(super) fn is_searched(self) -> bool {
         !matches!(self, Self::Cluster | Self::Backup | Self::Account)
     }
@@ -71,13 +83,10 @@ impl Zone {
             Self::Prefix | Self::Target if OPERANDS.contains(&name) => self,
             // An operand counts as a user here, because a user may be called `new`. That can only mask too much.
             Self::Users => Self::Account,
-            Self::Account => match name {
-                "license" | "hash" | "salt" => Self::Secret,
-                _ if is_secret_name(name) => Self::Secret,
-                _ => self,
-            },
+            Self::Account if ACCOUNT_SECRETS.contains(&name) || is_secret_name(name) => Self::Secret,
+            Self::Account => self,
             Self::Target if name == "HotBackup" => Self::Backup,
-            Self::Backup if name == "config" || is_secret_name(name) => Self::Secret,
+            Self::Backup if name == BACKUP_SETTINGS || is_secret_name(name) => Self::Secret,
             Self::Backup if name == "remote" => Self::Foreign,
             Self::Emulator if name == "Users" => Self::Users,
             Self::Backup => self,

@@ -28,7 +28,7 @@ pub use log::{DumpLogEntry, LoggedOperation, dump_log_entries};
 use source::DumpFiles;
 
 use super::manifest::{self, AgentRecord, FileRecord, Manifest};
-use super::replay::{RecordedLog, ReplayProblem};
+use super::replay::{RecordedLog, ReplayProblem, TreeAge};
 use super::{DumpError, Result};
 
 /// Returns whether a file or directory may be read.
@@ -40,8 +40,26 @@ pub struct Dump {
     source: DumpFiles,
     manifest: Option<Manifest>,
     agents: Vec<AgentRecord>,
-    /// The commit index of each agent, by name. These are only read if the dump has no leader to read from.
+    /// The commit index of each agent, by name. These are only read if there is not exactly one leader to read from.
     commit_indexes: HashMap<String, u64>,
+}
+
+/// Whether a tree is the one that the leader had when the dump was taken.
+enum TreeCheck {
+    Current,
+    /// It may be stale.
+    Uncertain(Gap),
+    /// It is known to be stale.
+    Outdated(Gap),
+}
+
+impl TreeCheck {
+    fn gap(self) -> Option<Gap> {
+        match self {
+            Self::Current => None,
+            Self::Uncertain(gap) | Self::Outdated(gap) => Some(gap),
+        }
+    }
 }
 
 impl Dump {
@@ -77,8 +95,9 @@ impl Dump {
             dump.agents = dump.agents_from_file_names(cancel)?;
         }
 
-        // Without a leader to read, the default agent is the follower that has committed the most.
-        if dump.is_leader(None) == Some(false) {
+        // Among followers, or among a deposed leader and its successor, the default agent has committed the most.
+        let leaders = dump.agents.iter().filter(|agent| agent.leader == Some(true)).count();
+        if dump.is_leader(None) == Some(false) || leaders > 1 {
             // An invalid configuration only means that the agent is not preferred.
             let indexes = dump.agents.iter().filter_map(|agent| {
                 let config = Tree::new(dump.config(Some(&agent.name), cancel).ok()?);
@@ -87,6 +106,12 @@ impl Dump {
             dump.commit_indexes = indexes.collect();
         }
         Ok(dump)
+    }
+
+    /// The same dump with its secrets masked, as if we had taken it.
+    pub(crate) fn masked(mut self, cancel: CancelCheck<'_>) -> Result<Self> {
+        self.source = self.source.masked(cancel)?;
+        Ok(self)
     }
 
     /// The manifest; `None` for dumps of other programs.
@@ -136,46 +161,72 @@ impl Dump {
         }
     }
 
-    /// The tree of an agent. A follower's tree is rebuilt from its log, because the tree that it serves is out of date.
+    /// The tree of an agent, and a gap if it may be stale. A follower's tree is rebuilt from its log, because the tree
+    /// that it serves is out of date.
     ///
     /// # Errors
     /// [`DumpError`], for example if the log of a follower cannot be replayed.
-    pub fn tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<Value> {
-        match self.best_tree(agent, cancel)? {
-            (tree, None) => Ok(tree),
-            (_, Some(gap)) => Err(self.missing(&format!("current tree: {}; {}", gap.reason, gap.next_step))),
+    pub fn tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<(Value, Option<Gap>)> {
+        match self.checked_tree(agent, cancel)? {
+            (_, TreeCheck::Outdated(gap)) => {
+                Err(self.missing(&format!("current tree: {}; {}", gap.reason, gap.next_step)))
+            }
+            (tree, check) => Ok((tree, check.gap())),
         }
     }
 
-    /// Like [`Self::tree`], but if a follower has no usable log, returns the tree that it served, along with a gap.
-    ///
-    /// If the agent's role is unknown, the served tree is trusted unless it is missing or the log shows that it lags.
+    /// Like [`Self::tree`], but if a follower has no usable log, returns the tree that it served.
     pub(crate) fn best_tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<(Value, Option<Gap>)> {
+        let (tree, check) = self.checked_tree(agent, cancel)?;
+        Ok((tree, check.gap()))
+    }
+
+    /// Every tree is read here. If the agent's role is unknown, its log has to vouch for the tree that it served.
+    fn checked_tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<(Value, TreeCheck)> {
         let served = || self.find("tree", agent, &["Plan", "State"], extract_tree, cancel);
         let is_leader = self.is_leader(agent);
         if is_leader == Some(true) {
-            return Ok((served()?, None));
+            return Ok((served()?, TreeCheck::Current));
         }
 
         // A missing state becomes `null`, which fails below like any other state without a log.
         let state = snapshot::if_present(self.state(agent, cancel))?.unwrap_or_default();
         let replayed = match RecordedLog::of_agent(self.path(), &state, is_leader) {
-            Ok(log) if log.is_of_follower() => log.replay_committed(),
-            // A log that goes back to its first entry needs no tree.
-            Ok(log)
-                if log.tree.is_none()
-                    && let Ok(tree) = log.replay_committed() =>
-            {
-                Ok(tree)
-            }
+            Ok(log) if is_leader == Some(false) => log.replay_committed(),
             Err(error) if is_leader == Some(false) => Err(error),
-            _ => return Ok((served()?, None)),
+            Ok(log) => match log.tree_age() {
+                TreeAge::Current => return Ok((served()?, TreeCheck::Current)),
+                TreeAge::Lagging(_) => match log.replay_committed() {
+                    Ok(tree) => return Ok((tree, TreeCheck::Uncertain(snapshot::follower_gap(None)))),
+                    failed => failed,
+                },
+                // A log that goes back to its first entry needs no tree.
+                TreeAge::Unknown
+                    if log.tree.is_none()
+                        && let Ok(tree) = log.replay_committed() =>
+                {
+                    Ok(tree)
+                }
+                TreeAge::Unknown => return Ok((served()?, TreeCheck::Uncertain(unconfirmed_tree_gap()))),
+            },
+            // Any agent responds to `state` and `stores`, but only the leader to a read.
+            Err(_) if extract_log(&state).is_some() || state.get("read_db").is_some() => {
+                return Ok((served()?, TreeCheck::Uncertain(unconfirmed_tree_gap())));
+            }
+            Err(_) => return Ok((served()?, TreeCheck::Current)),
         };
 
-        match replayed {
-            Ok(tree) => Ok((tree, None)),
-            Err(error) => Ok((served()?, Some(outdated_tree_gap(&error.problem)))),
-        }
+        let tree = match replayed {
+            Ok(tree) => tree,
+            Err(error) => return Ok((served()?, TreeCheck::Outdated(outdated_tree_gap(&error.problem)))),
+        };
+        // Whoever names an agent asks for that agent's copy.
+        let gap = if agent.is_some() {
+            None
+        } else {
+            self.leader_gap(cancel)?
+        };
+        Ok((tree, gap.map_or(TreeCheck::Current, TreeCheck::Uncertain)))
     }
 
     /// The configuration of an agent.
@@ -299,6 +350,17 @@ fn outdated_tree_gap(problem: &ReplayProblem) -> Gap {
         what: "the follower's log".to_owned(),
         reason: format!("a follower's tree is out of date unless its log is replayed ({problem})"),
         next_step: "read the leader, or take another dump".to_owned(),
+    }
+}
+
+/// The warning that comes with a tree that nothing confirms.
+fn unconfirmed_tree_gap() -> Gap {
+    Gap {
+        what: "the leader's tree".to_owned(),
+        reason: "the dump does not say whether a follower has sent it, and has no log that leads to its tree, which \
+                 may be stale"
+            .to_owned(),
+        next_step: "take a dump with `agencysh dump --endpoint URL`".to_owned(),
     }
 }
 

@@ -27,35 +27,37 @@ impl Dump {
     /// # Errors
     /// The dump has no tree, or one of its files is malformed.
     pub fn snapshot(&self, cancel: CancelCheck<'_>) -> Result<Snapshot> {
-        let (tree, log_gap) = self.best_tree(None, cancel)?;
+        let (tree, gap) = self.best_tree(None, cancel)?;
         if tree.get("arango").and_then(Value::as_object).is_none() {
-            return Err(self.missing(&format!("tree of a cluster: {}", explain_missing_tree(&tree, log_gap))));
+            return Err(self.missing(&format!("tree of a cluster: {}", explain_missing_tree(&tree, gap))));
         }
 
-        let agents = self.agent_states(cancel)?;
-
-        // Through a forwarded port, only some agents were asked.
-        let whole_pool = agents_of_pool(&agents);
-        let leader = whole_pool.as_ref().and_then(Agents::leader);
-        let gap = leader.filter(|leader| leader.term.is_none()).map(|leader| Gap {
-            what: "the leader's tree".to_owned(),
-            reason: "the dump has a follower's copy, which may be stale".to_owned(),
-            next_step: format!(
-                "take a dump at {} ({}), or at a coordinator",
-                leader.id, leader.endpoint
-            ),
-        });
-
-        // The best list of the agents is a coordinator's report, then the pool, then just those that were asked.
-        let reported = self.manifest().and_then(|manifest| manifest.reported_agents.clone());
-        let agents = reported.or(whole_pool).unwrap_or_else(|| Agents::new(agents));
-        let mut snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
+        let mut snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, self.agency(cancel)?);
         snapshot.gaps.extend(gap);
-        snapshot.gaps.extend(log_gap);
         if let Some(report) = self.manifest().and_then(|manifest| manifest.liveness.clone()) {
             snapshot.add_liveness(report);
         }
         Ok(snapshot)
+    }
+
+    /// Says so if the dump lacks the leader's data, so that a follower's tree and log are read by default.
+    ///
+    /// # Errors
+    /// The configuration of an agent is malformed.
+    pub fn leader_gap(&self, cancel: CancelCheck<'_>) -> Result<Option<Gap>> {
+        if self.is_leader(None) != Some(false) {
+            return Ok(None);
+        }
+        Ok(Some(follower_gap(self.agency(cancel)?.leader())))
+    }
+
+    /// The best list of the agents is a coordinator's report, then the pool, then just those that were asked.
+    fn agency(&self, cancel: CancelCheck<'_>) -> Result<Agents> {
+        let asked = self.agent_states(cancel)?;
+        let reported = self.manifest().and_then(|manifest| manifest.reported_agents.clone());
+        Ok(reported
+            .or_else(|| agents_of_pool(&asked))
+            .unwrap_or_else(|| Agents::new(asked)))
     }
 
     /// The agents that the dump lists, sorted by id. Each has its configuration, or the reason why that is missing.
@@ -92,12 +94,25 @@ impl Dump {
     }
 }
 
+/// The warning that comes with the data of a follower, which may not have received the latest writes.
+pub(super) fn follower_gap(leader: Option<&AgentState>) -> Gap {
+    let next_step = match leader {
+        Some(AgentState { id, endpoint, .. }) => format!("take a dump at {id} ({endpoint}), or at a coordinator"),
+        None => "take a dump that includes the leader".to_owned(),
+    };
+    Gap {
+        what: "the leader's tree".to_owned(),
+        reason: "the dump has a follower's copy, which may be stale".to_owned(),
+        next_step,
+    }
+}
+
 /// Explains what a file contains instead of a cluster's tree, and how to get the tree.
-fn explain_missing_tree(content: &Value, log_gap: Option<Gap>) -> String {
+fn explain_missing_tree(content: &Value, gap: Option<Gap>) -> String {
     let response = OTHER_RESPONSES
         .iter()
         .find(|(_, members)| members.iter().all(|member| content.get(member).is_some()));
-    let found = if let Some(gap) = log_gap {
+    let found = if let Some(gap) = gap {
         gap.reason
     } else if let Some((route, _)) = response {
         format!("it looks like a response of {route}")
@@ -106,7 +121,10 @@ fn explain_missing_tree(content: &Value, log_gap: Option<Gap>) -> String {
     } else {
         "there is no key `arango`".to_owned()
     };
-    format!("{found}; take a dump with `agencysh dump`, or save a coordinator's response to /_api/cluster/agency-dump")
+    format!(
+        "{found}; take a dump with `agencysh dump --endpoint URL`, or save a coordinator's response to \
+         /_api/cluster/agency-dump"
+    )
 }
 
 /// Turns the error for a missing part into `None`.

@@ -14,7 +14,7 @@ use flate2::read::MultiGzDecoder;
 use zip::ZipArchive;
 use zip::result::ZipResult;
 
-use super::super::{DumpError, Result, manifest};
+use super::super::{DumpError, Result, filter, manifest};
 use super::content::{GZIP_MAGIC, not_a_dump, parse, read_all, unreadable};
 use super::{PathCheck, debug_package};
 
@@ -32,6 +32,8 @@ pub(super) struct DumpFiles {
     /// Called before each access, because a directory's files are read on demand and may have become links by then.
     #[debug(skip)]
     may_read: PathCheck,
+    /// Whether secrets are masked in each file that is parsed.
+    is_masked: bool,
 }
 
 /// A zip archive in memory; a clone is cheap.
@@ -70,6 +72,7 @@ impl DumpFiles {
             names,
             content,
             may_read,
+            is_masked: false,
         })
     }
 
@@ -88,6 +91,7 @@ impl DumpFiles {
                 names,
                 content: SourceContent::Folder,
                 may_read,
+                is_masked: false,
             });
         }
 
@@ -100,6 +104,15 @@ impl DumpFiles {
                 several.join(", ")
             ))),
         }
+    }
+
+    /// The same files without their secrets.
+    pub(super) fn masked(mut self, cancel: CancelCheck<'_>) -> Result<Self> {
+        self.is_masked = true;
+        if let SourceContent::Response(response) = &mut self.content {
+            *response = masked_value(&self.path, "content", response, cancel)?;
+        }
+        Ok(self)
     }
 
     /// The recorded response, if this is not a dump.
@@ -134,13 +147,24 @@ impl DumpFiles {
 
     /// Parsed file; `None` if it does not exist.
     pub(super) fn parsed(&self, name: &str, cancel: CancelCheck<'_>) -> Result<Option<Value>> {
-        if let SourceContent::Members(members) = &self.content {
-            return Ok(members.get(name).cloned());
+        let value = if let SourceContent::Members(members) = &self.content {
+            members.get(name).cloned()
+        } else {
+            let text = self.text(name, cancel)?;
+            text.map(|text| parse(&self.path, name, text, cancel)).transpose()?
+        };
+
+        match value {
+            Some(value) if self.is_masked => masked_value(&self.path, name, &value, cancel).map(Some),
+            value => Ok(value),
         }
-        self.text(name, cancel)?
-            .map(|text| parse(&self.path, name, text, cancel))
-            .transpose()
     }
+}
+
+/// Masks a file after it has been parsed, because the filter knows only JSON in UTF-8.
+fn masked_value(path: &Path, name: &str, value: &Value, cancel: CancelCheck<'_>) -> Result<Value> {
+    let text = serde_json::to_vec(value).map_err(not_a_dump(path))?;
+    parse(path, name, filter::mask(&text).map_err(unreadable(path))?, cancel)
 }
 
 /// What a single archive or JSON file has turned out to contain.

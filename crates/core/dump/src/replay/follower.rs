@@ -9,6 +9,17 @@ use agencysh_store::{Object, Store, TreeChange, Value, diff_trees};
 
 use super::{RecordedLog, ReplayError};
 
+/// What a log shows about the tree that was recorded with it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TreeAge {
+    /// The tree is not behind the commit index.
+    Current,
+    /// It is the tree at this earlier index.
+    Lagging(u64),
+    /// It may belong to an index that the log does not have.
+    Unknown,
+}
+
 impl RecordedLog {
     /// The tree at the commit index. This is the recorded tree, unless that is missing or comes from a follower.
     ///
@@ -31,21 +42,45 @@ impl RecordedLog {
     /// The index of the recorded tree if it lags behind the commit index, as it does on a follower. Returns `None` for
     /// a leader, and for a tree that the log has never produced.
     pub fn lagging_tree_index(&self) -> Option<u64> {
+        match self.tree_age() {
+            TreeAge::Lagging(index) => Some(index),
+            TreeAge::Current | TreeAge::Unknown => None,
+        }
+    }
+
+    /// Compares the recorded tree with those that the log produces.
+    pub(crate) fn tree_age(&self) -> TreeAge {
+        let Some(recorded) = &self.tree else {
+            return TreeAge::Unknown;
+        };
         if self.is_of_leader == Some(true) {
-            return None;
+            return TreeAge::Current;
         }
 
-        let recorded = self.tree.as_ref()?;
-        let latest = self.replay(Some(self.last_committed_entry())).ok()?;
+        let last = self.last_committed_entry();
+        let Ok(latest) = self.replay(Some(last)) else {
+            return TreeAge::Unknown;
+        };
+        let reaches_commit = last == self.commit_index();
         if latest.store.root() == recorded {
-            return None;
+            return if reaches_commit {
+                TreeAge::Current
+            } else {
+                TreeAge::Unknown
+            };
         }
         if recorded.as_object().is_some_and(Object::is_empty) {
             // The empty tree is the state before the first entry.
-            return Some(0);
+            return TreeAge::Lagging(0);
         }
-        // The recorded snapshot is the oldest one, so the tree may belong to any later index.
-        self.find_tree(recorded)
+
+        match self.find_tree(recorded) {
+            Some(index) => TreeAge::Lagging(index),
+            // No agent has ever had this tree, so somebody has edited it.
+            None if reaches_commit && self.first_index() == 0 => TreeAge::Current,
+            // It may be from a gap, or from before the snapshot: a compaction does not update a follower's tree.
+            None => TreeAge::Unknown,
+        }
     }
 
     /// The recorded commit index, or the start of the replay if that is later. Without one, all entries count.

@@ -23,5 +23,6 @@ mod tests;
 
 pub use crate::entry::{EntryProblem, RecordedEntry};
 pub use error::{ReplayError, ReplayProblem};
+pub(crate) use follower::TreeAge;
 pub use recording::{RecordedLog, RecordedSnapshot};
 pub use run::{FailedEntry, ReplayResult, read_tree};

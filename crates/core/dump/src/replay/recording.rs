@@ -49,7 +49,9 @@ impl RecordedLog {
     /// The file cannot be read, is not a dump, or has no valid log.
     pub fn read(file: impl AsRef<Path>, agent: Option<&str>) -> Result<Self, ReplayError> {
         let file = file.as_ref();
-        let (state, is_of_leader) = read_state(file, agent)?;
+        let (state, is_of_leader) = read_dump(file, |dump, cancel| {
+            Ok((dump.state(agent, cancel)?, dump.is_leader(agent)))
+        })?;
         Self::of_agent(file, &state, is_of_leader)
     }
 
@@ -141,11 +143,14 @@ impl RecordedLog {
     }
 }
 
-/// Returns an agent's recorded state (or only its tree), and whether the agent was the leader.
-pub(super) fn read_state(file: &Path, agent: Option<&str>) -> Result<(Value, Option<bool>), ReplayError> {
+/// Opens a dump, and reads from it.
+pub(super) fn read_dump<T>(
+    file: &Path,
+    read: impl FnOnce(&Dump, CancelCheck<'_>) -> Result<T, DumpError>,
+) -> Result<T, ReplayError> {
     let never: CancelCheck<'_> = &|| ControlFlow::Continue(());
-    let state = Dump::open(file, never).and_then(|dump| Ok((dump.state(agent, never)?, dump.is_leader(agent))));
-    state.map_err(|error| {
+    let result = Dump::open(file, never).and_then(|dump| read(&dump, never));
+    result.map_err(|error| {
         let problem = match error {
             DumpError::Unreadable { source, .. } => ReplayProblem::Unreadable(source),
             other => ReplayProblem::Dump(other),

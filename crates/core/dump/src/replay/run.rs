@@ -3,13 +3,14 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use agencysh_model::Gap;
 use agencysh_store::recorded::extract_tree;
 use agencysh_store::{OperationError, Store, TreeChange, Value, diff_trees};
 use serde_json::{Map, Value as Json};
 
 use super::RecordedEntry;
 use super::error::{ReplayError, ReplayProblem};
-use super::recording::{RecordedLog, read_state};
+use super::recording::{RecordedLog, read_dump};
 
 /// Result of a replay.
 #[derive(Clone, Debug)]
@@ -138,13 +139,19 @@ impl ReplayResult {
 }
 
 /// Reads the tree of a dump. Replays the log if the recorded tree is missing or comes from a follower. Also accepts a
-/// file that contains a tree, or the response to a read of `/`.
+/// file that contains a tree, or the response to a read of `/`. The gap says that the dump lacks the leader.
 ///
 /// # Errors
 /// The file cannot be read, or has no tree.
-pub fn read_tree(file: &Path) -> Result<Map<String, Json>, ReplayError> {
-    let (state, is_of_leader) = read_state(file, None)?;
-    find_tree(file, &state, is_of_leader)
+pub fn read_tree(file: &Path) -> Result<(Map<String, Json>, Option<Gap>), ReplayError> {
+    let (state, is_of_leader, gap) = read_dump(file, |dump, cancel| {
+        Ok((
+            dump.state(None, cancel)?,
+            dump.is_leader(None),
+            dump.leader_gap(cancel)?,
+        ))
+    })?;
+    Ok((find_tree(file, &state, is_of_leader)?, gap))
 }
 
 /// The committed tree of a recording with a log, or else the bare tree in it. A lack of both gives `NoTree`.

@@ -76,6 +76,17 @@ impl Source {
         Self::Dump(Arc::new(DumpAt::new(dump, at, control)))
     }
 
+    /// Masks the secrets of a dump, which another program may have taken. A running cluster stays as it is.
+    ///
+    /// # Errors
+    /// The dump cannot be read.
+    pub fn masked(self) -> Result<Self, SourceError> {
+        match self {
+            Self::Dump(dump) => Ok(Self::Dump(Arc::new(dump.masked()?))),
+            live @ Self::Live(_) => Ok(live),
+        }
+    }
+
     /// Returns whether the source can change.
     pub fn is_live(&self) -> bool {
         matches!(self, Self::Live(_))

@@ -1,10 +1,11 @@
 //! Moments in an agency's log, as people write them.
 
 use std::cmp::Ordering;
+use std::fmt;
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
-use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::timestamp::{parse_timestamp, timestamp};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -56,6 +57,29 @@ impl FromStr for Moment {
             Ok(Self::TimeOfDay(time))
         } else {
             Err(ParseMomentError)
+        }
+    }
+}
+
+/// Writes the moment as one word that parses back to it.
+impl fmt::Display for Moment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let with_millis = |time: SystemTime| {
+            let since_epoch = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+            let seconds = timestamp(time).trim_end_matches('Z').to_owned();
+            match since_epoch.subsec_millis() {
+                0 => seconds,
+                millis => format!("{seconds}.{millis:03}"),
+            }
+        };
+
+        match *self {
+            Self::Index(index) => write!(f, "{index}"),
+            Self::Time(time) => write!(f, "{}Z", with_millis(time)),
+            Self::TimeOfDay(time) => {
+                f.write_str(with_millis(SystemTime::UNIX_EPOCH + time).trim_start_matches("1970-01-01T"))
+            }
+            Self::Ago(age) => write!(f, "{}s", age.as_secs()),
         }
     }
 }
@@ -142,6 +166,19 @@ impl LogPosition {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_moment_is_written_as_it_is_parsed() {
+        for text in [
+            "4711",
+            "2026-11-28T15:09:23Z",
+            "2026-11-28T15:09:23.050Z",
+            "15:09:23",
+            "90s",
+        ] {
+            assert_eq!(text.parse::<Moment>().unwrap().to_string(), text);
+        }
+    }
 
     fn time(text: &str) -> SystemTime {
         parse_timestamp(text).unwrap()

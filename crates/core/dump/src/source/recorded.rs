@@ -36,6 +36,11 @@ impl DumpAt {
         }
     }
 
+    pub(super) fn masked(&self) -> Result<Self, SourceError> {
+        let dump = self.read(|cancel| self.dump.clone().masked(cancel))?;
+        Ok(Self::new(dump, self.at, self.control.clone()))
+    }
+
     pub(super) fn snapshot(&self) -> Result<Snapshot, SourceError> {
         let Some(moment) = self.at else {
             return self.read(|cancel| self.dump.snapshot(cancel));
@@ -55,10 +60,7 @@ impl DumpAt {
     ///
     /// After the last entry, only a leader's log proves that nothing more has happened.
     fn gaps_at(&self, index: u64, time: Option<SystemTime>) -> Result<Vec<Gap>, SourceError> {
-        let last = self.log()?.entries.last();
-        // An entry without a timestamp counts as earlier than any time.
-        let is_after_log = last.is_some_and(|last| last.index == index && last.time() < time);
-        if !is_after_log {
+        if !is_after_log(self.log()?, index, time) {
             return Ok(Vec::new());
         }
 
@@ -68,11 +70,14 @@ impl DumpAt {
             end => end?,
         };
         if !agents.agents.is_empty() && agents.leader_id.is_none() {
-            gaps.push(Gap {
-                what: "the state at that time".to_owned(),
-                reason: "the log ends earlier, and the agency had no leader when the dump was taken".to_owned(),
-                next_step: "read the dump without choosing a point in time".to_owned(),
-            });
+            gaps.insert(
+                0,
+                Gap {
+                    what: "the state at that time".to_owned(),
+                    reason: "the log ends earlier, and the agency had no leader when the dump was taken".to_owned(),
+                    next_step: "read the dump without choosing a point in time".to_owned(),
+                },
+            );
         }
         Ok(gaps)
     }
@@ -87,8 +92,21 @@ impl DumpAt {
         };
 
         let log = self.read_log(agent)?;
-        let (index, _) = self.locate(&log, moment)?;
-        Ok((tree_at(&log, index)?, None))
+        let (index, time) = self.locate(&log, moment)?;
+        let gap = if agent.is_none() && is_after_log(&log, index, time) {
+            self.leader_gap()?
+        } else {
+            None
+        };
+        Ok((tree_at(&log, index)?, gap))
+    }
+
+    /// See [`Dump::leader_gap`].
+    ///
+    /// # Errors
+    /// The dump cannot be read.
+    pub fn leader_gap(&self) -> Result<Option<Gap>, SourceError> {
+        self.read(|cancel| self.dump.leader_gap(cancel))
     }
 
     pub(super) fn history(&self, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
@@ -166,6 +184,14 @@ impl DumpAt {
     }
 }
 
+/// Returns whether a time, whose latest entry has this index, is after the end of a log.
+fn is_after_log(log: &RecordedLog, index: u64, time: Option<SystemTime>) -> bool {
+    // An entry without a timestamp counts as earlier than any time.
+    log.entries
+        .last()
+        .is_some_and(|last| last.index == index && last.time() < time)
+}
+
 /// Fails if entries are missing between `latest`, the last known entry up to a time, and that time.
 ///
 /// Missing entries may have been written at any time between their neighbours. The tree after `latest` is then certain
@@ -236,7 +262,7 @@ pub(super) fn log_gap(error: &ReplayError) -> Gap {
     Gap {
         what: "the agency's log".to_owned(),
         reason: error.problem.to_string(),
-        next_step: "take a dump with `agencysh dump`, which includes the log".to_owned(),
+        next_step: "take a dump with `agencysh dump --endpoint URL`, which includes the log".to_owned(),
     }
 }
 
