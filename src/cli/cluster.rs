@@ -14,7 +14,8 @@ use agencysh_cluster::processes::{
 use agencysh_cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, ServerOption, State};
 use agencysh_control::{RunControl, Stop};
 use agencysh_dump::replay::read_tree;
-use agencysh_natives::with_causes;
+use agencysh_natives::{escape_control_characters, with_causes};
+use agencysh_os::atomic_file;
 use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
@@ -23,6 +24,7 @@ use crate::cli::args::shared_options::{CLUSTER_STATUS, CLUSTER_UP};
 use crate::cli::help::examples;
 use crate::cli::output::{self, option_hints};
 use crate::cli::{CommandFailure, ExitCode, GlobalOptions, parse_seconds};
+use crate::host::target_choice::Servers;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -132,6 +134,7 @@ fn process_failure(error: ProcessClusterError) -> CommandFailure {
         | ProcessClusterError::NotReady { .. } => ExitCode::UNREACHABLE,
         ProcessClusterError::Topology { .. }
         | ProcessClusterError::NoTopology { .. }
+        | ProcessClusterError::TopologyOutput { .. }
         | ProcessClusterError::NoFolder { .. }
         | ProcessClusterError::AgentsMismatch { .. }
         | ProcessClusterError::TlsMismatch { .. }
@@ -210,7 +213,10 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
     let port_base = port_base(up)?;
 
     let contents = up.from.as_deref().map(read_tree).transpose();
-    let contents = contents.map_err(|error| usage(with_causes(&error)))?;
+    let (contents, gap) = contents.map_err(|error| usage(with_causes(&error)))?.unzip();
+    if let Some(gap) = gap.flatten() {
+        output::note(&escape_control_characters(&gap.to_string()));
+    }
     let contents = contents.map(|tree| rename_servers(tree, &up.rename)).transpose();
     let contents = contents.map_err(|error| usage(format!("--rename: {error}")))?;
 
@@ -243,7 +249,8 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
         error => process_failure(error),
     })?;
 
-    if !up.single {
+    // A pipe is never read.
+    if !up.single && !atomic_file::is_stream(&topology) {
         output::note(&format!("supervision: {}", describe_supervision(&topology)));
     }
     output::write(&format!("ready: {}\n", topology.display()));
@@ -300,6 +307,9 @@ fn shut_down(options: &GlobalOptions) -> Result<ExitCode, CommandFailure> {
 
 /// The cluster of a `cluster up`, and its topology file.
 fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), CommandFailure> {
+    if let Servers::Missing(problem) = options.connection.named_servers() {
+        return Err(usage(problem));
+    }
     let Some(topology) = options.connection.announced_topology_file() else {
         return Err(usage("--topology FILE is needed; `cluster up` prints it".to_owned()));
     };

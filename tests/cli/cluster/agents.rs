@@ -879,3 +879,20 @@ fn empty_secrets_are_rejected() {
         );
     }
 }
+
+#[test]
+fn an_undo_file_of_a_copy_does_not_apply_to_the_original() {
+    let original = RunningCluster::start(&["--agents", "1"]);
+    let folder = Folder::new();
+    let [dump, undo] = ["dump.zip", "undo.json"].map(|name| folder.path_of(name));
+    let run =
+        |cluster: &RunningCluster, args: &[&str]| agencysh(&[&["--topology", cluster.file()], args].concat()).code;
+    assert_eq!(run(&original, &["set", "Cluster", "of-the-shop"]), Some(0));
+    assert_eq!(run(&original, &["dump", "--output", &dump]), Some(0));
+
+    let copy = RunningCluster::start(&["--agents", "1", "--from", &dump]);
+    assert_eq!(run(&copy, &["set", "open", "true", "--undo", &undo]), Some(0));
+    assert_eq!(run(&original, &["set", "open", "true"]), Some(0));
+    assert_eq!(run(&original, &["txn", &undo]), Some(6));
+    assert_eq!(run(&copy, &["txn", &undo]), Some(0));
+}

@@ -765,6 +765,10 @@ impl Cluster {
                 }
                 Ok(self.client()?.http().clone())
             }
+            // The id is requested once on each connection, so that has to be kept.
+            None if Endpoint::parse(&server.url).is_ok_and(|address| access.known.recipient_at(&address).is_some()) => {
+                Ok(self.client()?.http().clone())
+            }
             None => HttpClient::new(access.http_options()),
         };
         let response = http.and_then(|http| http.send(request, &self.control));

@@ -56,7 +56,8 @@ impl Cluster {
     /// The file cannot be read.
     pub fn adopt(topology: impl AsRef<Path>) -> Result<Self> {
         let attachment = Attachment::from_topology(topology.as_ref())?;
-        let options = attachment.settings.client_options(ClientOptions::default())?;
+        let mut options = attachment.settings.client_options(ClientOptions::default())?;
+        options.access.known = attachment.known_servers();
         Ok(attachment.attach(options, RunControl::default()))
     }
 }

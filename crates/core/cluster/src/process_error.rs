@@ -32,6 +32,9 @@ pub enum ProcessClusterError {
     /// The directory of the topology file does not exist.
     #[error("the directory of the topology file '{}' does not exist", .path.display())]
     NoFolder { path: PathBuf },
+    /// The topology file would replace a file with other content.
+    #[error("cannot write the topology to '{}'", .path.display())]
+    TopologyOutput { path: PathBuf, source: std::io::Error },
     /// The topology file belongs to a running cluster.
     #[error("'{}' belongs to a running cluster: stop it with `cluster down`, or use another file", .path.display())]
     TopologyInUse { path: PathBuf },
@@ -126,7 +129,7 @@ impl ProcessClusterError {
     pub fn kind(&self) -> &'static str {
         match self {
             Self::File { .. } => "cluster.file",
-            Self::Topology { .. } => "cluster.topology",
+            Self::Topology { .. } | Self::TopologyOutput { .. } => "cluster.topology",
             Self::NoTopology { .. } => "cluster.no_topology",
             Self::NoFolder { .. } => "cluster.no_folder",
             Self::TopologyInUse { .. } => "cluster.topology_in_use",

@@ -169,6 +169,13 @@ impl Cluster {
         Ok(())
     }
 
+    /// Returns whether this program has stopped a server through the cluster, or has announced its stop.
+    pub fn is_stop_intended(&self, server: &Server) -> bool {
+        let expectations = self.expectations();
+        let is_announced = expectations.announced().iter().any(|other| other.name == server.name);
+        is_announced || expectations.state_of(server) == Some(State::Stopped)
+    }
+
     /// The [crashes](Self::crashes) that no handle of the cluster has taken so far. This leaves out the servers that
     /// had crashed before the cluster was first asked, since those were never seen running.
     pub fn take_new_crashes(&self) -> Vec<Crash> {

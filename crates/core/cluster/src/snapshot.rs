@@ -20,6 +20,7 @@ use serde_json::{Map, Value, json};
 
 use crate::backend::no_faults;
 use crate::processes::parse_signal;
+use crate::topology::known_servers;
 use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, Server, ServerAccess, State};
 
 /// Time limit for the end of a server after a signal.
@@ -102,8 +103,13 @@ impl ClusterSnapshot {
 
     /// Creates the cluster, without any request to its servers.
     /// Its clients have `options`, apart from the endpoints.
-    pub fn attach(self, options: ClientOptions, control: RunControl) -> Cluster {
+    pub fn attach(self, mut options: ClientOptions, control: RunControl) -> Cluster {
         let number = self.instance_count;
+        // The processes that we have started may be gone, and others may have their ports.
+        if number.is_some() && self.has_processes() {
+            options.access.known = known_servers(self.arangods.iter().map(|instance| &instance.status));
+        }
+
         let backend = Arc::new(SnapshotCluster {
             snapshot: self,
             options,
@@ -145,6 +151,12 @@ impl InstanceSnapshot {
         let Some(process) = self.process().and_then(ForeignProcess::find) else {
             return State::Unknown;
         };
+        // Another process may have got the pid. The server has its data directory on its command line.
+        let data_dir = self.status.data_dir.as_deref();
+        if data_dir.and_then(|directory| process.has_argument(directory)) == Some(false) {
+            return State::Unknown;
+        }
+
         match process.status() {
             None => State::Unknown,
             Some(ForeignStatus::Stopped) => State::Suspended,

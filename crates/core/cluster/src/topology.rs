@@ -1,12 +1,14 @@
 //! Topology files: the servers of a cluster, their roles and how to reach them.
 
-use std::path::PathBuf;
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
 
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{Endpoint, KnownServers};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::Role;
+use crate::processes::ProcessClusterError;
+use crate::{Role, Server};
 
 /// Some editors write this at the start of a file.
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
@@ -80,6 +82,46 @@ pub struct TopologyServer {
 pub struct TopologyEndpoint {
     /// Endpoint on which the server listens.
     pub endpoint: Endpoint,
+    /// Server id.
+    pub id: Option<String>,
+}
+
+impl Topology<TopologyEndpoint> {
+    /// The ids that the servers have to show, because other servers may have their ports by now.
+    pub fn known_servers(&self) -> KnownServers {
+        let known = KnownServers::default();
+        for (role, servers) in [
+            (Role::Agent, &self.agents),
+            (Role::DbServer, &self.dbservers),
+            (Role::Coordinator, &self.coordinators),
+        ] {
+            for server in servers {
+                expect_id(&known, role, server.id.as_deref(), &server.endpoint);
+            }
+        }
+        known
+    }
+}
+
+/// As [`Topology::known_servers`], for servers that have been read from a topology file or a snapshot.
+pub(crate) fn known_servers<'a>(servers: impl IntoIterator<Item = &'a Server>) -> KnownServers {
+    let known = KnownServers::default();
+    for server in servers {
+        // An invalid URL is reported when the server is used.
+        if let Ok(endpoint) = Endpoint::parse(&server.url) {
+            expect_id(&known, server.role, server.id.as_deref(), &endpoint);
+        }
+    }
+    known
+}
+
+fn expect_id(known: &KnownServers, role: Role, id: Option<&str>, endpoint: &Endpoint) {
+    match (role, id) {
+        // A single server does not show an id.
+        (Role::Single, _) | (_, None | Some("")) => {}
+        (Role::Agent, Some(id)) => known.expect_agent(id, endpoint),
+        (_, Some(id)) => known.expect_server(id, endpoint),
+    }
 }
 
 impl<S> Topology<S> {
@@ -92,6 +134,24 @@ impl<S> Topology<S> {
         S: DeserializeOwned,
     {
         serde_json::from_slice(text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text))
+    }
+
+    /// Fails for a single server whose `cluster up` has ended. It has no id that would tell it from a successor at its
+    /// port. `path` is that of the file.
+    ///
+    /// # Errors
+    /// [`ProcessClusterError::NotRunning`].
+    pub fn check_single_server(&self, path: &Path) -> Result<(), ProcessClusterError> {
+        let (Some(_), Some(socket)) = (&self.single, &self.control) else {
+            return Ok(());
+        };
+        match UnixStream::connect(socket) {
+            Ok(_) => Ok(()),
+            Err(source) => Err(ProcessClusterError::NotRunning {
+                topology: path.to_owned(),
+                source,
+            }),
+        }
     }
 
     /// All servers; agents first, then DB-servers and coordinators.

@@ -13,6 +13,7 @@ use std::error::Error;
 use std::ffi::OsString;
 use std::fmt::Display;
 use std::net::{SocketAddr, TcpListener};
+use std::path::Path;
 use std::time::Duration;
 
 use agencysh_client::{JwtSecret, JwtSecretError};
@@ -23,7 +24,7 @@ use agencysh_emulator::web::UnsupportedRecorder;
 use agencysh_emulator::{ARANGODB_VERSION, CreationPolicy, MemberConfig, MemberRole};
 use agencysh_model::SupervisionConfig;
 use agencysh_natives::with_causes;
-use agencysh_os::atomic_file;
+use agencysh_os::output_file::OutputKind;
 use clap::ColorChoice;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use options::ArangodOptions;
@@ -210,15 +211,26 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartupResult<()> {
     Ok(())
 }
 
+const PID_FILE: OutputKind = OutputKind {
+    noun: "a file with a process id",
+    matches: |start| start.trim().parse::<u32>().is_ok(),
+};
+
 /// Applies `--daemon`, `--uid`, `--gid` and `--pid-file`. It may fork, so it has to run before the first thread starts.
 fn prepare_process(options: &ArangodOptions) -> StartupResult<()> {
+    let cannot_write = |path: &Path| context(format!("cannot write --pid-file '{}'", path.display()));
+    // A daemon has no terminal on which it could report this.
+    if let Some(path) = &options.pid_file {
+        PID_FILE.check(path).map_err(cannot_write(path))?;
+    }
+
     if options.daemon {
         move_to_background()?;
     }
     privileges::switch_user(options.uid.as_deref(), options.gid.as_deref())?;
     if let Some(path) = &options.pid_file {
-        let written = atomic_file::write_output(path, format!("{}\n", std::process::id()));
-        written.map_err(context(format!("cannot write --pid-file '{}'", path.display())))?;
+        let written = PID_FILE.write(path, format!("{}\n", std::process::id()));
+        written.map_err(cannot_write(path))?;
     }
     Ok(())
 }

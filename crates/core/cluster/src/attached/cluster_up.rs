@@ -15,9 +15,10 @@ impl Attachment {
     /// Reads a topology file.
     ///
     /// # Errors
-    /// It is missing or invalid.
+    /// It is missing or invalid, or has a single server that is not running.
     pub fn from_topology(path: &Path) -> Result<Self> {
         let topology = Topology::read(path)?;
+        topology.check_single_server(path)?;
         let servers = topology
             .servers()
             .map(|server| Server {
@@ -29,7 +30,8 @@ impl Attachment {
         // The servers can be controlled only through the control socket.
         let owner = if topology.control.is_some() {
             Some(Arc::new(ClusterUp {
-                topology: path.to_owned(),
+                path: path.to_owned(),
+                topology: topology.clone(),
                 final_statuses: OnceLock::new(),
                 crashes: Mutex::default(),
                 earlier_crashes: OnceLock::new(),
@@ -49,7 +51,9 @@ impl Attachment {
 
 /// The `cluster up` process as an owner of servers. It is reached through the control socket in its topology file.
 pub(super) struct ClusterUp {
-    topology: PathBuf,
+    path: PathBuf,
+    /// The content that the file had at first.
+    topology: Topology,
     /// The response to the shutdown, after which there is no `cluster up` to ask.
     final_statuses: OnceLock<Vec<ServerStatus>>,
     /// The crashes so far. `cluster up` reports one only until the server is restarted.
@@ -59,12 +63,26 @@ pub(super) struct ClusterUp {
 }
 
 impl ClusterUp {
+    /// Sends a request, unless the file has been replaced by that of another cluster.
+    fn send(&self, request: &ControlRequest, control: &RunControl) -> Result<Vec<ServerStatus>> {
+        let current = Topology::read(&self.path)?;
+        // A cluster that is started again on its data has another socket, but the same ids.
+        let is_known = |id: &str| !id.is_empty() && self.topology.servers().any(|server| server.id == id);
+        if current.control != self.topology.control && !current.servers().any(|server| is_known(&server.id)) {
+            let path = self.path.display();
+            return Err(ClusterError::NotOurs(format!(
+                "'{path}' has become the topology of another cluster"
+            )));
+        }
+        send_request(&self.path, request, control)
+    }
+
     fn statuses(&self, control: &RunControl) -> Result<Vec<ServerStatus>> {
         if let Some(statuses) = self.final_statuses.get() {
             return Ok(statuses.clone());
         }
 
-        let statuses = send_request(&self.topology, &ControlRequest::Status, control)?;
+        let statuses = self.send(&ControlRequest::Status, control)?;
         self.earlier_crashes.get_or_init(|| {
             let crashed = statuses.iter().filter(|status| status.state == State::Crashed);
             crashed.map(|status| status.server.pid.into()).collect()
@@ -100,7 +118,7 @@ impl ClusterUp {
             }
             action => ControlRequest::Act { server, action },
         };
-        send_request(&self.topology, &request, control).map(drop)
+        self.send(&request, control).map(drop)
     }
 
     pub(super) fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
@@ -118,7 +136,7 @@ impl ClusterUp {
 
     /// `cluster up` applies its own timeout to the servers.
     pub(super) fn shutdown(&self, control: &RunControl) -> Result<()> {
-        let statuses = send_request(&self.topology, &ControlRequest::Down, control)?;
+        let statuses = self.send(&ControlRequest::Down, control)?;
         self.final_statuses.get_or_init(|| statuses);
         Ok(())
     }

@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{Endpoint, KnownServers};
 use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{ClientOptions, ConnectionSettings};
 use agencysh_control::RunControl;
@@ -143,6 +143,11 @@ impl Attachment {
             owner: None,
             launch: None,
         })
+    }
+
+    /// The ids that the servers have to show, for the clients of a topology file.
+    pub fn known_servers(&self) -> KnownServers {
+        crate::topology::known_servers(&self.servers)
     }
 
     /// Creates the cluster, without any request to its servers. The servers keep running when the cluster is dropped.

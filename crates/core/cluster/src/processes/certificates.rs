@@ -3,6 +3,9 @@
 use std::path::Path;
 
 use agencysh_os::atomic_file;
+use agencysh_os::output_file::OutputKind;
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
@@ -18,10 +21,28 @@ pub(super) const CA_FILE: &str = "ca.pem";
 /// Certificate and private key of the servers.
 pub(super) const KEY_FILE: &str = "server.pem";
 
+const AUTHORITY_NAME: &str = "agencysh test authority";
+
+/// Both files begin with a certificate that our authority has issued. The user's own may have the same names.
+const GENERATED: OutputKind = OutputKind {
+    noun: "a certificate that agencysh has generated",
+    matches: |text| {
+        let first_block = text.lines().skip(1).take_while(|line| !line.starts_with("-----"));
+        let certificate = BASE64_STANDARD.decode(first_block.collect::<String>());
+        certificate.is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(AUTHORITY_NAME))
+    },
+};
+
 /// Creates both files in `folder`. The authority's private key is not persisted, so that it can sign no other
 /// certificate.
 pub(super) fn create(folder: &Path) -> Result<()> {
-    let mut authority = valid_for_a_year(CertificateParams::default(), "agencysh test authority");
+    let ca_file = folder.join(CA_FILE);
+    let key_file = folder.join(KEY_FILE);
+    for file in [&ca_file, &key_file] {
+        GENERATED.check(file).map_err(file_error(file))?;
+    }
+
+    let mut authority = valid_for_a_year(CertificateParams::default(), AUTHORITY_NAME);
     authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     authority.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     let authority_key = KeyPair::generate()?;
@@ -36,9 +57,7 @@ pub(super) fn create(folder: &Path) -> Result<()> {
     let server_key = KeyPair::generate()?;
     let server_pem = server.signed_by(&server_key, &issuer)?.pem() + server_key.serialize_pem().as_str();
 
-    let ca_file = folder.join(CA_FILE);
     atomic_file::write(&ca_file, authority_pem.as_bytes(), 0o644).map_err(file_error(&ca_file))?;
-    let key_file = folder.join(KEY_FILE);
     atomic_file::write(&key_file, server_pem.as_bytes(), 0o600).map_err(file_error(&key_file))
 }
 

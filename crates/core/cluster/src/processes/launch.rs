@@ -5,6 +5,7 @@ use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
 use agencysh_model::bootstrap::initial_tree;
+use agencysh_os::directory_lock::LOCK_FILE;
 use agencysh_os::{atomic_file, temporary_folder};
 use serde_json::Map;
 
@@ -63,7 +64,7 @@ impl LaunchOptions {
         let mut launch = self.clone();
         if let Some(secret) = launch.jwt_secret.take() {
             let file = root.join(SECRET_FILE);
-            atomic_file::write(&file, secret.as_bytes(), 0o600).map_err(file_error(&file))?;
+            write_secret(root, &secret).map_err(file_error(&file))?;
             launch.jwt_secret_file = Some(file);
         }
 
@@ -97,6 +98,18 @@ fn folder_name(text: &str) -> String {
         .chars()
         .map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '_' });
     replaced.take(MAX_FOLDER_NAME_CHARS).chain(['-']).collect()
+}
+
+/// Writes the secret into the directory of a cluster.
+fn write_secret(root: &Path, secret: &str) -> std::io::Result<()> {
+    let file = root.join(SECRET_FILE);
+    // Any text can be a secret, so only the directory tells whether an earlier cluster has written the file.
+    let is_of_user = !root.join(LOCK_FILE).exists() && std::fs::read(&file).is_ok_and(|old| old != secret.as_bytes());
+    if is_of_user {
+        let problem = "the file exists with other content, so it is not replaced; remove it, or use another directory";
+        return Err(std::io::Error::other(problem));
+    }
+    atomic_file::write(&file, secret.as_bytes(), atomic_file::OWNER_ONLY)
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use agencysh_control::RunControl;
+use agencysh_os::atomic_file;
 use agencysh_os::directory_lock::DirectoryLock;
 use nix::sys::signal::Signal;
 
@@ -10,6 +11,7 @@ use super::control::{ControlRequest, ControlResponse, ControlSocket, PendingRequ
 use super::options::{ClusterOptions, server_name};
 use super::server::{ServerProcess, UnexpectedExit};
 use super::startup::START_TIMEOUT;
+use super::topology::TOPOLOGY_FILE;
 use super::{Installation, POLL_INTERVAL, ProcessClusterError, Result, ports};
 use crate::backend::no_faults;
 use crate::{Action, ClusterError, Role, State, Topology, TopologyServer};
@@ -61,6 +63,12 @@ impl ProcessCluster {
         self.topology().write(&self.options.topology)
     }
 
+    /// Returns whether the topology is in a file that this cluster may update and remove. A pipe gets it only once.
+    fn owns_topology_file(&self) -> bool {
+        let path = &self.options.topology;
+        !atomic_file::is_stream(path) && TOPOLOGY_FILE.check(path).is_ok()
+    }
+
     /// Executes a control request and sends its response. Returns true if it has stopped the cluster.
     pub(super) fn handle_request(&mut self, pending: &PendingRequest) -> bool {
         let PendingRequest {
@@ -94,16 +102,20 @@ impl ProcessCluster {
             Err(error) => ControlResponse::Refused(error.to_string()),
         });
 
-        // If the topology file cannot be written, readers see the previous content.
-        let _ = self.write_topology();
+        if self.owns_topology_file() {
+            // If the file cannot be written, readers see the previous content.
+            let _ = self.write_topology();
+        }
         false
     }
 
     /// Stops all servers and removes the topology file. Servers that are still running after the timeout are killed.
     pub fn shutdown(&mut self, timeout: Duration) {
         self.stop_all(timeout);
-        // The file may have been removed already.
-        let _ = std::fs::remove_file(&self.options.topology);
+        if self.owns_topology_file() {
+            // The file may have been removed already.
+            let _ = std::fs::remove_file(&self.options.topology);
+        }
     }
 
     /// Stops all servers: the agents last, because the others unregister there.

@@ -13,6 +13,7 @@ use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientError, ClientOptions, JwtSecret};
 use agencysh_control::RunControl;
 use agencysh_model::{copy, paths};
+use agencysh_os::atomic_file;
 use agencysh_os::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
 use agencysh_os::port_reservation::PortReservation;
 use serde_json::Value;
@@ -24,6 +25,7 @@ use super::options::ClusterOptions;
 use super::process_cluster::ProcessCluster;
 use super::readiness::{PROBE_TIMEOUT, ReadinessProbe};
 use super::server::{ServerProcess, UnexpectedExit};
+use super::topology::TOPOLOGY_FILE;
 use super::{POLL_INTERVAL, ProcessClusterError, Result, control, file_error, import, ports, topology};
 use crate::{Role, ServerAccess, TopologyServer, layout};
 
@@ -149,6 +151,7 @@ impl ProcessCluster {
                 return Err(self.not_empty_error());
             }
             copy::move_addresses(&mut contents);
+            copy::mark_cluster_id(&mut contents);
             import::write_tree(&client, &contents)?;
         }
 
@@ -418,12 +421,20 @@ impl ProcessCluster {
 
 /// Checks that the directory of the topology file exists, and that no running cluster uses the file.
 fn check_topology_path(path: &Path) -> Result<()> {
+    if atomic_file::is_stream(path) {
+        return Ok(());
+    }
+
     // The parent of a bare file name is empty, and stands for the working directory.
     if let Some(folder) = path.parent()
         && !folder.as_os_str().is_empty()
         && !folder.is_dir()
     {
         return Err(ProcessClusterError::NoFolder { path: path.to_owned() });
+    }
+    if let Err(source) = TOPOLOGY_FILE.check(path) {
+        let path = path.to_owned();
+        return Err(ProcessClusterError::TopologyOutput { path, source });
     }
     if control::is_running(path) {
         return Err(ProcessClusterError::TopologyInUse { path: path.to_owned() });

@@ -5,11 +5,18 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use agencysh_os::atomic_file;
+use agencysh_os::output_file::OutputKind;
 use serde_json::{Value, json};
 
 use super::certificates::CA_FILE;
 use super::{ProcessClusterError, Result, Role, file_error};
 use crate::{Topology, TopologyServer};
+
+/// A topology file as a cluster writes it. One that is written by hand lacks the control socket.
+pub(super) const TOPOLOGY_FILE: OutputKind = OutputKind {
+    noun: "a topology file of `cluster up`",
+    matches: |text| Topology::<TopologyServer>::parse(text.as_bytes()).is_ok_and(|file| file.control.is_some()),
+};
 
 impl Topology {
     /// Reads a topology file.
@@ -27,13 +34,19 @@ impl Topology {
         })
     }
 
-    /// Writes the file atomically.
+    /// Writes the file atomically, for its owner alone. The path may also be a pipe or a device.
     ///
     /// # Errors
-    /// The file cannot be written.
+    /// The file cannot be written, or has other content than a topology.
     pub fn write(&self, path: &Path) -> Result<()> {
-        let text = serde_json::to_vec_pretty(self).map_err(std::io::Error::from);
-        let written = text.and_then(|text| atomic_file::write(path, &text, 0o600));
+        let text = serde_json::to_string_pretty(self).map_err(std::io::Error::from);
+        let written = text.and_then(|text| {
+            if atomic_file::is_stream(path) {
+                return TOPOLOGY_FILE.write(path, text + "\n");
+            }
+            TOPOLOGY_FILE.check(path)?;
+            atomic_file::write(path, text.as_bytes(), atomic_file::OWNER_ONLY)
+        });
         written.map_err(file_error(path))
     }
 }
