@@ -151,6 +151,9 @@ pub(crate) struct ConnectionArgs {
     /// Whether a terminal is asked for root's password if there are no credentials
     #[arg(skip)]
     pub(crate) asks_for_root: bool,
+    /// Whether the target may have any certificate. Unlike --insecure, this never applies to other servers.
+    #[arg(skip)]
+    trusts_target: bool,
     #[arg(skip = Once::new())]
     announced: Once,
 }
@@ -216,8 +219,16 @@ impl ConnectionArgs {
     }
 
     /// The servers that do not depend on the kind of the run. A conflict is reported when the target is made.
-    fn named_servers(&self) -> Servers {
+    pub(crate) fn named_servers(&self) -> Servers {
         self.choose(RunKind::Command, &[])
+            .map_or(Servers::None, |choice| choice.servers)
+    }
+
+    /// The servers that the environment selects for a command line that names none.
+    pub(super) fn servers_of_environment(&self) -> Servers {
+        let mut settings = self.settings.clone();
+        settings.retain(|setting| setting.origin == SettingOrigin::Variable);
+        choose_target(RunKind::Command, &settings, &ArangoshUsage::default())
             .map_or(Servers::None, |choice| choice.servers)
     }
 
@@ -257,7 +268,7 @@ impl ConnectionArgs {
         Ok(route.map_err(|error| blame_setting(&error))?.unwrap_or_default())
     }
 
-    /// Accepts any certificate, unless an option or the topology names a CA.
+    /// Accepts any certificate of the target, unless an option or the topology names a CA.
     pub(crate) fn trust_like_arangosh(&mut self) {
         if self.ca_file.is_some() {
             return;
@@ -270,7 +281,7 @@ impl ConnectionArgs {
                 return;
             }
         }
-        self.insecure = true;
+        self.trusts_target = true;
     }
 
     /// The topology file for the `cluster` command, which ignores endpoints. Says on stderr if a variable selected it.
@@ -298,6 +309,17 @@ impl ConnectionArgs {
     /// The variable that selects the servers, as `NAME=VALUE`.
     pub(crate) fn target_variable(&self) -> Option<String> {
         variable_of(&self.choose(RunKind::Command, &[]).ok()?)
+    }
+
+    /// Fails if a variable selects the servers. Tests remove data, so a forgotten `export` must not choose for them.
+    pub(crate) fn refuse_variable_for_tests(&self) -> CommandResult<()> {
+        let Some(assignment) = self.target_variable() else {
+            return Ok(());
+        };
+        Err(UsageError::Other(format!(
+            "tests do not run on the servers of {assignment}: name them with --endpoint or --topology, \
+             or use `agencysh test`"
+        )))
     }
 
     /// Says once on stderr that the environment has selected the target, since an `export` is easily forgotten.
@@ -405,7 +427,7 @@ impl ConnectionArgs {
             "database": self.database,
             "username": self.username,
             "force-json": self.force_json,
-            "insecure": self.insecure,
+            "insecure": self.insecure || self.trusts_target,
         })
     }
 
@@ -562,6 +584,7 @@ impl ConnectionArgs {
     fn client_settings(&self, asks_for_root: bool) -> CommandResult<HostSettings> {
         let mut connection = self.connection_settings();
         connection.username = self.user(asks_for_root);
+        connection.insecure = Some(self.insecure || self.trusts_target);
 
         // Nobody should have to type a password that is then rejected.
         connection.check_credentials().map_err(|error| blame_setting(&error))?;

@@ -4,6 +4,7 @@
 //! `connection`, `restrictions` and `project` then configure the host. `shared_options` says which of these options
 //! each command takes.
 
+mod advised;
 pub(crate) mod argv;
 mod cluster_size;
 pub(crate) mod config_file;

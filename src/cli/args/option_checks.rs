@@ -14,6 +14,7 @@
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
+use agencysh_model::words::path_word;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
@@ -150,7 +151,7 @@ impl ParsedCommandLine<'_> {
                 if !file.exists() && file != Path::new("-") {
                     return None;
                 }
-                file.display().to_string()
+                path_word(file)
             }
             _ => return None,
         };

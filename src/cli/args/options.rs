@@ -7,14 +7,17 @@
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_control::Waits;
+use agencysh_natives::AdvisedOptions;
 use agencysh_runtime::FinalSymlink;
 use agencysh_runtime::script::paths::is_javascript;
 use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
 use rhai::Dynamic;
 
+use super::advised::advised_options;
 use super::argv::{self, RewrittenArgs};
 use super::connection::{ConnectionArgs, announce};
 use super::profile::Profile;
@@ -90,6 +93,9 @@ pub(crate) struct GlobalOptions {
     /// The option that selects servers, if it was typed rather than configured
     #[arg(skip)]
     pub(crate) target_option: Option<&'static str>,
+    /// What the commands in advice need from this command line
+    #[arg(skip)]
+    advised: Arc<AdvisedOptions>,
     #[arg(skip)]
     pub(crate) profile: Profile,
     /// Whether `print` writes a line for each element even if the output is not a terminal
@@ -122,6 +128,7 @@ impl GlobalOptions {
         self.connection.collect_settings(rewritten);
         self.connection.register_secrets();
         self.connection.prefer_command_line(matches);
+        self.advised = Arc::new(advised_options(matches, self.connection.servers_of_environment()));
 
         self.profile = rewritten.profile;
         let is_arangosh = self.profile.is_arangosh();
@@ -280,6 +287,7 @@ impl GlobalOptions {
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
+        builder.context = builder.context.extension(Arc::clone(&self.advised));
         builder.context.is_arangosh = self.profile.is_arangosh();
         builder.context.has_startup_directory = self.arangosh_settings.contains_key(argv::STARTUP_DIRECTORY);
         builder.debugging.clone_from(&self.debugging);

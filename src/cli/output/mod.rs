@@ -336,9 +336,9 @@ pub(crate) fn format_value(value: &Dynamic, format: OutputFormat) -> NativeResul
     Ok(Some(text.unwrap_or_else(|| natives::pretty(value))))
 }
 
-/// Returns whether the terminal has no control sequences.
+/// Returns whether the terminal has no control sequences. The line editor has the same list.
 pub(crate) fn is_dumb_terminal() -> bool {
-    std::env::var_os("TERM").is_some_and(|terminal| terminal == "dumb")
+    std::env::var_os("TERM").is_some_and(|terminal| ["dumb", "cons25", "emacs"].iter().any(|name| terminal == *name))
 }
 
 /// Returns whether stdin and stdout are terminals.

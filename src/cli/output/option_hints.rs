@@ -3,6 +3,9 @@
 //! Errors of the library describe their remedy without naming an option, because a program that embeds the library has
 //! none of ours. Whatever reports such an error to a user of the command line adds the options from here.
 
+use std::path::Path;
+
+use agencysh_model::words::path_word;
 use agencysh_natives::Permission;
 
 use crate::host::ScriptError;
@@ -47,7 +50,7 @@ pub(crate) fn for_kind(kind: &str) -> Option<&'static str> {
         "cluster.other_tls" => "--tls decides whether they use TLS",
 
         "import.not_found" => "--module-path and agencysh.toml name directories with modules",
-        "usage.at" => "--at selects a point in time in a dump",
+        "usage.at" => "--at selects a point in time in a dump; `agencysh dump --endpoint URL` takes one",
         "usage.agent" => "--agent chooses an agent in a dump",
         "usage.force" => "--dry-run shows the change, --force accepts it",
         "usage.value" => "--string treats the value as a string",
@@ -89,7 +92,7 @@ fn for_error(error: &ScriptError) -> Option<String> {
     {
         return Some(format!(
             "`agencysh port --stdout {}` shows the translation",
-            location.source
+            path_word(Path::new(&location.source))
         ));
     }
 

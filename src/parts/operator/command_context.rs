@@ -3,10 +3,13 @@
 //! The commands need [`CommandContext`], and [`AgencyCommand`] lists them for both the command line and the REPL: so
 //! this file and `inspect` and `admin` use each other.
 
-use std::sync::Arc;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::Role;
+use agencysh_dump::source::{Moment, Source};
+use agencysh_model::{Advice, AdvicePart, AdviceTarget, Refusal};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::{self as natives, NativeContext, NativeError, NativeResult, escape_control_characters};
 use clap::{Command, FromArgMatches, Subcommand};
@@ -43,8 +46,8 @@ impl AgencyCommand {
 
     fn execute(&self, host: &Host, format: OutputFormat) -> Result<ExitCode, HostError> {
         host.run_native(|run| match self {
-            Self::Inspect(command) => command.execute(&CommandContext { run, format }),
-            Self::Admin(command) => command.execute(&CommandContext { run, format }),
+            Self::Inspect(command) => command.execute(&CommandContext::new(run, format)),
+            Self::Admin(command) => command.execute(&CommandContext::new(run, format)),
         })
     }
 }
@@ -74,9 +77,55 @@ pub(crate) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>
 pub(crate) struct CommandContext<'a> {
     pub(crate) run: &'a Arc<NativeContext>,
     pub(crate) format: OutputFormat,
+    /// The target of advice, once the command has opened a dump.
+    dump: OnceLock<AdviceTarget>,
 }
 
-impl CommandContext<'_> {
+impl<'a> CommandContext<'a> {
+    pub(crate) fn new(run: &'a Arc<NativeContext>, format: OutputFormat) -> Self {
+        let dump = OnceLock::new();
+        Self { run, format, dump }
+    }
+
+    /// Opens a dump, or else the running cluster.
+    pub(crate) fn open(&self, dump: Option<&Path>, at: Option<Moment>) -> NativeResult<Source> {
+        let source = natives::open_source(self.run, dump.map(Path::to_string_lossy).as_deref(), at)?;
+        if let Some(file) = dump {
+            self.dump.get_or_init(|| natives::dump_advice_target(file, at));
+        }
+        Ok(source)
+    }
+
+    /// What the command examines, as the target of the commands that it recommends.
+    pub(crate) fn advice_target(&self) -> AdviceTarget {
+        if let Some(dump) = self.dump.get() {
+            return dump.clone();
+        }
+        match self.client() {
+            Ok(client) => natives::advice_target(self.run, &client),
+            Err(_) => AdviceTarget::placeholder(),
+        }
+    }
+
+    /// The text of a message, whose commands end with their target.
+    pub(crate) fn text_of(&self, message: impl Into<Advice>) -> String {
+        let message = message.into();
+        message.text_for(&self.target_for(&message))
+    }
+
+    /// Most lines have no command, and need no look at the target.
+    fn target_for(&self, message: &Advice) -> AdviceTarget {
+        if message.has_commands() {
+            self.advice_target()
+        } else {
+            AdviceTarget::default()
+        }
+    }
+
+    pub(crate) fn refusal_error(&self, refusal: &Refusal) -> NativeError {
+        natives::refusal_error(refusal, &self.advice_target())
+    }
+
     pub(crate) fn client(&self) -> NativeResult<AgencyClient> {
         natives::agency::current_client(self.run)
     }
@@ -100,20 +149,22 @@ impl CommandContext<'_> {
     }
 
     /// Prints a line of human-readable output. Control characters are escaped, because names come from the agency.
-    pub(crate) fn say(&self, line: &str) {
+    pub(crate) fn say(&self, line: impl Into<Advice>) {
         if self.is_text() {
-            self.run.write(&format!("{}\n", escape_control_characters(line)));
+            self.run
+                .write(&format!("{}\n", escape_control_characters(&self.text_of(line))));
         }
     }
 
     /// Like [`Self::say`], but wraps the text to fit the terminal. Continuation lines are indented.
-    pub(crate) fn say_wrapped(&self, text: &str, indent: usize) {
-        // Never wrap a command with quotes: if one line were pasted alone, the shell could run a quoted name.
-        if text.contains("agencysh ") && text.contains('\'') {
-            return self.say(text);
-        }
-        for line in wrap(&escape_control_characters(text), indent, output::columns()) {
-            self.say(&line);
+    pub(crate) fn say_wrapped(&self, message: impl Into<Advice>, indent: usize) {
+        let message = message.into();
+        for line in wrap(
+            &message.parts_for(&self.target_for(&message)),
+            indent,
+            output::columns(),
+        ) {
+            self.say(line);
         }
     }
 
@@ -128,8 +179,8 @@ impl CommandContext<'_> {
     }
 
     /// Prints a line to stderr.
-    pub(crate) fn note(&self, line: &str) {
-        self.run.note(&escape_control_characters(line));
+    pub(crate) fn note(&self, line: impl Into<Advice>) {
+        self.run.note(&escape_control_characters(&self.text_of(line)));
     }
 }
 
@@ -141,36 +192,47 @@ fn is_numbered(name: &str, role: Role) -> bool {
 
 /// Breaks text at spaces. The first line keeps its own indentation; a word that is too long has a line of its own.
 ///
-/// A command moves to the next line as a whole, but is still broken if it does not fit there. `textwrap` has no such
-/// rule. As one of its words, a command could not be broken at all, nor could a sentence that only mentions agencysh.
-pub(crate) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
-    let words = text.trim_start_matches(' ');
+/// A command is never broken: pasted alone, its first line would run without the target.
+fn wrap(parts: &[AdvicePart], indent: usize, columns: usize) -> Vec<String> {
+    let mut words = words_of(parts).into_iter();
     let mut lines = Vec::new();
-    let mut line = text[..text.len() - words.len()].to_owned();
-    let mut has_word = false;
-
-    // `rest` is the text from the current word on, and `unit` the part of it that has to fit on the line.
-    let mut rest = words;
-    for word in words.split(' ') {
-        // A command that does not fit begins a new line, so that it can be pasted.
-        let unit = if word == "agencysh" {
-            rest.split(';').next().unwrap_or(word)
-        } else {
-            word
-        };
-        rest = rest.get(word.len() + " ".len()..).unwrap_or_default();
-
-        if has_word && line.chars().count() + 1 + unit.chars().count() > columns {
+    let mut line = words.next().unwrap_or_default();
+    for word in words {
+        // After a label alone, a new line would gain no room.
+        let width = line.chars().count();
+        if width > indent && width + 1 + word.chars().count() > columns {
             lines.push(std::mem::replace(&mut line, " ".repeat(indent)));
-        } else if has_word {
+        } else {
             line.push(' ');
         }
-        line.push_str(word);
-        has_word = true;
+        line.push_str(&word);
     }
 
     lines.push(line);
     lines
+}
+
+/// Splits a message at the spaces of its prose, with control characters escaped.
+fn words_of(parts: &[AdvicePart]) -> Vec<String> {
+    let mut words = Vec::new();
+    let mut word = String::new();
+    for part in parts {
+        match part {
+            AdvicePart::Command(command) => word += &escape_control_characters(command),
+            AdvicePart::Text(text) => {
+                for letter in escape_control_characters(text).chars() {
+                    if letter == ' ' {
+                        words.push(std::mem::take(&mut word));
+                    } else {
+                        word.push(letter);
+                    }
+                }
+            }
+        }
+    }
+
+    words.push(word);
+    words
 }
 
 /// An error in the arguments, with exit code 2.
@@ -185,16 +247,17 @@ mod tests {
     #[test]
     fn text_is_broken_at_spaces_only() {
         assert_eq!(
-            wrap("  a: bb ccc unbreakable d", 5, 11),
+            wrap(&[AdvicePart::Text("  a: bb ccc unbreakable d".to_owned())], 5, 11),
             ["  a: bb ccc", "     unbreakable", "     d"]
         );
     }
 
     #[test]
     fn a_command_stays_on_one_line() {
+        let advice = agencysh_model::advice!["or else: ", Advice::command("rm a"), "; wait"];
         assert_eq!(
-            wrap("or else: agencysh rm a; wait", 2, 20),
-            ["or else:", "  agencysh rm a;", "  wait"]
+            wrap(&advice.parts_for(&AdviceTarget::placeholder()), 2, 20),
+            ["or else:", "  agencysh rm a --endpoint URL;", "  wait"]
         );
     }
 }

@@ -9,14 +9,15 @@ use std::time::Duration;
 
 use agencysh_control::{RunControl, Stop};
 use agencysh_dump::source::Source;
+use agencysh_model::AdviceTarget;
+use agencysh_model::words::path_word;
 use agencysh_natives::{self as natives, NativeResult, source_error};
-use agencysh_os::atomic_file;
-use agencysh_ui::{Feed, PageModel, WebServer, standalone_page};
+use agencysh_ui::{Feed, PageModel, STANDALONE_PAGE, WebServer, standalone_page};
 use clap::Args;
 
 use super::command_context::CommandContext;
 use crate::cli::output::{self, option_hints};
-use crate::cli::{CommandFailure, CommandResult, ExitCode, GlobalOptions, interrupt};
+use crate::cli::{CommandFailure, CommandResult, ExitCode, GlobalOptions, UsageError, interrupt};
 use crate::host::{Host, Permission};
 
 #[derive(Debug, Args)]
@@ -24,7 +25,8 @@ pub(crate) struct UiArgs {
     /// Dump to show instead of a running agency; with two dumps, the changes from the first to the second
     #[arg(num_args = 0..=2, value_name = "DUMP")]
     dumps: Vec<PathBuf>,
-    /// Write the page with the data of the dump into one file instead of serving it
+    /// Write the page with the data of the dump into one file instead of serving it; `-` for stdout. Only an earlier
+    /// report is replaced
     #[arg(long, value_name = "FILE", requires = "dumps", conflicts_with = "listen")]
     html: Option<PathBuf>,
     /// Address and port of the page; if other machines can connect, the printed URL contains a token
@@ -36,8 +38,11 @@ pub(crate) struct UiArgs {
 }
 
 pub(crate) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
-    if let Some(file) = &args.html {
+    if let Some(file) = args.html.as_deref().filter(|file| !is_stdout(file)) {
         options.check_output_path(file)?;
+        STANDALONE_PAGE
+            .check(file)
+            .map_err(|error| UsageError::option("--html", format!("'{}': {error}", file.display())))?;
     }
 
     let host = if args.dumps.is_empty() {
@@ -63,11 +68,8 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     });
 
     let opened = host.run_native(|run| {
-        let context = CommandContext {
-            run,
-            format: options.format,
-        };
-        let (source, model) = read(&context, &args.dumps, &control)?;
+        let context = CommandContext::new(run, options.format);
+        let (source, model) = read(&context, args, &control)?;
         let code = context.report_gaps(model.gaps(), ExitCode::OK);
         let may_start_browser = run.require(Permission::Processes).is_ok();
         Ok((source, model, code, may_start_browser))
@@ -80,9 +82,8 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     })?;
 
     if let Some(target) = &args.html {
-        let written = standalone_page(&model).and_then(|page| atomic_file::write_output(target, page));
+        let written = write_report(&model, target);
         written.map_err(|error| (format!("'{}': {error}", target.display()), ExitCode::FAILED))?;
-        output::write(&format!("{}\n", target.display()));
         return Ok(code);
     }
 
@@ -108,32 +109,56 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     })
 }
 
+fn is_stdout(path: &Path) -> bool {
+    path == Path::new("-")
+}
+
+/// Writes the page to stdout, or to a file, whose path it then prints.
+fn write_report(model: &PageModel, target: &Path) -> std::io::Result<()> {
+    let page = standalone_page(model)?;
+    if is_stdout(target) {
+        output::write(&page);
+        return Ok(());
+    }
+
+    STANDALONE_PAGE.write(target, page)?;
+    output::write(&format!("{}\n", target.display()));
+    Ok(())
+}
+
 /// Reads the running agency, or the last dump. With two dumps, the history starts where the first one ends.
-fn read(context: &CommandContext<'_>, dumps: &[PathBuf], control: &RunControl) -> NativeResult<(Source, PageModel)> {
-    let Some((last, earlier)) = dumps.split_last() else {
+fn read(context: &CommandContext<'_>, args: &UiArgs, control: &RunControl) -> NativeResult<(Source, PageModel)> {
+    let Some((last, earlier)) = args.dumps.split_last() else {
         // The page outlives the run that has opened it.
         let client = context.client()?.with_control(control.clone());
         let name = client.endpoints().join(", ");
         let source = Source::Live(client);
-        let model = PageModel::read(name, &source).map_err(source_error)?;
+        let model = PageModel::read(name, &source, context.advice_target()).map_err(source_error)?;
         return Ok((source, model));
     };
 
-    let (source, mut model) = read_dump(context, last)?;
+    let (source, mut model) = read_dump(context, last, args)?;
     if let [before] = earlier {
-        model = model.since(&read_dump(context, before)?.1);
+        model = model.since(&read_dump(context, before, args)?.1);
     }
     Ok((source, model))
 }
 
-fn read_dump(context: &CommandContext<'_>, path: &Path) -> NativeResult<(Source, PageModel)> {
-    let source = natives::open_source(context.run, Some(&path.to_string_lossy()), None)?;
+fn read_dump(context: &CommandContext<'_>, path: &Path, args: &UiArgs) -> NativeResult<(Source, PageModel)> {
+    let mut source = natives::open_source(context.run, Some(&path.to_string_lossy()), None)?;
+    // A report is passed on, and its data is compressed, so nobody would notice a secret in it.
+    if args.html.is_some() {
+        source = source.masked().map_err(source_error)?;
+    }
+
     let name = path
         .file_name()
         .unwrap_or(path.as_os_str())
         .to_string_lossy()
         .into_owned();
-    let model = PageModel::read(name, &source).map_err(source_error)?;
+    // The page may be passed on with the dump, so it has no directories of this machine.
+    let target = AdviceTarget::of_dump(&path_word(Path::new(&name)), None);
+    let model = PageModel::read(name, &source, target).map_err(source_error)?;
     Ok((source, model))
 }
 

@@ -145,8 +145,9 @@ impl Shop {
         let findings: Value = findings
             .map(|finding| {
                 // The time that is left of a pause has shrunk when the dump is taken.
-                let (advice, wait) = finding.next_step.split_once(", or wait ").unzip();
-                let next_step = (advice.unwrap_or(&finding.next_step), wait.is_some());
+                let text = finding.next_step.without_target();
+                let (advice, wait) = text.split_once(", or wait ").unzip();
+                let next_step = (advice.unwrap_or(text), wait.is_some());
                 json!([finding.id, finding.impact, finding.consequence, next_step])
             })
             .collect();

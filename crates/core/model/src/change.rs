@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::paths::ancestors;
-use crate::{Job, Lock, Node, Read, Reads, Snapshot, Transaction, Tree, paths};
+use crate::{Advice, Job, Lock, Node, Read, Reads, Snapshot, Transaction, Tree, paths};
 
 /// Sections whose version the servers watch.
 const VERSIONED_SECTIONS: [&str; 2] = [paths::PLAN, paths::CURRENT];
@@ -24,11 +24,11 @@ const VERSIONED_SECTIONS: [&str; 2] = [paths::PLAN, paths::CURRENT];
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// An argument names something that the cluster does not have.
-    #[error("{0}")]
-    UnknownName(String),
+    #[error("{}", .0.without_target())]
+    UnknownName(Advice),
     /// In the present state of the cluster the change would do harm, or could not succeed.
-    #[error("{0}")]
-    WrongState(String),
+    #[error("{}", .0.without_target())]
+    WrongState(Advice),
     /// The supervision has to take a step first, after which the change can be decided again.
     #[error("waiting until {until}, in order to {action}")]
     NotYet {
@@ -37,6 +37,16 @@ pub enum Refusal {
         /// The [action](Step::action) that has to wait.
         action: String,
     },
+}
+
+impl Refusal {
+    /// The message, with the commands that it recommends.
+    pub fn advice(&self) -> Advice {
+        match self {
+            Self::UnknownName(advice) | Self::WrongState(advice) => advice.clone(),
+            Self::NotYet { .. } => self.to_string().into(),
+        }
+    }
 }
 
 /// One decision, such as the removal of a lock.
@@ -48,7 +58,7 @@ pub struct Step {
     object: String,
     edits: Transaction,
     /// Warnings that are shown before the user is asked to confirm, such as one about data loss.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Advice>,
     /// The reason why the step cannot be undone, if it cannot.
     pub irreversible: Option<&'static str>,
     /// The id of the job that does the work. The step is complete when that job has finished.
@@ -116,7 +126,7 @@ impl Step {
     }
 
     /// Adds a warning.
-    pub fn warn(mut self, warning: impl Into<String>) -> Self {
+    pub fn warn(mut self, warning: impl Into<Advice>) -> Self {
         self.warnings.push(warning.into());
         self
     }
@@ -214,7 +224,7 @@ impl Change {
         }
 
         let after = self.after.tree.after(&step.edits);
-        self.after.tree = after.map_err(|error| Refusal::WrongState(error.to_string()))?;
+        self.after.tree = after.map_err(|error| Refusal::WrongState(error.to_string().into()))?;
 
         self.reads.extend(reads);
         self.record_writes(&step.edits);

@@ -8,6 +8,8 @@
 //! |---|---|
 //! | a host name or an IPv4 address: `ssl://db1:8530` | `ssl://db1.copy.invalid:8530` |
 //! | anything else: `ssl://[::1]:8530` | `ssl://HEX.hex.copy.invalid:8530`, where `HEX` encodes the whole address |
+//!
+//! The copy also has another cluster id, so that its undo files do not apply to the original.
 
 use serde_json::{Map, Value};
 
@@ -23,6 +25,18 @@ const ADDRESSES: [(&str, [&str; 2]); 2] = [
     (paths::REGISTERED_SERVERS, ["endpoint", "advertisedEndpoint"]),
     (paths::HEALTH, ["Endpoint", "AdvertisedEndpoint"]),
 ];
+
+/// Makes the id of the cluster in a tree that of a copy, unless it is one.
+pub fn mark_cluster_id(root: &mut Map<String, Value>) {
+    const MARK: &str = "-copy";
+
+    let id = root.get_mut("arango").and_then(|tree| tree.get_mut("Cluster"));
+    if let Some(Value::String(id)) = id
+        && !id.ends_with(MARK)
+    {
+        id.push_str(MARK);
+    }
+}
 
 /// Moves the addresses of all DB-servers and coordinators in a tree below `.copy.invalid`, unless they are there.
 pub fn move_addresses(root: &mut Map<String, Value>) {

@@ -13,10 +13,12 @@
 //! | [`Outage`] | why a shard or log cannot be read or written |
 //! | [`Job`], [`Lock`], [`Lease`] | jobs and their locks; maintenance and hot backups |
 //! | [`repair`], [`Change`] | whether a change is allowed, and the transaction that makes it |
+//! | [`Advice`] | what to do next, with commands that get their target when they are shown |
 //!
 //! These views are lenient, because a cluster in trouble has invalid entries. The types in [`collection`] and [`log`]
 //! are strict: they represent the entries themselves, for code that writes them.
 
+mod advice;
 mod availability;
 pub mod bootstrap;
 mod change;
@@ -49,6 +51,7 @@ pub mod words;
 
 use std::sync::Arc;
 
+pub use advice::{Advice, AdvicePart, AdviceTarget};
 pub use availability::Outage;
 pub use change::{Change, Edit, Refusal, Step};
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};

@@ -203,7 +203,7 @@ pub fn short(path: &str) -> &str {
 }
 
 /// The paths above an absolute path, the nearest first, without the root.
-pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+pub fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     path.rmatch_indices('/')
         .map(|(end, _)| &path[..end])
         .filter(|parent| !parent.is_empty())

@@ -1,6 +1,7 @@
 //! Building blocks of messages for operators: numbers, lists and values, the names and states of servers, and the
 //! advice for bringing missing servers back.
 
+use std::path::Path;
 use std::time::Duration;
 
 use agencysh_store::{Value, json};
@@ -76,6 +77,13 @@ pub fn word(name: &str) -> String {
         return name.to_owned();
     }
     format!("'{}'", name.replace('\'', r"'\''"))
+}
+
+/// A path as one [`word`] of a command.
+pub fn path_word(path: &Path) -> String {
+    let path = path.to_string_lossy();
+    let prefix = if path.starts_with('-') { "./" } else { "" };
+    word(&format!("{prefix}{path}"))
 }
 
 /// The short names of servers, as by [`listed`].
@@ -189,6 +197,7 @@ mod tests {
     #[test]
     fn a_name_cannot_add_to_a_command() {
         assert_eq!(word("--yes"), "NAME");
+        assert_eq!(path_word(Path::new("-old/a b")), "'./-old/a b'");
         assert_eq!([word("s1"), word("a; rm 'b'")], ["s1", r"'a; rm '\''b'\'''"]);
     }
 }

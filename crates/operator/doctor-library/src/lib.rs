@@ -9,7 +9,7 @@ use agencysh_doctor::{EventRecorder, diagnose, finding_ids};
 use agencysh_dump::Dump;
 use agencysh_dump::source::Source;
 use agencysh_natives::agency::{strings, within_timeout};
-use agencysh_natives::{Model, source_error};
+use agencysh_natives::{Model, note_gaps, source_error};
 use agencysh_runtime::did_you_mean;
 use agencysh_runtime::library::Library;
 use agencysh_runtime::prelude::*;
@@ -108,7 +108,13 @@ mod natives {
         if let Some(agency) = source.read_lock::<AgencyClient>() {
             within_timeout(&agency, &options, |agency| events_of(&Source::Live(agency.clone())))
         } else if let Some(dump) = source.read_lock::<Dump>() {
-            events_of(&Source::of_dump(dump.clone(), None, run.control.clone()))
+            let source = Source::of_dump(dump.clone(), None, run.control.clone());
+            let events = events_of(&source)?;
+            // The log of a follower may lack the latest events.
+            if let Source::Dump(dump) = &source {
+                note_gaps(run, &dump.leader_gap().map_err(source_error)?);
+            }
+            Ok(events)
         } else {
             Err(NativeError::wrong_type("the source must be an Agency or a Dump"))
         }

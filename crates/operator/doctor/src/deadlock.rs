@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agencysh_model::words::word;
-use agencysh_model::{Job, JobKind, JobState, Lock, Tree};
+use agencysh_model::{Advice, Job, JobKind, JobState, Lock, Tree};
 
 /// The number of commands in the advice for one deadlock.
 const MAX_ADVISED_ABORTS: usize = 10;
@@ -19,7 +19,7 @@ pub(crate) struct Deadlock {
     /// The clean-outs and resignations, ordered by id.
     pub(crate) jobs: Vec<Job>,
     /// The commands that end the deadlock.
-    pub(crate) remedy: String,
+    pub(crate) remedy: Advice,
 }
 
 /// A running job, and its moves that cannot start.
@@ -67,13 +67,13 @@ impl<'a> WaitForGraph<'a> {
     }
 
     /// Removes jobs until none of `members` is in a deadlock, and returns the commands that have this effect.
-    fn resolve(&mut self, members: &BTreeSet<&str>) -> Vec<String> {
+    fn resolve(&mut self, members: &BTreeSet<&str>) -> Vec<Advice> {
         let mut commands = Vec::new();
         loop {
             let stuck = members.iter().filter(|id| !self.deadlock_of(id).is_empty());
             let choices = stuck.map(|id| (*id, self.aborts_of(id)));
             // A clean-out gives way before a resignation, and among equals the later job does.
-            let effort = |(id, aborts): &(&str, Vec<String>)| (!self.is_clean_out(id), aborts.len());
+            let effort = |(id, aborts): &(&str, Vec<Advice>)| (!self.is_clean_out(id), aborts.len());
             let Some((id, aborts)) = choices.rev().min_by_key(effort) else {
                 return commands;
             };
@@ -87,17 +87,20 @@ impl<'a> WaitForGraph<'a> {
     }
 
     /// The commands that take a job out of its deadlock. A resignation cannot be aborted, but its moves can.
-    fn aborts_of(&self, id: &str) -> Vec<String> {
+    fn aborts_of(&self, id: &str) -> Vec<Advice> {
         if self.is_clean_out(id) {
-            return vec![format!("agencysh server clean-out --abort {}", word(id))];
+            return vec![Advice::command(format!("server clean-out --abort {}", word(id)))];
         }
 
         let members = self.deadlock_of(id);
         let stuck = self.0[id].moves.iter().filter(|(_, holder)| members.contains(*holder));
-        stuck
-            .map(|(id, _)| format!("agencysh shard move --abort {}", word(id)))
-            .collect()
+        stuck.map(|(id, _)| abort_move(id)).collect()
     }
+}
+
+/// The command that aborts a move.
+pub(crate) fn abort_move(id: &str) -> Advice {
+    Advice::command(format!("shard move --abort {}", word(id)))
 }
 
 /// For a queued move whose destination is locked, returns its running parent and the id of the job that holds the lock.
@@ -133,11 +136,11 @@ pub(crate) fn deadlocks(tree: &Tree) -> Vec<Deadlock> {
         let mut commands = graph.resolve(&members);
         if commands.len() > MAX_ADVISED_ABORTS {
             commands.truncate(MAX_ADVISED_ABORTS);
-            commands.push("agencysh doctor".to_owned());
+            commands.push(Advice::inspection("doctor"));
         }
         found.push(Deadlock {
             jobs,
-            remedy: commands.join("; "),
+            remedy: Advice::steps(commands),
         });
     }
     found

@@ -158,9 +158,8 @@ fn downgrade_during_startup(mut problem: Problem) -> Problem {
 fn add_fixes<'a>(change: &mut Change, problems: impl Iterator<Item = &'a TracedProblem>) {
     for traced in problems.filter(|traced| traced.problem.fix.is_some()) {
         // An earlier step may have solved this problem, too; then there is nothing to add.
-        let _ = change.add(|snapshot| {
-            recheck(snapshot, traced).ok_or_else(|| Refusal::WrongState("the problem is gone".to_owned()))
-        });
+        let _ = change
+            .add(|snapshot| recheck(snapshot, traced).ok_or_else(|| Refusal::WrongState("the problem is gone".into())));
     }
 }
 

@@ -6,8 +6,9 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_model::repair::fix_command;
 use agencysh_model::words::{count, listed};
-use agencysh_model::{Collection, Log, Node, Shard, Snapshot, Step};
+use agencysh_model::{Advice, Collection, Log, Node, Shard, Snapshot, Step};
 use serde::Serialize;
 use serde_json::Value as Json;
 
@@ -106,7 +107,7 @@ pub struct Finding {
     /// The cause of the problem.
     pub cause: String,
     /// The next step: a command, where there is one.
-    pub next_step: String,
+    pub next_step: Advice,
     /// Consequence and cause in one sentence, followed by the ids of the servers and shards in them.
     pub explanation: String,
     /// The first of `paths`.
@@ -143,9 +144,9 @@ impl Finding {
             _ => format!("{} {}", subject_phrase(&subjects), first.consequence),
         };
         let next_step = match (&transaction, &first.next_step) {
-            (Some(_), _) => format!("agencysh doctor --fix {id}"),
+            (Some(_), _) => fix_command(id),
             (None, Some(next_step)) => next_step.clone(),
-            (None, None) => format!("agencysh doc {id}"),
+            (None, None) => Advice::explanation(id),
         };
 
         let ids = id_legend(snapshot, &first.servers, &subjects);
@@ -199,7 +200,7 @@ pub(crate) struct Problem {
     /// Printed after the names of the subjects, if any, so it must fit both singular and plural: `cannot be read`.
     pub(crate) consequence: String,
     pub(crate) cause: String,
-    next_step: Option<String>,
+    next_step: Option<Advice>,
     /// Ids of the servers that the texts name.
     servers: Vec<String>,
     pub(crate) fix: Option<Step>,
@@ -284,7 +285,7 @@ impl Problem {
     }
 
     /// Sets what to do if there is no fix.
-    pub(crate) fn next(self, next_step: impl Into<String>) -> Self {
+    pub(crate) fn next(self, next_step: impl Into<Advice>) -> Self {
         Self {
             next_step: Some(next_step.into()),
             ..self

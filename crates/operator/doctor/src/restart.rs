@@ -6,9 +6,10 @@
 
 use std::collections::{HashMap, HashSet};
 
+use agencysh_model::repair::see_doctor;
 use agencysh_model::repair::shard::describe;
 use agencysh_model::words::{count, listed, names, word};
-use agencysh_model::{Job, JobKind, JobState, Log, Outage, Role, Shard, ShardGroup, Snapshot};
+use agencysh_model::{Advice, Job, JobKind, JobState, Log, Outage, Role, Shard, ShardGroup, Snapshot, advice};
 use serde::Serialize;
 
 /// Jobs that take a replica or a leadership away from a server.
@@ -26,8 +27,8 @@ pub enum RestartVerdict {
     Yes,
     /// There would be an outage.
     No(Vec<RestartObstacle>),
-    /// There is not enough data for an answer. The string says what is missing.
-    Unknown(String),
+    /// There is not enough data for an answer. The message says what is missing.
+    Unknown(Advice),
 }
 
 /// Something that would not work during a restart.
@@ -36,7 +37,7 @@ pub struct RestartObstacle {
     /// The entry in the agency, relative to `/arango` unless it begins with a slash.
     pub path: String,
     /// The consequence of the restart, and its cause.
-    pub explanation: String,
+    pub explanation: Advice,
 }
 
 /// Decides whether servers can be down at the same time.
@@ -90,15 +91,15 @@ fn lacks_leader(outage: Option<Outage>) -> bool {
     outage.is_some_and(|outage| !outage.allows_reads())
 }
 
-fn shard_obstacle(group: &ShardGroup<'_>, reason: &str) -> RestartObstacle {
+fn shard_obstacle(group: &ShardGroup<'_>, reason: impl Into<Advice>) -> RestartObstacle {
     RestartObstacle {
         path: group.prototype().plan().short_path(),
-        explanation: format!("{}: {reason}", describe(group)),
+        explanation: advice![describe(group), ": ", reason],
     }
 }
 
 /// The reason why nothing can be said about DB-servers or coordinators.
-fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<String> {
+fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<Advice> {
     let tree = &snapshot.tree;
     let missing: Vec<_> = tree
         .missing_parts()
@@ -109,14 +110,14 @@ fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<String> {
     if members.is_empty() {
         None
     } else if !missing.is_empty() {
-        Some(format!("the tree is missing {}", listed(missing)))
+        Some(format!("the tree is missing {}", listed(missing)).into())
     } else if !tree.node("Plan/Singles").is_empty() {
-        Some("this is an Active Failover deployment".to_owned())
+        Some("this is an Active Failover deployment".into())
     } else {
         let mut parts = ["Current/Collections", "Plan/DBServers", "Supervision/Health"].into_iter();
         let unreadable = parts.find(|part| !tree.node(*part).is_object()).map(str::to_owned);
         let unreadable = unreadable.or_else(|| tree.unreadable_shards());
-        unreadable.map(|path| format!("{path} is missing or invalid; see `agencysh doctor`"))
+        unreadable.map(|path| advice![format!("{path} is missing or invalid"), see_doctor()])
     }
 }
 
@@ -171,7 +172,7 @@ impl<'a> Downtime<'a> {
             } else if seen.insert(shard.prototype().name) {
                 let group = shard.group();
                 let reason = self.reason_for_shards(&group, failover_obstacle.as_deref());
-                obstacles.extend(reason.map(|reason| shard_obstacle(&group, &reason)));
+                obstacles.extend(reason.map(|reason| shard_obstacle(&group, reason)));
             }
         }
         obstacles
@@ -188,7 +189,7 @@ impl<'a> Downtime<'a> {
             if let Some(reason) = self.reason_for_log(&log) {
                 obstacles.push(RestartObstacle {
                     path: log.plan.short_path(),
-                    explanation: format!("replicated log {}/{}: {reason}", log.database, log.id),
+                    explanation: format!("replicated log {}/{}: {reason}", log.database, log.id).into(),
                 });
             }
         }
@@ -215,7 +216,7 @@ impl<'a> Downtime<'a> {
         };
         Some(RestartObstacle {
             path: "/.agency".to_owned(),
-            explanation,
+            explanation: explanation.into(),
         })
     }
 
@@ -229,7 +230,7 @@ impl<'a> Downtime<'a> {
             return None;
         }
 
-        let explanation = "no working coordinator would be left: clients could not use the cluster".to_owned();
+        let explanation = "no working coordinator would be left: clients could not use the cluster".into();
         Some(RestartObstacle {
             path: "Plan/Coordinators".to_owned(),
             explanation,
@@ -262,23 +263,23 @@ impl<'a> Downtime<'a> {
     }
 
     /// The reason why the failure of a DB-server would start no failover.
-    fn leader_obstacle(&self, id: &str) -> Option<String> {
+    fn leader_obstacle(&self, id: &str) -> Option<Advice> {
         let tree = &self.snapshot.tree;
         let server = tree.server(id);
         let name = server.name();
         if server.has_maintenance(self.snapshot.now) {
-            Some(format!(
-                "{name} is in maintenance; first: agencysh server resign {}",
-                word(name)
-            ))
+            Some(advice![
+                format!("{name} is in maintenance; first: "),
+                Advice::command(format!("server resign {}", word(name)))
+            ])
         } else if server.is_listed_as_failed() || !server.is_alive() || !server.is_planned() {
-            Some(format!("{name} already counts as failed"))
+            Some(format!("{name} already counts as failed").into())
         } else if !server.lock().holders().is_empty() {
-            Some(format!("{name} is locked by job {}", listed(server.lock().holders())))
+            Some(format!("{name} is locked by job {}", listed(server.lock().holders())).into())
         } else if !server.entry("Target/MapUniqueToShortID").exists()
             && !tree.node("Target/MapUniqueToShortID").is_empty()
         {
-            Some(format!("{name} has no short name, so its failure is not noticed"))
+            Some(format!("{name} has no short name, so its failure is not noticed").into())
         } else {
             None
         }
@@ -293,27 +294,33 @@ impl<'a> Downtime<'a> {
 
     /// The first reason why a group of shards would not stay usable. It has to be in order now, keep or replace its
     /// leader, and accept writes afterwards. `failover_obstacle` is the same for all groups, so the caller computes it.
-    fn reason_for_shards(&self, group: &ShardGroup<'_>, failover_obstacle: Option<&str>) -> Option<String> {
+    fn reason_for_shards(&self, group: &ShardGroup<'_>, failover_obstacle: Option<&str>) -> Option<Advice> {
         if group.visible_shards().next().is_none() {
-            return Some("it is being created, which would fail".to_owned());
+            return Some("it is being created, which would fail".into());
         }
         if let Some((shard, job)) = group.busy_shard() {
-            return Some(format!(
-                "job {job} is changing or locking {}, so a failover is not guaranteed",
-                shard.name
-            ));
+            return Some(
+                format!(
+                    "job {job} is changing or locking {}, so a failover is not guaranteed",
+                    shard.name
+                )
+                .into(),
+            );
         }
 
         if let Some(reason) = group.visible_shards().find_map(|shard| self.existing_obstacle(shard)) {
-            return Some(reason);
+            return Some(reason.into());
         }
 
         let leader = group.prototype().leader()?;
         if let Some(other) = group.visible_shards().find(|shard| shard.leader() != Some(leader)) {
-            return Some(format!(
-                "{} has a different leader from its prototype, and would not fail over",
-                other.name
-            ));
+            return Some(
+                format!(
+                    "{} has a different leader from its prototype, and would not fail over",
+                    other.name
+                )
+                .into(),
+            );
         }
 
         if !self.is_up(leader)
@@ -325,6 +332,7 @@ impl<'a> Downtime<'a> {
         group
             .visible_shards()
             .find_map(|shard| self.write_obstacle(shard, self.is_up(leader)))
+            .map(Advice::from)
     }
 
     /// The reason why a shard cannot be relied on even before any server goes down.
@@ -350,21 +358,21 @@ impl<'a> Downtime<'a> {
         group: &ShardGroup<'_>,
         leader: &str,
         failover_obstacle: Option<&str>,
-    ) -> Option<String> {
+    ) -> Option<Advice> {
         if !group.successors().iter().any(|id| self.can_succeed(id)) {
-            return Some("no running copy with all writes could take over: reads and writes would fail".to_owned());
+            return Some("no running copy with all writes could take over: reads and writes would fail".into());
         }
 
         let obstacle = if let Some(obstacle) = failover_obstacle {
-            obstacle.to_owned()
+            obstacle.into()
         } else if let Some(obstacle) = self.leader_obstacle(leader) {
             obstacle
         } else if !group.has_failover() {
-            "its replicationFactor or prototype allows none".to_owned()
+            "its replicationFactor or prototype allows none".into()
         } else {
             return None;
         };
-        Some(format!("there would be no failover, as {obstacle}"))
+        Some(advice!["there would be no failover, as ", obstacle])
     }
 
     /// The reason why a shard would not accept writes, although it keeps its leader or gets a new one.

@@ -7,17 +7,19 @@
 //! queued ahead of it. Nothing here blocks: a `wait_for_*` function describes what a job waits for, and returns `None`
 //! if the tree shows no such obstacle.
 
+use agencysh_model::repair::fix_command;
+use agencysh_model::repair::job::show_command;
 use agencysh_model::timestamp::parse_timestamp;
-use agencysh_model::words::{bring_back, count, duration, listed, names, plain, server_with_state, word};
-use agencysh_model::{Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, paths};
+use agencysh_model::words::{bring_back, count, duration, listed, names, plain, server_with_state};
+use agencysh_model::{Advice, Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, advice, paths};
 
-use crate::deadlock::deadlock_of;
+use crate::deadlock::{abort_move, deadlock_of};
 
 #[derive(Debug)]
 pub(crate) struct WaitReason {
     pub(crate) reason: String,
     /// The action that the operator must take if the job is blocked.
-    pub(crate) next_step: Option<String>,
+    pub(crate) next_step: Option<Advice>,
 }
 
 impl WaitReason {
@@ -28,7 +30,7 @@ impl WaitReason {
         }
     }
 
-    fn next(self, next_step: impl Into<String>) -> Self {
+    fn next(self, next_step: impl Into<Advice>) -> Self {
         Self {
             next_step: Some(next_step.into()),
             ..self
@@ -77,7 +79,7 @@ pub(crate) fn stopped_by(unreadable: &Job) -> WaitReason {
         "the supervision stops at job {}, which it cannot read",
         unreadable.id
     ))
-    .next("agencysh doctor --fix job-malformed")
+    .next(fix_command("job-malformed"))
 }
 
 /// The obstacle that keeps all jobs from running.
@@ -94,7 +96,7 @@ fn supervision_obstacle(snapshot: &Snapshot) -> Option<WaitReason> {
         return Some(if tree.hot_backup_lock(snapshot.now).is_active() {
             WaitReason::new("a hot backup holds the supervision in maintenance")
         } else {
-            WaitReason::new("the supervision is in maintenance").next("agencysh maintenance off")
+            WaitReason::new("the supervision is in maintenance").next(Advice::command("maintenance off"))
         });
     }
 
@@ -103,7 +105,7 @@ fn supervision_obstacle(snapshot: &Snapshot) -> Option<WaitReason> {
         return None;
     }
     let wait = WaitReason::new(format!("the supervision does not run: its mode is {mode}"));
-    Some(wait.next("agencysh doc supervision-stopped"))
+    Some(wait.next(Advice::explanation("supervision-stopped")))
 }
 
 fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
@@ -132,13 +134,13 @@ fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     if let Some(wait) = own_obstacle(snapshot, &failover) {
         reason = format!("{reason}: {}", wait.reason);
     }
-    Some(WaitReason::new(reason).next(format!("agencysh jobs {}", word(&failover.id))))
+    Some(WaitReason::new(reason).next(show_command(&failover.id)))
 }
 
 /// The obstacle in the job itself: it is malformed, is being aborted, or has an unmet precondition.
 fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     if let Err(error) = job.check() {
-        return Some(WaitReason::new(error).next("agencysh doctor --only job-malformed"));
+        return Some(WaitReason::new(error).next(Advice::inspection("doctor --only job-malformed")));
     }
     if job.abort_requested() {
         return Some(WaitReason::new("it is being aborted"));
@@ -193,9 +195,9 @@ fn wait_for_lock(tree: &Tree, subject: &str, lock: &Lock<'_>) -> Option<WaitReas
     let reason = format!("{subject} is locked by job {}", listed(lock.holders()));
     if lock.holders().iter().any(|id| Job::find_open(tree, id).is_none()) {
         let wait = WaitReason::new(format!("{reason}, which is not running"));
-        return Some(wait.next("agencysh doctor --fix lock-stale"));
+        return Some(wait.next(fix_command("lock-stale")));
     }
-    Some(WaitReason::new(reason).next(format!("agencysh jobs {}", word(holder))))
+    Some(WaitReason::new(reason).next(show_command(holder)))
 }
 
 fn shard_lock(shard: &Shard<'_>) -> Option<WaitReason> {
@@ -254,7 +256,7 @@ fn queued_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     let destination = job.string("toServer")?;
     if job.string("fromServer") == Some(destination) {
         let wait = WaitReason::new("its source and its destination are the same server");
-        return Some(wait.next(format!("agencysh shard move --abort {}", word(&job.id))));
+        return Some(wait.next(abort_move(&job.id)));
     }
 
     // Moves to the same server share its lock.
@@ -295,11 +297,8 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     }
 
     let wait = wait_for_good_server(snapshot, leader).or_else(|| catching_up(snapshot, &shard))?;
-    let abort = format!("to give up: agencysh shard move --abort {}", word(&job.id));
-    let next_step = match wait.next_step {
-        Some(step) => format!("{step}; {abort}"),
-        None => abort,
-    };
+    let abort = advice!["to give up: ", abort_move(&job.id)];
+    let next_step = Advice::steps(wait.next_step.into_iter().chain([abort]));
     Some(WaitReason::new(wait.reason).next(next_step))
 }
 
@@ -356,7 +355,11 @@ fn queued_failover(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     }
 
     let recovery = bring_back(snapshot, &[shard.leader()?]);
-    let next_step = format!("{recovery}; if its data is lost for good: agencysh shard failover");
+    let next_step = advice![
+        recovery,
+        "; if its data is lost for good: ",
+        Advice::command("shard failover")
+    ];
     Some(WaitReason::new("no follower that can take over has all writes").next(next_step))
 }
 
@@ -395,5 +398,8 @@ fn wait_for_convergence(tree: &Tree, job: &Job, log: &str, key: &'static str) ->
     }
 
     let reason = format!("replicated log {database}/{log} has not reached the requested state");
-    Some(WaitReason::new(reason).next("if this persists, see its findings: agencysh doctor"))
+    Some(WaitReason::new(reason).next(advice![
+        "if this persists, see its findings: ",
+        Advice::inspection("doctor")
+    ]))
 }

@@ -70,7 +70,7 @@ export function jobItem(job, { report, now }) {
         facts({
             "Since": isOpen && begin !== null && since(begin, now),
             "Why it waits": isOpen && linked(job.waiting, names),
-            "What to do": job.next_step && nextStep(job.next_step, names),
+            "What to do": job.advice && nextStep(job.advice, names),
             "Reason": job.reason && linked(job.reason, names),
         }));
 }

@@ -56,7 +56,8 @@ export function overviewView() {
         setChildren(mainColumn,
             report.problems.length > 0 && problemsSection,
             serious.length > 0 && harmless.length > 0 && notesFold,
-            omitted > 0 && element("p", { class: "muted" }, `agencysh doctor lists ${count(omitted, "more problem")}.`),
+            omitted > 0 && element("p", { class: "muted" },
+                `${count(omitted, "more problem")}: agencysh doctor ${report.target.state}`),
             counts.open_jobs > 0 && jobsSection);
         setChildren(columns, mainColumn.hasChildNodes() && mainColumn, latest.length > 0 && eventsSection);
         setChildren(node, headline, report.harmed.length > 0 && harmed, columns);

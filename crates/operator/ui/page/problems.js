@@ -21,12 +21,12 @@ export function harmBadge(harm, report) {
     return element("b", { class: `badge ${level} ${harm ?? ""}` }, label);
 }
 
-/** What to do. Commands, which end at a punctuation mark outside of quotes, are shown in a monospace font. */
-export function nextStep(text, names) {
-    const parts = text.split(/`?(agencysh (?:'[^']*'|\\'|[^;,'`])+)`?/);
-    return parts.map((part, index) => index % 2
-        ? element("code", { class: "command" }, isolated(plain(part, 1000)))
-        : linked(part, names));
+/** What to do, from parts that are either a `text` or a `command`. */
+export function nextStep(parts, names) {
+    return parts.map(({ text, command }) => command
+        ? element("code", { class: "command" }, isolated(plain(command, Infinity)))
+        // the font takes the place of the backticks around a command
+        : linked(text.replace(/^`|`$/g, ""), names));
 }
 
 export function problemItem(problem, { report, now }) {
@@ -47,11 +47,11 @@ export function problemItem(problem, { report, now }) {
             facts({
                 "Since": beginning(problem, now),
                 "Why": linked(problem.cause, names),
-                "What to do": nextStep(problem.next_step, names),
+                "What to do": nextStep(problem.advice, names),
             }),
             element("div", { class: "details" },
                 evidence,
-                transaction && suggestedFix(`${key} fix`, transaction),
+                transaction && suggestedFix(`${key} fix`, transaction, report.target),
                 element("small", { class: "muted", title: `Explained by: agencysh doc ${id}` }, id))));
 }
 
@@ -61,8 +61,9 @@ function beginning(problem, now) {
     return element("span", { class: "muted" }, "not recorded");
 }
 
-function suggestedFix(key, transaction) {
-    const command = `agencysh txn <<< '${JSON.stringify(transaction).replaceAll("'", "'\\''")}'`;
+function suggestedFix(key, transaction, target) {
+    const input = `'${JSON.stringify(transaction).replaceAll("'", "'\\''")}'`;
+    const command = `agencysh txn <<< ${input} ${target.servers}`.trimEnd();
 
     // the text may be shortened: with the whole command in it, the button is replaced whenever that changes
     const copy = copyButton("Copy command", () => command);

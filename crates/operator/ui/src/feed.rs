@@ -120,7 +120,8 @@ impl Feed {
     fn diagnose(&self, source: &Source) -> Result<(), SourceError> {
         let snapshot = source.snapshot()?;
         let events = lock(&self.model).recorded_events();
-        let report = Report::latest(snapshot, &events);
+        let target = lock(&self.model).target.clone();
+        let report = Report::latest(snapshot, &events, target);
 
         self.update(|model| {
             // Subscriptions compare the pointer, so unchanged events keep theirs and are not sent again.

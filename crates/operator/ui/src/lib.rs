@@ -23,4 +23,4 @@ mod standalone;
 pub use feed::Feed;
 pub use model::PageModel;
 pub use server::WebServer;
-pub use standalone::standalone_page;
+pub use standalone::{STANDALONE_PAGE, standalone_page};

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_doctor::{Event, EventRecorder};
 use agencysh_dump::source::{Source, SourceError};
-use agencysh_model::{Agents, Gap, Revision, Snapshot};
+use agencysh_model::{AdviceTarget, Agents, Gap, Revision, Snapshot};
 use agencysh_os::lock;
 use agencysh_store::Value;
 use serde::Serialize;
@@ -22,6 +22,8 @@ pub struct PageModel {
     /// Name of the dump, or endpoint of the agency.
     name: String,
     is_live: bool,
+    /// What the commands on the page end with.
+    pub(crate) target: AdviceTarget,
     pub(crate) history: TreeHistory,
     /// Why the history is missing or incomplete.
     history_gap: Option<Gap>,
@@ -62,11 +64,11 @@ struct EntryTime {
 }
 
 impl PageModel {
-    /// Reads the log and the state of a source, which the page calls `name`.
+    /// Reads the log and the state of a source, which the page calls `name`, and its commands reach by `target`.
     ///
     /// # Errors
     /// The source has neither a state nor a log, or cannot be read.
-    pub fn read(name: String, source: &Source) -> Result<Self, SourceError> {
+    pub fn read(name: String, source: &Source, target: AdviceTarget) -> Result<Self, SourceError> {
         let mut history: Option<TreeHistory> = None;
         let mut recorder = EventRecorder::default();
         let mut last_read = Revision::default();
@@ -115,7 +117,8 @@ impl PageModel {
             history_gap,
             recorder: Arc::new(Mutex::new(recorder)),
             last_read,
-            report: Arc::new(Report::latest(snapshot, &events)),
+            report: Arc::new(Report::latest(snapshot, &events, target.clone())),
+            target,
             events: Arc::new(events),
             diagnoses: 0,
             outage: None,
@@ -162,7 +165,7 @@ impl PageModel {
         let revision = self.history.revision_at(index);
         let earlier = self.events.iter().filter(|event| event.index <= revision.index);
         let earlier: Vec<Event> = earlier.cloned().collect();
-        Arc::new(Report::past(snapshot_of(revision), &earlier))
+        Arc::new(Report::past(snapshot_of(revision), &earlier, self.target.clone()))
     }
 
     /// Adds a revision of a running agency.

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use agencysh_doctor::{CollectionHealth, DatedFinding, Event, Impact, JobSummary, Overview, ServerHealth, overview};
-use agencysh_model::{Agents, Gap, Snapshot, Tree};
+use agencysh_model::{AdvicePart, AdviceTarget, Agents, Gap, Snapshot, Tree};
 use serde::Serialize;
 
 use crate::logs::{LogRow, log_rows};
@@ -35,10 +35,12 @@ pub(crate) struct ReportSummary<'a> {
     impact: Option<Impact>,
     supervision: Option<&'a str>,
     gaps: &'a [Gap],
+    /// For the commands that the page composes itself.
+    target: &'a AdviceTarget,
     counts: Counts,
     harmed: Vec<HarmGroup<'a>>,
     problems: Vec<ProblemRow<'a>>,
-    open_jobs: Vec<&'a JobSummary>,
+    open_jobs: Vec<JobRow<'a>>,
     servers: &'a [ServerHealth],
     agency: &'a Agents,
 }
@@ -50,7 +52,7 @@ pub(crate) struct Details<'a> {
     summary: ReportSummary<'a>,
     collections: Vec<CollectionRow<'a>>,
     logs: Vec<LogRow<'a>>,
-    jobs: &'a [JobSummary],
+    jobs: Vec<JobRow<'a>>,
 }
 
 #[derive(Serialize)]
@@ -87,8 +89,18 @@ struct ProblemRow<'a> {
     #[serde(flatten)]
     problem: DatedFinding,
     path_count: usize,
+    /// The next step, with its target.
+    advice: Vec<AdvicePart>,
     /// The collections that its texts name.
     collections: BTreeSet<&'a str>,
+}
+
+#[derive(Serialize)]
+struct JobRow<'a> {
+    #[serde(flatten)]
+    job: &'a JobSummary,
+    /// The next step, with its target.
+    advice: Option<Vec<AdvicePart>>,
 }
 
 #[derive(Serialize)]
@@ -104,26 +116,28 @@ struct CollectionRow<'a> {
 pub(crate) struct Report {
     pub(crate) snapshot: Snapshot,
     overview: Overview,
+    target: AdviceTarget,
     /// False for a moment that was taken from the log.
     is_latest: bool,
 }
 
 impl Report {
     /// Diagnoses the newest snapshot with the events up to it.
-    pub(crate) fn latest(snapshot: Snapshot, events: &[Event]) -> Self {
+    pub(crate) fn latest(snapshot: Snapshot, events: &[Event], target: AdviceTarget) -> Self {
         let overview = overview(&snapshot, events);
         Self {
             snapshot,
             overview,
+            target,
             is_latest: true,
         }
     }
 
     /// Diagnoses a moment that was taken from the log, with the events up to it.
-    pub(crate) fn past(snapshot: Snapshot, events: &[Event]) -> Self {
+    pub(crate) fn past(snapshot: Snapshot, events: &[Event], target: AdviceTarget) -> Self {
         Self {
             is_latest: false,
-            ..Self::latest(snapshot, events)
+            ..Self::latest(snapshot, events, target)
         }
     }
 
@@ -142,14 +156,20 @@ impl Report {
             summary: self.summary_with(usize::MAX),
             collections: collections.collect(),
             logs: log_rows(tree, &self.overview.problems),
-            jobs: &self.overview.jobs,
+            jobs: self.overview.jobs.iter().map(|job| self.job_row(job)).collect(),
         }
+    }
+
+    fn job_row<'a>(&self, job: &'a JobSummary) -> JobRow<'a> {
+        let advice = job.next_step.as_ref().map(|step| step.parts_for(&self.target));
+        JobRow { job, advice }
     }
 
     fn summary_with(&self, max_problems: usize) -> ReportSummary<'_> {
         let Self {
             snapshot,
             overview,
+            target,
             is_latest,
         } = self;
         let shards = || overview.collections.iter().flat_map(|collection| &collection.shards);
@@ -164,6 +184,7 @@ impl Report {
             impact: overview.impact,
             supervision: overview.supervision.as_deref(),
             gaps: &snapshot.gaps,
+            target,
             counts: Counts {
                 problems: overview.problems.len(),
                 shards: shards().count(),
@@ -173,8 +194,8 @@ impl Report {
                 failed_jobs: overview.jobs.iter().filter(|job| job.state == "Failed").count(),
             },
             harmed: harm_groups(&overview.collections),
-            problems: problem_rows(overview, max_problems),
-            open_jobs: open_jobs().take(MAX_OPEN_JOBS).collect(),
+            problems: problem_rows(overview, target, max_problems),
+            open_jobs: open_jobs().take(MAX_OPEN_JOBS).map(|job| self.job_row(job)).collect(),
             servers: &overview.servers,
             agency: &snapshot.agents,
         }
@@ -215,7 +236,7 @@ fn first_collections(collections: &[CollectionHealth]) -> Vec<HarmedCollection<'
 }
 
 /// The first `limit` problems, each with the names of the collections that its explanation mentions.
-fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
+fn problem_rows<'a>(overview: &'a Overview, target: &AdviceTarget, limit: usize) -> Vec<ProblemRow<'a>> {
     let names: HashMap<(&str, &str), &str> = overview
         .collections
         .iter()
@@ -241,6 +262,7 @@ fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
         ProblemRow {
             problem,
             path_count: finding.paths.len(),
+            advice: finding.next_step.parts_for(target),
             collections,
         }
     });

@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::io::{self, BufWriter};
 
+use agencysh_os::output_file::OutputKind;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use flate2::Compression;
@@ -19,6 +20,12 @@ use crate::page::HtmlPage;
 
 /// Space in the file for the reports of past moments.
 const MAX_MOMENTS_BYTES: usize = 2_000_000;
+
+/// The kind of file that holds a [`standalone_page`].
+pub const STANDALONE_PAGE: OutputKind = OutputKind {
+    noun: "a report of `agencysh ui`",
+    matches: |start| start.starts_with("<!doctype html>") && start.contains("<title>agencysh</title>"),
+};
 
 /// The page as a file that makes no requests. It has the diagnosis of the latest state and, as space allows, diagnoses
 /// for the moments of the events.
@@ -96,6 +103,7 @@ mod tests {
     use agencysh_control::RunControl;
     use agencysh_dump::Dump;
     use agencysh_dump::source::Source;
+    use agencysh_model::AdviceTarget;
     use serde_json::json;
 
     use super::*;
@@ -119,7 +127,7 @@ mod tests {
         std::fs::write(&path, json!({ "log": log.collect::<Vec<_>>() }).to_string()).unwrap();
         let dump = Dump::open(&path, &|| ControlFlow::Continue(())).unwrap();
         let source = Source::of_dump(dump, None, RunControl::after(None));
-        let model = PageModel::read("log.json".to_owned(), &source).unwrap();
+        let model = PageModel::read("log.json".to_owned(), &source, AdviceTarget::placeholder()).unwrap();
 
         let carried = |budget| {
             let documents = reports(&model, budget).unwrap();

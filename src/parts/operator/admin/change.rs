@@ -9,15 +9,15 @@ use std::time::{Duration, SystemTime};
 use agencysh_client::{AgencyClient, ClientError, CommitResult, Mirror};
 use agencysh_control::Stop;
 use agencysh_model::repair::Decision;
-use agencysh_model::words::shown;
-use agencysh_model::{Change, Edit, Refusal, Scope, Snapshot, Step, Transaction, paths};
+use agencysh_model::words::{path_word, shown};
+use agencysh_model::{Advice, Change, Edit, Refusal, Scope, Snapshot, Step, Transaction, advice, paths};
 use agencysh_natives::{self as natives, NativeError, NativeResult, Permission};
 use agencysh_os::atomic_file;
 use clap::Args;
 use serde_json::json;
 
 use super::progress::{self, JobEnd};
-use super::{CommandContext, ExitCode, refusal_error, usage_error};
+use super::{CommandContext, ExitCode, usage_error};
 
 /// Number of steps, and of changed paths, that a preview lists.
 const MAX_PREVIEW_LINES: usize = 30;
@@ -145,7 +145,7 @@ impl CommandContext<'_> {
             match progress::follow(self, &client, job)? {
                 JobEnd::Finished => {}
                 JobEnd::Failed(reason) => {
-                    self.note(&format!("job {job} has failed: {reason}"));
+                    self.note(format!("job {job} has failed: {reason}"));
                     return Ok(ExitCode::FAILED);
                 }
                 JobEnd::NotRun => return Ok(ExitCode::FAILED),
@@ -175,11 +175,11 @@ impl CommandContext<'_> {
         loop {
             let (until, action) = match Change::of(&snapshot, decide) {
                 Err(Refusal::NotYet { until, action }) => (until, action),
-                decided => return decided.map(Some).map_err(refusal_error),
+                decided => return decided.map(Some).map_err(|refusal| self.refusal_error(&refusal)),
             };
             if options.dry_run {
                 self.say_wrapped(
-                    &format!("would wait until {until}, and then {action}"),
+                    format!("would wait until {until}, and then {action}"),
                     CONTINUATION_INDENT,
                 );
                 self.emit(json!({ "applied": false, "actions": [action], "waits_until": until, "changes": [] }))?;
@@ -188,11 +188,15 @@ impl CommandContext<'_> {
 
             self.run.require(Permission::AgencyWrites)?;
             if clock.since(start) >= client.timeout() {
-                let message = format!("nothing is changed: timeout while waiting until {until}; see `agencysh jobs`");
+                let message = self.text_of(advice![
+                    format!("nothing is changed: timeout while waiting until {until}; see `"),
+                    Advice::inspection("jobs"),
+                    "`"
+                ]);
                 return Err(NativeError::from(Stop::Timeout).with_message(message));
             }
             if until != announced {
-                self.note(&format!("waiting until {until}"));
+                self.note(format!("waiting until {until}"));
                 announced = until;
             }
             client.control().sleep(POLL_INTERVAL)?;
@@ -204,7 +208,7 @@ impl CommandContext<'_> {
     /// Reports a job that is already making the change, for example after an interrupted command. Except in a dry run,
     /// the change counts as applied, so that the job is followed as if it were new.
     fn report_existing_job(&self, job: &str, options: &ChangeOptions) -> NativeResult<ChangeOutcome> {
-        self.say(&format!("job {job} is already doing this"));
+        self.say(format!("job {job} is already doing this"));
         self.emit(json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }))?;
         if options.dry_run {
             Ok(ChangeOutcome::Shown)
@@ -271,13 +275,13 @@ impl CommandContext<'_> {
     }
 
     /// Prints the first lines of a list, and how many were left out. `rest` follows that number, as in `3 more steps`.
-    pub(crate) fn say_some(&self, lines: impl ExactSizeIterator<Item = String>, rest: &str) {
+    pub(crate) fn say_some(&self, lines: impl ExactSizeIterator<Item = impl Into<Advice>>, rest: &str) {
         let omitted = lines.len().saturating_sub(MAX_PREVIEW_LINES);
         for line in lines.take(MAX_PREVIEW_LINES) {
-            self.say_wrapped(&line, CONTINUATION_INDENT);
+            self.say_wrapped(line, CONTINUATION_INDENT);
         }
         if omitted > 0 {
-            self.say(&format!("… and {omitted} more {rest}; --format json lists all"));
+            self.say(format!("… and {omitted} more {rest}; --format json lists all"));
         }
     }
 
@@ -297,12 +301,12 @@ impl CommandContext<'_> {
             .steps()
             .iter()
             .flat_map(|step| &step.warnings)
-            .map(|warning| format!("warning: {warning}"));
-        for line in warnings.chain(irreversible.map(|reason| format!("this cannot be undone: {reason}"))) {
+            .map(|warning| advice!["warning: ", warning]);
+        for line in warnings.chain(irreversible.map(|reason| advice!["this cannot be undone: ", reason])) {
             if self.is_text() {
-                self.say_wrapped(&line, CONTINUATION_INDENT);
+                self.say_wrapped(line, CONTINUATION_INDENT);
             } else {
-                self.note(&line);
+                self.note(line);
             }
         }
     }
@@ -375,7 +379,10 @@ impl CommandContext<'_> {
         );
         if let Some(UndoFile { path, .. }) = undo {
             if may_be_applied {
-                self.note(&format!("to undo: agencysh txn {}", path.display()));
+                self.note(advice![
+                    "to undo: ",
+                    Advice::command(format!("txn {}", path_word(path)))
+                ]);
             } else {
                 // If the file cannot be removed, it does no harm, because its preconditions do not hold.
                 let _ = std::fs::remove_file(path);
@@ -389,7 +396,7 @@ impl CommandContext<'_> {
             CommitResult::Outdated(paths) => paths,
         };
         let changed = failed_paths.first().map_or("the cluster", |path| paths::short(path));
-        self.note(&format!("precondition failed: {changed} has changed since it was read"));
+        self.note(format!("precondition failed: {changed} has changed since it was read"));
         self.note("nothing is changed; run the command again");
         Ok(ChangeOutcome::Outdated)
     }

@@ -10,7 +10,7 @@ mod server;
 mod settings;
 mod shard;
 
-use agencysh_natives::{NativeResult, refusal_error};
+use agencysh_natives::NativeResult;
 use clap::Subcommand;
 
 use super::command_context::{CommandContext, usage_error};

@@ -76,7 +76,7 @@ pub(super) fn note_if_stopped<T>(context: &CommandContext<'_>, result: NativeRes
 /// Shows the progress of a job and its parts until it ends.
 pub(super) fn follow(context: &CommandContext<'_>, client: &AgencyClient, id: &str) -> NativeResult<JobEnd> {
     if !has_supervision(client)? {
-        context.note(&format!(
+        context.note(format!(
             "job {id} does not run: the supervision of this agency is disabled"
         ));
         return Ok(JobEnd::NotRun);

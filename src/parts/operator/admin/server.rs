@@ -15,7 +15,7 @@ use serde_json::json;
 use super::change::{ChangeOptions, ChangeOutcome, after_help};
 use super::progress::{self, JobEnd};
 use super::settings::wait_for_supervision;
-use super::{CommandContext, ExitCode, refusal_error};
+use super::{CommandContext, ExitCode};
 use crate::cli::parse_seconds;
 
 #[derive(Clone, Debug, Subcommand)]
@@ -188,7 +188,7 @@ fn confirm_none_left(
     let left = server::replicas_on(&tree, server.id, which);
     if !left.is_empty() {
         let verb = if which == Replicas::Leaders { "leads" } else { "has" };
-        context.note(&format!(
+        context.note(format!(
             "the job has ended, but {} still {verb} {}",
             server.name(),
             listed(&left)
@@ -201,7 +201,8 @@ fn confirm_none_left(
 /// Aborts a job and waits for its end. An aborted job ends as failed, which is success here.
 pub(super) fn abort(context: &CommandContext<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
     let client = context.client_with_quorum()?;
-    let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id)).map_err(refusal_error)?;
+    let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id))
+        .map_err(|refusal| context.refusal_error(&refusal))?;
     let outcome = context.apply(&client, &change, options)?;
 
     // Even if there was nothing to write, the job may not have ended yet.
@@ -212,7 +213,7 @@ pub(super) fn abort(context: &CommandContext<'_>, id: &str, options: &ChangeOpti
 
     match progress::follow(context, &client, id)? {
         JobEnd::Failed(_) => context.report_done(&change),
-        JobEnd::Finished => context.say(&format!("job {id} has finished before it could be aborted")),
+        JobEnd::Finished => context.say(format!("job {id} has finished before it could be aborted")),
         JobEnd::NotRun => return Ok(ExitCode::FAILED),
     }
     Ok(ExitCode::OK)
@@ -227,7 +228,7 @@ fn list(
     let snapshot = context.client_with_quorum()?.snapshot_of_tree()?;
     let mut ids = Vec::new();
     for server in snapshot.tree.known_servers().into_iter().filter(is_listed) {
-        context.say(&format!("{} {}", server.id, server_with_state(&snapshot, server.id)));
+        context.say(format!("{} {}", server.id, server_with_state(&snapshot, server.id)));
         ids.push(server.id);
     }
 

@@ -5,7 +5,8 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_model::repair::collection::{self, Settings};
 use agencysh_model::repair::maintenance;
-use agencysh_model::{Tree, paths};
+use agencysh_model::repair::see_doctor;
+use agencysh_model::{Tree, advice, paths};
 use agencysh_natives::NativeResult;
 use clap::{ArgGroup, Args, Subcommand};
 
@@ -126,7 +127,10 @@ pub(super) fn wait_for_supervision(
     let start = environment.now();
     while !is_in_effect(&Tree::from(client.read(paths)?)) {
         let Some(remaining) = client.timeout().checked_sub(environment.since(start)) else {
-            context.note("the request is written, but the supervision has not acted on it; see `agencysh doctor`");
+            context.note(advice![
+                "the request is written, but the supervision has not acted on it",
+                see_doctor()
+            ]);
             return Ok(false);
         };
         changes.wait(remaining)?;

@@ -12,8 +12,8 @@ use agencysh_client::{AgencyClient, CommitResult, Mirror};
 use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_model::repair::shard;
 use agencysh_model::words::{count, names, server_with_state};
-use agencysh_model::{Change, Comparison, Scope, Shard, Snapshot, paths};
-use agencysh_natives::{self as natives, NativeResult, source_error};
+use agencysh_model::{Advice, Change, Comparison, Scope, Shard, Snapshot, advice, paths};
+use agencysh_natives::{NativeResult, source_error};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
@@ -203,6 +203,7 @@ fn check_replacement(
 ) -> NativeResult<bool> {
     let clock = client.control().environment();
     let began = clock.now();
+    let checksums = Advice::command("shards --checksums");
     context.note("waiting for a new follower; Ctrl-C ends only the wait");
     let mut mirror = Mirror::default();
     loop {
@@ -214,7 +215,11 @@ fn check_replacement(
             break;
         }
         if tree.maintenance(client.cluster_time()?).is_active() || clock.since(began) >= REPLACEMENT_TIMEOUT {
-            context.note("no new follower is in sync yet; check later with `agencysh shards --checksums`");
+            context.note(advice![
+                "no new follower is in sync yet; check later with `",
+                checksums,
+                "`"
+            ]);
             return Ok(false);
         }
         client.control().sleep(POLL_INTERVAL)?;
@@ -222,13 +227,13 @@ fn check_replacement(
 
     let comparison = compare(client, name)?;
     let verdict = if !comparison.diverged.is_empty() {
-        format!("a follower of {name} still differs; see `agencysh shards --checksums`")
+        advice![format!("a follower of {name} still differs; see `"), checksums, "`"]
     } else if let Some(obstacle) = &comparison.obstacle {
-        format!("the replicas of {name} were not compared again: {obstacle}")
+        format!("the replicas of {name} were not compared again: {obstacle}").into()
     } else {
-        format!("the replicas of {name} are equal now")
+        format!("the replicas of {name} are equal now").into()
     };
-    context.note(&verdict);
+    context.note(verdict);
     Ok(comparison.obstacle.is_none() && comparison.diverged.iter().all(|id| id != removed))
 }
 
@@ -267,7 +272,7 @@ fn list(
             continue;
         };
         let collection = shard.collection.full_name();
-        context.say(&format!("{} of {collection}: {state}", shard.name));
+        context.say(format!("{} of {collection}: {state}", shard.name));
         rows.push(json!({
             "shard": shard.name, "collection": collection, "planned": shard.planned(),
             "complete_copies": shard.complete_copies(),
@@ -285,15 +290,17 @@ fn list(
 /// rebalancing resumes.
 fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
     let snapshot = match &args.dump {
-        Some(dump) => natives::open_source(context.run, Some(&dump.to_string_lossy()), None)?
-            .snapshot()
-            .map_err(source_error)?,
+        Some(dump) => context.open(Some(dump), None)?.snapshot().map_err(source_error)?,
         None => context.client_with_quorum()?.snapshot_of_tree()?,
     };
     if !snapshot.tree.is_whole() {
         return Err(usage_error(
             "dump",
-            "the dump has only a part of the tree; `agencysh doctor` says which",
+            context.text_of(advice![
+                "the dump has only a part of the tree; `",
+                Advice::inspection("doctor"),
+                "` says which"
+            ]),
         ));
     }
 
@@ -309,7 +316,7 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
     }
     let has_work = !plan.moves.is_empty() || !plan.running.is_empty();
     if args.dump.is_some() || args.change.dry_run || !has_work {
-        return Ok(ExitCode::OK);
+        return Ok(context.report_gaps(&snapshot.gaps, ExitCode::OK));
     }
 
     carry_out_plan(context, &snapshot, plan, args.parallel)
@@ -351,20 +358,20 @@ fn show_plan(
     options: &ChangeOptions,
 ) -> NativeResult<()> {
     for (id, number) in &plan.replicas {
-        context.say(&format!(
+        context.say(format!(
             "{} has {}",
             names(snapshot, [&**id]),
             count(*number, "replica")
         ));
     }
     if !plan.running.is_empty() {
-        context.say(&format!(
+        context.say(format!(
             "under way since an earlier run, and counted as done: {}",
             count(plan.running.len(), "move")
         ));
     }
     for planned in &plan.moves {
-        context.say(&options.announce(&planned.action));
+        context.say(options.announce(&planned.action));
     }
     context.emit(json!({ "replicas": plan.replicas, "running": plan.running, "moves": plan.moves }))
 }
@@ -407,10 +414,10 @@ impl MoveQueue<'_> {
 
         let done = count(self.moved, "move");
         if self.failed == 0 {
-            self.context.say(&format!("{done} done"));
+            self.context.say(format!("{done} done"));
             Ok(ExitCode::OK)
         } else {
-            self.context.say(&format!("{done} done, {} not", self.failed));
+            self.context.say(format!("{done} done, {} not", self.failed));
             Ok(ExitCode::FAILED)
         }
     }
@@ -430,7 +437,7 @@ impl MoveQueue<'_> {
             let mut refusals = Vec::new();
             for Move { shard, from, to, .. } in batch {
                 if let Err(refusal) = change.add(|snapshot| shard::move_replica(snapshot, shard, from, to)) {
-                    refusals.push(format!("{shard} is not moved: {refusal}"));
+                    refusals.push(advice![format!("{shard} is not moved: "), refusal.advice()]);
                 }
             }
 
@@ -447,7 +454,7 @@ impl MoveQueue<'_> {
             return Ok(());
         }
 
-        self.context.note(&format!(
+        self.context.note(format!(
             "{} left out: the cluster keeps changing",
             count(batch.len(), "move")
         ));
@@ -464,7 +471,7 @@ impl MoveQueue<'_> {
                 None | Some(JobEnd::NotRun) => self.running.push(id),
                 Some(JobEnd::Finished) => self.moved += 1,
                 Some(JobEnd::Failed(reason)) => {
-                    self.context.note(&format!("job {id} has failed: {reason}"));
+                    self.context.note(format!("job {id} has failed: {reason}"));
                     self.failed += 1;
                 }
             }
@@ -473,7 +480,7 @@ impl MoveQueue<'_> {
         let running = self.running.len();
         let waiting = self.waiting.len();
         if running < before {
-            self.context.note(&format!(
+            self.context.note(format!(
                 "{} moved, {} failed, {running} running, {waiting} waiting",
                 self.moved, self.failed
             ));

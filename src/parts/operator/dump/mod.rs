@@ -8,11 +8,13 @@ use std::path::{Path, PathBuf};
 use agencysh_client::truncated;
 use agencysh_control::Stop;
 use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
+use agencysh_model::Gap;
 use agencysh_natives::{escape_control_characters, with_causes};
 use agencysh_store::{TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
+use super::inspect::report_gaps;
 use crate::cli::args::shared_options::READS_DUMP;
 use crate::cli::help::examples;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
@@ -118,11 +120,23 @@ fn report_error(options: &GlobalOptions, error: &DumpError) -> ExitCode {
 
 fn show(options: &GlobalOptions, command: &ReadCommand) -> Result<ExitCode, DumpError> {
     match command {
-        ReadCommand::Diff { before, after, source } => Ok(diff(options, &tree(before, source)?, &tree(after, source)?)),
+        ReadCommand::Diff { before, after, source } => {
+            let (before, first_gap) = tree(before, source)?;
+            let (after, second_gap) = tree(after, source)?;
+            let code = diff(options, &before, &after);
+            Ok(report_gaps(first_gap.iter().chain(&second_gap), code, output::note))
+        }
         ReadCommand::Log { file, path, source } => {
-            let log = open(file)?.log(source.agent.as_deref(), &never_stop)?;
+            let dump = open(file)?;
+            let log = dump.log(source.agent.as_deref(), &never_stop)?;
+            let gap = if source.agent.is_none() {
+                dump.leader_gap(&never_stop)?
+            } else {
+                None
+            };
             let path = path.as_ref().map_or_else(|| "/".to_owned(), |path| absolute_path(path));
-            Ok(show_log(options, &dump_log_entries(&log, &path)))
+            let code = show_log(options, &dump_log_entries(&log, &path));
+            Ok(report_gaps(&gap, code, output::note))
         }
         ReadCommand::Agents { file } => Ok(show_agents(options, &open(file)?)),
     }
@@ -137,7 +151,7 @@ fn open(file: &Path) -> Result<Dump, DumpError> {
     Dump::open(file, &never_stop)
 }
 
-fn tree(file: &Path, source: &AgentOption) -> Result<Tree, DumpError> {
+fn tree(file: &Path, source: &AgentOption) -> Result<(Tree, Option<Gap>), DumpError> {
     open(file)?.tree(source.agent.as_deref(), &never_stop)
 }
 

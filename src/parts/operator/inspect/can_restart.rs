@@ -9,8 +9,8 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_doctor::{RestartVerdict, can_restart};
 use agencysh_dump::source::Source;
-use agencysh_model::Snapshot;
 use agencysh_model::words::{listed, names};
+use agencysh_model::{Snapshot, advice};
 use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::json;
@@ -60,14 +60,14 @@ pub(super) fn run(context: &CommandContext<'_>, args: &CanRestartArgs) -> Native
     for name in given {
         let Some(id) = find_id(&snapshot, name) else {
             let known = known_names(&snapshot).join(", ");
-            context.note(&format!("unknown server '{name}', expected one of {known}"));
+            context.note(format!("unknown server '{name}', expected one of {known}"));
             return Ok(ExitCode::FAILED);
         };
         ids.push(id);
     }
 
     for (id, evidence) in &snapshot.tree.liveness().silent {
-        context.note(&format!("{} {evidence}", snapshot.tree.server(id).name()));
+        context.note(format!("{} {evidence}", snapshot.tree.server(id).name()));
     }
 
     let verdict = match &source {
@@ -119,11 +119,11 @@ fn known_names(snapshot: &Snapshot) -> Vec<&str> {
 fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> RestartVerdict {
     // The server has only just died, so its failover has not happened yet.
     if let Some(id) = ids.iter().find(|id| snapshot.tree.server(id).probe_failure().is_some()) {
-        return RestartVerdict::Unknown(format!("{} itself is down", names(snapshot, [*id])));
+        return RestartVerdict::Unknown(format!("{} itself is down", names(snapshot, [*id])).into());
     }
 
     match (can_restart(snapshot, ids), snapshot.gaps.first()) {
-        (RestartVerdict::Yes, Some(gap)) => RestartVerdict::Unknown(format!("{} cannot be read", gap.what)),
+        (RestartVerdict::Yes, Some(gap)) => RestartVerdict::Unknown(format!("{} cannot be read", gap.what).into()),
         (verdict, _) => verdict,
     }
 }
@@ -156,7 +156,7 @@ fn live_verdict(
             "{} cannot be queried from here; give an --endpoint for each agent",
             agent.id
         );
-        return Ok(RestartVerdict::Unknown(reason));
+        return Ok(RestartVerdict::Unknown(reason.into()));
     }
     if by_records != RestartVerdict::Yes || ids.iter().all(is_agent) || unchecked.is_empty() {
         return Ok(by_records);
@@ -167,10 +167,13 @@ fn live_verdict(
     if agents.is_indirect && silent.is_empty() && !snapshot.tree.maintenance(snapshot.now).is_active() {
         return verdict_of_supervision(context, client, snapshot, ids);
     }
-    Ok(RestartVerdict::Unknown(format!(
-        "{} cannot be queried from here, and no heartbeats can be read; try again at the leading agent",
-        names(snapshot, unchecked.iter().map(String::as_str))
-    )))
+    Ok(RestartVerdict::Unknown(
+        format!(
+            "{} cannot be queried from here, and no heartbeats can be read; try again at the leading agent",
+            names(snapshot, unchecked.iter().map(String::as_str))
+        )
+        .into(),
+    ))
 }
 
 /// If neither the servers nor their heartbeats can be reached, waits until the supervision would have noticed a crash.
@@ -181,7 +184,7 @@ fn verdict_of_supervision(
     ids: &[&str],
 ) -> NativeResult<RestartVerdict> {
     let wait = detection_time(snapshot).unwrap_or(DEFAULT_DETECTION_TIME);
-    context.note(&format!(
+    context.note(format!(
         "not all servers can be queried from here; waiting {:.0} s for the supervision to check them",
         wait.as_secs_f64()
     ));
@@ -189,7 +192,7 @@ fn verdict_of_supervision(
 
     let later = Source::Live(client.clone()).snapshot().map_err(source_error)?;
     Ok(match later.gaps.first() {
-        Some(gap) => RestartVerdict::Unknown(gap.to_string()),
+        Some(gap) => RestartVerdict::Unknown(gap.to_string().into()),
         None => can_restart(&later, ids),
     })
 }
@@ -213,18 +216,18 @@ fn report(context: &CommandContext<'_>, subject: &str, ids: &[&str], verdict: &R
     let mut result =
         json!({ "servers": ids, "can_restart": *verdict == RestartVerdict::Yes, "losses": [], "unknown": null });
     match verdict {
-        RestartVerdict::Yes => context.say(&format!("{subject} can restart")),
+        RestartVerdict::Yes => context.say(format!("{subject} can restart")),
         RestartVerdict::No(obstacles) => {
-            context.say(&format!("{subject} cannot restart without an outage:"));
+            context.say(format!("{subject} cannot restart without an outage:"));
             context.say_some(
-                obstacles.iter().map(|obstacle| format!("  {}", obstacle.explanation)),
+                obstacles.iter().map(|obstacle| advice!["  ", &obstacle.explanation]),
                 "obstacles",
             );
             result["losses"] = json!(obstacles);
         }
 
         RestartVerdict::Unknown(reason) => {
-            context.say_wrapped(&format!("cannot assess a restart of {subject}: {reason}"), 4);
+            context.say_wrapped(advice![format!("cannot assess a restart of {subject}: "), reason], 4);
             result["unknown"] = json!(reason);
         }
     }

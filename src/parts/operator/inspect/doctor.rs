@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use agencysh_doctor::{Finding, Severity, diagnose, fix};
 use agencysh_dump::source::Source;
 use agencysh_model::words::count;
+use agencysh_model::{Advice, advice};
 use agencysh_natives::{NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde_json::json;
@@ -94,7 +95,11 @@ pub(super) fn run(context: &CommandContext<'_>, args: &DoctorArgs) -> NativeResu
     // A filter must not make an incompletely read tree look healthy.
     let is_whole = snapshot.tree.is_whole();
     if !is_whole && findings.iter().all(|finding| finding.id != "tree-incomplete") {
-        context.note("only a part of the tree could be read; `agencysh doctor --only tree-incomplete` says which");
+        context.note(advice![
+            "only a part of the tree could be read; `",
+            Advice::inspection("doctor --only tree-incomplete"),
+            "` says which"
+        ]);
     }
     if context.is_text() {
         show(context, &findings);
@@ -124,7 +129,7 @@ fn show(context: &CommandContext<'_>, findings: &[Finding]) {
         .collect();
     match findings.len() {
         0 => context.say("no problems found"),
-        total => context.say_wrapped(&format!("{}: {}", count(total, "finding"), impacts.join(", ")), 4),
+        total => context.say_wrapped(format!("{}: {}", count(total, "finding"), impacts.join(", ")), 4),
     }
 }
 
@@ -137,11 +142,11 @@ fn show_finding(context: &CommandContext<'_>, finding: &Finding) {
 
     // Indent wrapped lines further than the details, or a long name could be mistaken for a detail.
     let label = format!("{}: ", finding.severity.label());
-    context.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
-    context.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
-    context.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
+    context.say_wrapped(format!("{label}{}", finding.consequence), label.len());
+    context.say_wrapped(format!("    cause: {}", finding.cause), DETAIL_INDENT);
+    context.say_wrapped(advice!["    next:  ", &finding.next_step], DETAIL_INDENT);
     context.say_wrapped(
-        &format!(
+        format!(
             "    [{}] {}, at {}{others}",
             finding.id,
             finding.impact.label(),
@@ -171,10 +176,10 @@ fn run_fix(context: &CommandContext<'_>, ids: &[&str], options: &ChangeOptions) 
     });
 
     for finding in &remaining {
-        context.note(&format!(
-            "no safe fix for [{}] {}; next: {}",
-            finding.id, finding.explanation, finding.next_step
-        ));
+        context.note(advice![
+            format!("no safe fix for [{}] {}; next: ", finding.id, finding.explanation),
+            &finding.next_step
+        ]);
     }
     if change.steps().is_empty() && remaining.is_empty() {
         context.say("no problems found");

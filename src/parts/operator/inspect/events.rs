@@ -5,12 +5,12 @@
 //! the timestamps in the tree give a rough substitute.
 
 use std::ops::{Bound, ControlFlow};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use agencysh_doctor::{Event, EventFilter, EventRecorder, Severity};
 use agencysh_dump::source::{LogPosition, Moment, Source};
-use agencysh_model::{Gap, Revision};
+use agencysh_model::{Advice, Gap, Revision, advice};
 use agencysh_natives::{self as natives, NativeResult, source_error};
 use agencysh_os::detached::spawn_detached;
 use clap::Args;
@@ -73,7 +73,12 @@ impl LogHistory {
         let gap = source
             .history(&mut |revision| history.add(revision.clone()))
             .map_err(source_error)?;
-        Ok((history, gap))
+
+        // The log of a follower may lack the latest events.
+        match source {
+            Source::Dump(dump) if gap.is_none() => Ok((history, dump.leader_gap().map_err(source_error)?)),
+            _ => Ok((history, gap)),
+        }
     }
 
     fn add(&mut self, revision: Revision) {
@@ -106,8 +111,7 @@ impl LogHistory {
 }
 
 pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResult<ExitCode> {
-    let dump = args.dump.as_deref().or(args.file.as_deref()).map(Path::to_string_lossy);
-    let source = natives::open_source(context.run, dump.as_deref(), None)?;
+    let source = context.open(args.dump.as_deref().or(args.file.as_deref()), None)?;
     let (mut history, gap) = LogHistory::read(&source)?;
     if history.last.is_none() && !args.follow {
         history.recorder = EventRecorder::from_timestamps(&source.snapshot().map_err(source_error)?.tree);
@@ -116,10 +120,10 @@ pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResu
 
     let mut printer = EventPrinter { context, date: None };
     if context.is_text() {
-        context.say(&history.extent());
+        context.say(history.extent());
         printer.date = history.first_time.map(date_and_clock).map(|(date, _)| date);
     } else {
-        context.note(&history.extent());
+        context.note(history.extent());
     }
 
     if args.follow {
@@ -163,7 +167,7 @@ fn follow(
     let followed = source.follow_with_repeats(last.unwrap_or_default(), &mut |change| {
         let now = environment.system_now();
         match change {
-            Err(gap) => printer.context.note(&gap.to_string()),
+            Err(gap) => printer.context.note(gap.to_string()),
             Ok(revision) if last_index == Some(revision.index) || revision.index == 0 => {}
             Ok(revision) => {
                 last_index = Some(revision.index);
@@ -213,10 +217,12 @@ fn build_filter(
         } else {
             name.clone()
         };
-        filter.servers.extend(find_servers(&history.recorder, &name)?);
+        filter.servers.extend(find_servers(context, &history.recorder, &name)?);
     }
     for name in &args.collection {
-        filter.collections.extend(find_collections(&history.recorder, name)?);
+        filter
+            .collections
+            .extend(find_collections(context, &history.recorder, name)?);
     }
 
     limit_range(&mut filter, args, source, history)?;
@@ -280,7 +286,7 @@ fn position(moment: Moment, source: &Source, history: &LogHistory) -> NativeResu
 }
 
 /// The ids of all servers that had this name at any time in the log. After a replacement there are several.
-fn find_servers(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
+fn find_servers(context: &CommandContext<'_>, recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
     // Commands print the same endpoint with `tcp://` and with `http://`.
     let is_name = |known: &String| without_scheme(known).eq_ignore_ascii_case(without_scheme(name));
     let servers = recorder.server_names();
@@ -293,7 +299,13 @@ fn find_servers(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String
     }
 
     let known = servers.keys().chain(servers.values().flatten());
-    Err(unknown_name_error("server", name, known.map(String::as_str), "servers"))
+    Err(unknown_name_error(
+        context,
+        "server",
+        name,
+        known.map(String::as_str),
+        "servers",
+    ))
 }
 
 fn without_scheme(name: &str) -> &str {
@@ -302,7 +314,7 @@ fn without_scheme(name: &str) -> &str {
 }
 
 /// The full names of the collections with a name, which may be in several databases.
-fn find_collections(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
+fn find_collections(context: &CommandContext<'_>, recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
     let known = recorder.collection_names();
     let matching: Vec<String> = known
         .iter()
@@ -314,7 +326,7 @@ fn find_collections(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<St
     }
 
     let spellings = known.iter().map(|full_name| spelled_like(name, full_name));
-    Err(unknown_name_error("collection", name, spellings, "shards"))
+    Err(unknown_name_error(context, "collection", name, spellings, "shards"))
 }
 
 /// Returns the name of a collection, qualified with its database only if `given` is.
@@ -327,13 +339,15 @@ fn spelled_like<'a>(given: &str, full_name: &'a str) -> &'a str {
 
 /// Suggests a similar name among the `known` ones, or else the `command` that lists such names.
 fn unknown_name_error<'a>(
+    context: &CommandContext<'_>,
     noun: &str,
     name: &str,
     known: impl Iterator<Item = &'a str>,
     command: &str,
 ) -> natives::NativeError {
     let hint = agencysh_runtime::did_you_mean(name, known);
-    let hint = hint.unwrap_or_else(|| format!("`agencysh {command}` lists the current ones"));
+    let hint =
+        hint.unwrap_or_else(|| context.text_of(advice!["`", Advice::inspection(command), "` lists the current ones"]));
     usage_error("name", format!("the log mentions no {noun} '{name}'; {hint}"))
 }
 
@@ -364,7 +378,7 @@ impl EventPrinter<'_> {
         } else {
             event.severity.label()
         };
-        self.context.say(&format!("{when:8}  {severity:7}  {}", event.text));
+        self.context.say(format!("{when:8}  {severity:7}  {}", event.text));
     }
 
     /// Prints events in a form that a program can read one by one as they arrive.

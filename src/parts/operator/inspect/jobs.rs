@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use agencysh_doctor::{JobSummary, job_summaries};
 use agencysh_model::Snapshot;
 use agencysh_model::words::count;
+use agencysh_model::{Advice, advice};
 use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::{Value as Json, json};
@@ -138,7 +139,7 @@ fn show_list(context: &CommandContext<'_>, jobs: &[JobSummary], matching: usize)
         context.say("no jobs");
     } else if matching > jobs.len() {
         let older = count(matching - jobs.len(), "older job");
-        context.say(&format!("and {older}; --limit {matching} shows all"));
+        context.say(format!("and {older}; --limit {matching} shows all"));
     }
     Ok(())
 }
@@ -159,16 +160,16 @@ fn show_job(context: &CommandContext<'_>, job: &JobSummary) {
         .unwrap_or_default();
     let title = format!("job {}: {} {}", job.id, job.kind, job.subject);
     context.say_wrapped(title.trim_end(), DETAIL_INDENT);
-    context.say(&format!("    state: {}{since}", job.state));
+    context.say(format!("    state: {}{since}", job.state));
 
     show_field(context, "waits:", job.waiting.as_deref());
-    show_field(context, "next:", job.next_step.as_deref());
+    show_field(context, "next:", job.next_step.as_ref());
     show_field(context, "cause:", job.reason.as_deref());
 }
 
-fn show_field(context: &CommandContext<'_>, label: &str, text: Option<&str>) {
+fn show_field(context: &CommandContext<'_>, label: &str, text: Option<impl Into<Advice>>) {
     if let Some(text) = text {
-        context.say_wrapped(&format!("    {label:6} {text}"), DETAIL_INDENT);
+        context.say_wrapped(advice![format!("    {label:6} "), text], DETAIL_INDENT);
     }
 }
 
@@ -182,7 +183,7 @@ fn show_details(
     let mut code = ExitCode::OK;
     for id in ids {
         let Some(job) = jobs.iter().find(|job| job.id == *id) else {
-            context.note(&format!("job not found: '{id}'"));
+            context.note(format!("job not found: '{id}'"));
             code = ExitCode::FAILED;
             continue;
         };

@@ -46,7 +46,7 @@ impl CommandContext<'_> {
             .filter(|path| !tree.node(*path).exists())
             .collect();
         if !missing.is_empty() {
-            self.note(&format!(
+            self.note(format!(
                 "only a part of the tree was read; missing: {}",
                 missing.join(", ")
             ));

@@ -16,7 +16,7 @@ mod status;
 use agencysh_natives::NativeResult;
 use clap::Subcommand;
 
-pub(crate) use source::SourceArgs;
+pub(crate) use source::{SourceArgs, report_gaps};
 
 use crate::cli::args::source::SourceOptions;
 

@@ -96,7 +96,7 @@ fn show_table(context: &CommandContext<'_>, rows: Vec<Json>) -> NativeResult<()>
         .collect();
     context.say_table(&COLUMNS, rows)?;
     if context.is_text() && !count_columns.is_empty() {
-        context.note(&format!("{}: as leader + as follower", count_columns.join(", ")));
+        context.note(format!("{}: as leader + as follower", count_columns.join(", ")));
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use agencysh_doctor::{CollectionHealth, Impact, Overview, ReplicaHealth, ReplicaState, ShardHealth, overview};
 use agencysh_model::words::{count, listed, word};
-use agencysh_model::{Comparison, Role, Snapshot};
+use agencysh_model::{Advice, Comparison, Role, Snapshot, advice};
 use agencysh_natives::{NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
@@ -125,7 +125,11 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
     show(context, args, &snapshot, overview, &comparisons)?;
     context.note_stale_health(&snapshot);
     if !snapshot.tree.is_whole() {
-        context.note("only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which");
+        context.note(advice![
+            "only a part of the tree was read; `",
+            Advice::inspection("doctor --only tree-incomplete"),
+            "` says which"
+        ]);
     }
 
     let code = if is_healthy {
@@ -175,7 +179,7 @@ fn show(
     }
     if selected > overview.collections.len() {
         let folded = count(selected - overview.collections.len(), "system collection");
-        context.say(&format!("not listed: {folded} without problems; --system shows them"));
+        context.say(format!("not listed: {folded} without problems; --system shows them"));
     }
 
     listing.explain_comparisons();
@@ -219,7 +223,11 @@ fn select(
                     .is_some_and(|(_, short_name)| short_name == name)
         });
         if collections.is_empty() {
-            let message = format!("unknown collection '{name}'; `agencysh shards --system` lists them");
+            let message = context.text_of(advice![
+                format!("unknown collection '{name}'; `"),
+                Advice::inspection("shards --system"),
+                "` lists them"
+            ]);
             return Err(usage_error("name", message));
         }
     }
@@ -365,16 +373,16 @@ impl Listing<'_> {
         let mut obstacles: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (shard, comparison) in self.comparisons {
             for (leader, follower) in comparison.diverged.iter().filter_map(|id| comparison.difference(id)) {
-                self.context.say(&format!(
+                self.context.say(format!(
                     "{shard} has diverged: {} ({}) differs from the leader {} ({})",
                     follower.server,
                     count(follower.count, "document"),
                     leader.server,
                     count(leader.count, "document"),
                 ));
-                let command = format!("agencysh shard resync {} {}", word(shard), word(&follower.server));
+                let command = Advice::command(format!("shard resync {} {}", word(shard), word(&follower.server)));
                 self.context
-                    .say(&format!("  if the leader has the better copy: {command}"));
+                    .say(advice!["  if the leader has the better copy: ", command]);
             }
             if let Some(obstacle) = &comparison.obstacle {
                 obstacles.entry(obstacle).or_default().push(shard);
@@ -383,7 +391,7 @@ impl Listing<'_> {
 
         for (obstacle, shards) in obstacles {
             self.context
-                .note(&format!("cannot compare {}: {obstacle}", listed(shards)));
+                .note(format!("cannot compare {}: {obstacle}", listed(shards)));
         }
     }
 
@@ -454,10 +462,8 @@ impl Listing<'_> {
             } else {
                 String::new()
             };
-            self.context.say(&format!(
-                "and {more} more{harmed}; --limit {} shows all",
-                problems.len()
-            ));
+            self.context
+                .say(format!("and {more} more{harmed}; --limit {} shows all", problems.len()));
         }
 
         let numbers: BTreeSet<usize> = shown.iter().flatten().copied().collect();
@@ -468,7 +474,7 @@ impl Listing<'_> {
             let label = format!("[{}] ", index + 1);
             let finding = &self.overview.problems[index].finding;
             self.context
-                .say_wrapped(&format!("{label}{}", finding.cause), label.len());
+                .say_wrapped(format!("{label}{}", finding.cause), label.len());
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use agencysh_doctor::{Subtree, TreeSize, tree_size};
 use agencysh_model::words::count;
-use agencysh_model::{Snapshot, Tree, paths};
+use agencysh_model::{Snapshot, Tree, advice, paths};
 use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde::Serialize;
@@ -55,7 +55,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &SizeArgs) -> NativeResult
     // Read from the root: a snapshot has only the cluster's keys, and the large ones may be elsewhere.
     let (root, gap) = source.read(&["/"]).map_err(source_error)?;
     let Some(mut size) = tree_size(&Tree::new(root), args.path.as_deref()) else {
-        context.note(&format!("key not found: '{}'", args.path.as_deref().unwrap_or("/")));
+        context.note(format!("key not found: '{}'", args.path.as_deref().unwrap_or("/")));
         return Ok(context.report_gaps(&gap, ExitCode::FAILED));
     };
     let omitted = size.subtrees.split_off(args.limit.min(size.subtrees.len()));
@@ -68,7 +68,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &SizeArgs) -> NativeResult
     let log = snapshot.as_ref().and_then(log_length);
 
     context.emit(json!({ "bytes": size.bytes, "subtrees": size.subtrees, "log": log }))?;
-    context.say(&format!(
+    context.say(format!(
         "{} has {}",
         args.path.as_deref().unwrap_or("the tree"),
         bytes(size.bytes)
@@ -104,7 +104,7 @@ fn log_length(snapshot: &Snapshot) -> Option<LogLength> {
 
 fn show_log(context: &CommandContext<'_>, log: &LogLength) {
     let LogLength { entries, keep_size, .. } = log;
-    context.say(&format!(
+    context.say(format!(
         "the log has about {entries} entries; a compaction keeps {keep_size} (--agency.compaction-keep-size)"
     ));
 }
@@ -118,7 +118,7 @@ fn show_subtrees(context: &CommandContext<'_>, size: &TreeSize, omitted: &[Subtr
     }
     if !omitted.is_empty() {
         let rest = bytes(omitted.iter().map(|subtree| subtree.bytes).sum());
-        context.say(&format!("and {} more with {rest}", omitted.len()));
+        context.say(format!("and {} more with {rest}", omitted.len()));
     }
 
     if size.bytes >= MIN_ADVISED_BYTES {
@@ -148,11 +148,11 @@ fn show_advice(context: &CommandContext<'_>, size: &TreeSize) {
     let mut given = Vec::new();
     for subtree in &size.subtrees {
         if percent(subtree, size) >= MIN_ADVISED_PERCENT
-            && let Some(advice) = subtree.advice
+            && let Some(advice) = &subtree.advice
             && !given.contains(&advice)
         {
             context.say("");
-            context.say_wrapped(&format!("{}: {advice}", subtree.path), 4);
+            context.say_wrapped(advice![&subtree.path, ": ", advice], 4);
             given.push(advice);
         }
     }

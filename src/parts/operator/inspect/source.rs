@@ -46,24 +46,32 @@ fn is_dump(argument: &str) -> bool {
 impl CommandContext<'_> {
     /// The dump that the arguments name, or else the running cluster.
     pub(crate) fn source(&self, args: &SourceArgs) -> NativeResult<Source> {
-        let dump = args.dump().map(Path::to_string_lossy);
-        natives::open_source(self.run, dump.as_deref(), args.options.at)
+        self.open(args.dump(), args.options.at)
     }
 
-    /// Reports on stderr what could not be read. Returns `code`, except that unread data turns success into failure.
+    /// See [`report_gaps`].
     pub(crate) fn report_gaps<'a>(&self, gaps: impl IntoIterator<Item = &'a Gap>, code: ExitCode) -> ExitCode {
-        let mut reported: Vec<&Gap> = Vec::new();
-        for gap in gaps {
-            if !reported.contains(&gap) {
-                self.note(&gap.to_string());
-                reported.push(gap);
-            }
-        }
+        report_gaps(gaps, code, |line| self.note(line))
+    }
+}
 
-        if code == ExitCode::OK && !reported.is_empty() {
-            ExitCode::UNREACHABLE
-        } else {
-            code
+/// Reports what could not be read. Returns `code`, except that unread data turns success into failure.
+pub(crate) fn report_gaps<'a>(
+    gaps: impl IntoIterator<Item = &'a Gap>,
+    code: ExitCode,
+    note: impl Fn(&str),
+) -> ExitCode {
+    let mut reported: Vec<&Gap> = Vec::new();
+    for gap in gaps {
+        if !reported.contains(&gap) {
+            note(&gap.to_string());
+            reported.push(gap);
         }
+    }
+
+    if code == ExitCode::OK && !reported.is_empty() {
+        ExitCode::UNREACHABLE
+    } else {
+        code
     }
 }

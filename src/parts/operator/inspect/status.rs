@@ -10,7 +10,7 @@ use std::time::Duration;
 use agencysh_doctor::{DatedFinding, EventRecorder, Impact, JobSummary, Overview, overview};
 use agencysh_dump::source::Source;
 use agencysh_model::words::{count, listed, names};
-use agencysh_model::{Role, Snapshot, paths};
+use agencysh_model::{Advice, AgentState, Role, Snapshot, advice, paths};
 use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::{Value as Json, json};
@@ -65,7 +65,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &StatusArgs) -> NativeResu
     let unasked = &snapshot.tree.liveness().unasked;
     if !unasked.is_empty() {
         let coordinators = names(&snapshot, unasked.iter().map(String::as_str));
-        context.note(&format!(
+        context.note(format!(
             "note: cannot tell whether the DB-servers can be reached from {coordinators}, which cannot be queried"
         ));
     }
@@ -204,12 +204,12 @@ fn show(context: &CommandContext<'_>, snapshot: &Snapshot, overview: &Overview) 
     }
     if !others.is_empty() {
         context.say("");
-        context.say(&format!("{}: agencysh doctor", listed(others)));
+        context.say(advice![listed(others), ": ", Advice::inspection("doctor")]);
     }
 
     context.say("");
     for SummaryLine { label, text } in summary(snapshot, overview) {
-        context.say_wrapped(&format!("{label:SUMMARY_INDENT$}{text}"), SUMMARY_INDENT + 2);
+        context.say_wrapped(advice![format!("{label:SUMMARY_INDENT$}"), text], SUMMARY_INDENT + 2);
     }
     Ok(())
 }
@@ -229,20 +229,21 @@ fn show_problem(context: &CommandContext<'_>, snapshot: &Snapshot, problem: &Dat
     // Indent wrapped lines further than the details, or a long name could be mistaken for a detail.
     let finding = &problem.finding;
     let label = format!("{}: ", finding.impact.label());
-    context.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
-    context.say(&format!("    since: {since}"));
-    context.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
-    context.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
+    context.say_wrapped(format!("{label}{}", finding.consequence), label.len());
+    context.say(format!("    since: {since}"));
+    context.say_wrapped(format!("    cause: {}", finding.cause), DETAIL_INDENT);
+    context.say_wrapped(advice!["    next:  ", &finding.next_step], DETAIL_INDENT);
 }
 
 /// A line of the summary below the problems, such as `agents  3 of 3 respond`.
 struct SummaryLine {
     label: &'static str,
-    text: String,
+    text: Advice,
 }
 
 impl SummaryLine {
-    fn new(label: &'static str, text: String) -> Self {
+    fn new(label: &'static str, text: impl Into<Advice>) -> Self {
+        let text = text.into();
         Self { label, text }
     }
 }
@@ -293,7 +294,10 @@ fn job_lines(overview: &Overview) -> Vec<SummaryLine> {
     if jobs.next().is_some() {
         lines.push(SummaryLine::new(
             "jobs",
-            format!("{} are open: agencysh jobs", open_jobs(overview).count()),
+            advice![
+                format!("{} are open: ", open_jobs(overview).count()),
+                Advice::inspection("jobs")
+            ],
         ));
     }
     lines
@@ -313,9 +317,18 @@ fn leader_line(snapshot: &Snapshot) -> String {
 
 fn agents_line(snapshot: &Snapshot) -> String {
     let agents = &snapshot.agents.agents;
-    let working = agents.iter().filter(|agent| agent.reachable).count();
+
+    // Another agent has only old evidence of one that could not be asked. A coordinator asks them all.
+    let is_through_agent = agents.iter().any(|agent| agent.term.is_some());
+    let is_unasked =
+        |agent: &AgentState| agent.is_unknown() || (is_through_agent && agent.reachable && agent.term.is_none());
+
+    let working = agents
+        .iter()
+        .filter(|agent| agent.reachable && !is_unasked(agent))
+        .count();
     let line = format!("{working} of {} respond", agents.len());
-    match agents.iter().filter(|agent| agent.is_unknown()).count() {
+    match agents.iter().filter(|agent| is_unasked(agent)).count() {
         0 => line,
         unknown => format!("{line}; {unknown} cannot be queried from here"),
     }
@@ -345,23 +358,27 @@ fn servers_line(overview: &Overview, role: Role) -> Option<String> {
     Some(line)
 }
 
-fn collections_line(overview: &Overview) -> Option<String> {
+fn collections_line(overview: &Overview) -> Option<Advice> {
     let all = &overview.collections;
     if all.is_empty() {
         return None;
     }
 
     let system = all.iter().filter(|collection| collection.is_system).count();
-    let mut line = format!("{} ({system} system)", all.len());
+    let line = format!("{} ({system} system)", all.len());
 
     let harmed: Vec<_> = harm_counts(overview)
         .iter()
         .map(|(harm, number)| format!("{number} {}", harm.label()))
         .collect();
-    if !harmed.is_empty() {
-        line += &format!("; {}: agencysh shards", harmed.join(", "));
+    if harmed.is_empty() {
+        return Some(line.into());
     }
-    Some(line)
+    Some(advice![
+        line,
+        format!("; {}: ", harmed.join(", ")),
+        Advice::inspection("shards")
+    ])
 }
 
 fn harm_counts(overview: &Overview) -> BTreeMap<Impact, usize> {

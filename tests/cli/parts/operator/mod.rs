@@ -1,5 +1,6 @@
 //! The commands that inspect and change a cluster.
 
+mod advice;
 mod dump;
 mod events;
 mod foreign_data;

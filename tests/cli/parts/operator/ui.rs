@@ -70,6 +70,30 @@ fn changes_of_a_running_agency_are_sent_to_the_page() {
 }
 
 #[test]
+fn the_commands_on_the_page_end_with_its_target() {
+    let cluster = embedded(1, 1, 1);
+    cluster
+        .agency()
+        .unwrap()
+        .set("Supervision/Shards/s17", json!("9001"))
+        .unwrap();
+    let endpoint = cluster.agent_urls().unwrap().remove(0);
+    let folder = Folder::new();
+    let dump = folder.path_of("dump.zip");
+    agencysh(&["dump", "--endpoint", &endpoint, "--output", &dump]);
+
+    for (source, target) in [(vec!["--endpoint", &endpoint], &*endpoint), (vec![&dump], "URL")] {
+        let overview = RunningPage::start(&source).get("/overview", "localhost");
+        let fix = format!(r#"{{"command":"agencysh doctor --fix lock-stale --endpoint {target}"}}"#);
+        assert!(overview.contains(&fix), "{overview}");
+        assert!(
+            overview.contains(&format!(r#""servers":"--endpoint {target}""#)),
+            "{overview}"
+        );
+    }
+}
+
+#[test]
 fn two_dumps_are_compared() {
     let folder = Folder::new();
     let before = folder.file(

@@ -44,9 +44,9 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
     let plan = snapshot.tree.node("Plan/Databases").child(database);
     if !plan.is_object() || plan.at("isBuilding").is_true() {
         let known = listed(snapshot.tree.node("Plan/Databases").keys());
-        return Err(Refusal::UnknownName(format!(
-            "unknown database '{database}'; the cluster has {known}"
-        )));
+        return Err(Refusal::UnknownName(
+            format!("unknown database '{database}'; the cluster has {known}").into(),
+        ));
     }
 
     // Read only to become a precondition: a database that is dropped and created again has another id.
@@ -87,9 +87,9 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
 fn require_known_strategy(name: &str) -> Result<(), Refusal> {
     if !SHARDING_STRATEGIES.contains(&name) {
         let known = SHARDING_STRATEGIES.join(", ");
-        return Err(Refusal::UnknownName(format!(
-            "unknown sharding strategy '{name}', expected one of {known}"
-        )));
+        return Err(Refusal::UnknownName(
+            format!("unknown sharding strategy '{name}', expected one of {known}").into(),
+        ));
     }
     Ok(())
 }
@@ -162,9 +162,9 @@ fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> 
         .iter()
         .find(|name| collections.iter().all(|collection| collection.name() != Some(name)));
     if let Some(name) = unknown {
-        return Err(Refusal::UnknownName(format!(
-            "database {database} has no collection '{name}'"
-        )));
+        return Err(Refusal::UnknownName(
+            format!("database {database} has no collection '{name}'").into(),
+        ));
     }
     Ok(collections)
 }

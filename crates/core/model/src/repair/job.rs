@@ -2,28 +2,34 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use super::{Decision, refuse};
+use super::{Decision, refuse, see_doctor};
 use crate::timestamp::timestamp;
 use crate::words::word;
-use crate::{Job, JobKind, JobState, Refusal, Snapshot, Step, paths};
+use crate::{Advice, Job, JobKind, JobState, Refusal, Snapshot, Step, advice, paths};
 
 /// The `creator` of jobs that these commands create.
 pub(super) const CREATOR: &str = "agencysh";
 
+/// The command that shows a job, and why it waits.
+pub fn show_command(id: &str) -> Advice {
+    Advice::inspection(format!("jobs {}", word(id)))
+}
+
 /// The refusal to change a server or shard on which the job `id` is working.
 pub(super) fn busy(id: &str, subject: &str) -> Refusal {
-    let command = format!("agencysh jobs {}", word(id));
-    Refusal::WrongState(format!(
-        "job {id} is working on {subject}; wait for it to finish: {command}"
-    ))
+    Refusal::WrongState(advice![
+        format!("job {id} is working on {subject}; wait for it to finish: "),
+        show_command(id)
+    ])
 }
 
 /// The refusal of a step that has to wait `until` the supervision has done something. That is final in maintenance.
 pub(super) fn postponed(snapshot: &Snapshot, action: String, until: String) -> Refusal {
     if snapshot.tree.maintenance(snapshot.now).is_active() {
-        return Refusal::WrongState(format!(
-            "cannot {action} until {until}, and the supervision is in maintenance: agencysh maintenance off"
-        ));
+        return Refusal::WrongState(advice![
+            format!("cannot {action} until {until}, and the supervision is in maintenance: "),
+            Advice::command("maintenance off")
+        ]);
     }
     Refusal::NotYet { until, action }
 }
@@ -63,15 +69,20 @@ pub(super) fn create<'a>(
         .or_else(|| counter.number())
         .map(|id| id.to_string())
     else {
-        refuse!("Sync/LatestID is not a number, so the job cannot get an id; see `agencysh doctor`");
+        refuse!([
+            "Sync/LatestID is not a number, so the job cannot get an id",
+            see_doctor()
+        ]);
     };
     if JobState::ALL
         .iter()
         .any(|state| tree.node(state.path()).child(&id).exists())
     {
-        refuse!(
-            "Sync/LatestID is {id}, the id of an existing job; raise it with `agencysh cas Sync/LatestID {id} NEW`"
-        );
+        refuse!([
+            format!("Sync/LatestID is {id}, the id of an existing job; raise it with `"),
+            Advice::command(format!("cas Sync/LatestID {id} NEW")),
+            "`"
+        ]);
     }
 
     let Some(now) = snapshot.now else {
@@ -108,9 +119,11 @@ pub(super) fn resume(mut step: Step, job: &Job) -> Step {
 /// The job has ended, or is of another type.
 pub fn abort(snapshot: &Snapshot, id: &str) -> Decision {
     let Some(job) = Job::find_open(&snapshot.tree, id) else {
-        return Err(Refusal::UnknownName(format!(
-            "job {id} is neither queued nor running; `agencysh jobs` lists all"
-        )));
+        return Err(Refusal::UnknownName(advice![
+            format!("job {id} is neither queued nor running; `"),
+            Advice::inspection("jobs"),
+            "` lists all"
+        ]));
     };
 
     if !job.kind().is_some_and(JobKind::is_cancellable) {

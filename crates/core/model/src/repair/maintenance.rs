@@ -4,11 +4,11 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::json;
 
-use super::server::{Replicas, START_FAILOVER, has_missed_failover, replicas_on};
+use super::server::{Replicas, failover_command, has_missed_failover, replicas_on};
 use super::{Decision, find_server, refuse};
 use crate::timestamp::timestamp;
 use crate::words::{self, count, names, server_with_state, word};
-use crate::{Lease, Refusal, Role, Snapshot, Step, paths};
+use crate::{Advice, Lease, Refusal, Role, Snapshot, Step, advice, paths};
 
 /// Maximum duration of a maintenance. An unlimited one is too easily forgotten.
 pub const MAX_DURATION: Duration = Duration::from_secs(366 * 86_400);
@@ -72,10 +72,11 @@ pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
             .delete(&lock)
             .warn("if a hot backup is running, it may fail or be inconsistent")),
         Lease::Active { .. } => {
-            refuse!(
-                "a hot backup holds its lock and needs the maintenance; wait for it to finish, or if none is running: \
-                 agencysh maintenance off --force, or the option `force` in a script"
-            )
+            refuse!([
+                "a hot backup holds its lock and needs the maintenance; wait for it to finish, or if none is running: ",
+                Advice::command("maintenance off --force"),
+                ", or the option `force` in a script"
+            ])
         }
     }
 }
@@ -110,7 +111,10 @@ fn warn_of_delay(snapshot: &Snapshot, step: Step) -> Step {
     if !snapshot.tree.without_recording().maintenance(snapshot.now).is_active() {
         return step;
     }
-    step.warn("the supervision is in maintenance, so this takes effect only after: agencysh maintenance off")
+    step.warn(advice![
+        "the supervision is in maintenance, so this takes effect only after: ",
+        Advice::command("maintenance off")
+    ])
 }
 
 /// Puts a DB-server into maintenance, so that it can be down for a time without a failover.
@@ -139,11 +143,13 @@ pub fn start_for_server(snapshot: &Snapshot, name: &str, duration: Duration) -> 
 
     match replicas_on(&snapshot.tree.without_recording(), server.id, Replicas::Leaders).len() {
         0 => Ok(step),
-        led => Ok(step.warn(format!(
-            "it has {}, which cannot be used while it is down; first: agencysh server resign {}",
-            count(led, "leadership"),
-            word(server.name())
-        ))),
+        led => Ok(step.warn(advice![
+            format!(
+                "it has {}, which cannot be used while it is down; first: ",
+                count(led, "leadership")
+            ),
+            Advice::command(format!("server resign {}", word(server.name())))
+        ])),
     }
 }
 
@@ -156,9 +162,10 @@ pub fn stop_for_server(snapshot: &Snapshot, name: &str) -> Decision {
     let step = Step::new("end", format!("the maintenance of {}", server.name()));
     let mut step = warn_of_delay(snapshot, step);
     if has_missed_failover(&snapshot.tree, &server) {
-        step = step.warn(format!(
-            "it is already FAILED, so this will not start a failover; afterwards: {START_FAILOVER}"
-        ));
+        step = step.warn(advice![
+            "it is already FAILED, so this will not start a failover; afterwards: ",
+            failover_command()
+        ]);
     }
 
     // The supervision copies Target to Current. An entry in Current alone is left over from when it was not running.

@@ -10,18 +10,31 @@ pub mod server;
 pub mod shard;
 
 use crate::words::listed;
-use crate::{Refusal, Role, Server, Snapshot, Step};
+use crate::{Advice, Refusal, Role, Server, Snapshot, Step, advice};
 
 /// The result of a decision.
 pub type Decision = Result<Step, Refusal>;
 
-/// Returns a [`Refusal::WrongState`] with a formatted message.
+/// Returns a [`Refusal::WrongState`] with a formatted message, or with the parts of an [`Advice`] in brackets.
 macro_rules! refuse {
+    ([$($part:expr),+ $(,)?]) => {
+        return Err($crate::Refusal::WrongState($crate::advice![$($part),+]))
+    };
     ($($message:tt)+) => {
-        return Err($crate::Refusal::WrongState(format!($($message)+)))
+        return Err($crate::Refusal::WrongState(format!($($message)+).into()))
     };
 }
 use refuse;
+
+/// The end of a message about a state that `doctor` explains.
+pub fn see_doctor() -> Advice {
+    advice!["; see `", Advice::inspection("doctor"), "`"]
+}
+
+/// The command that fixes the findings with an id.
+pub fn fix_command(id: &str) -> Advice {
+    Advice::command(format!("doctor --fix {id}"))
+}
 
 /// Finds a server by any of its names.
 ///
@@ -45,7 +58,7 @@ pub fn find_server<'a>(snapshot: &'a Snapshot, name: &str, role: Option<Role>) -
     } else {
         ""
     };
-    Err(Refusal::UnknownName(format!(
-        "unknown {kind} '{name}'; the cluster has {known}{hint}"
-    )))
+    Err(Refusal::UnknownName(
+        format!("unknown {kind} '{name}'; the cluster has {known}{hint}").into(),
+    ))
 }

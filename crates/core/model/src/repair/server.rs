@@ -4,10 +4,12 @@ use agencysh_store::Value;
 use serde_json::json;
 
 use super::shard::{move_replica, needs_failover};
-use super::{Decision, find_server, job, refuse};
+use super::{Decision, find_server, fix_command, job, refuse, see_doctor};
 use crate::timestamp::timestamp;
 use crate::words::{count, listed, server_with_state, word};
-use crate::{Job, JobKind, JobState, Lock, Log, Refusal, Role, Server, Snapshot, Step, Transaction, Tree, paths};
+use crate::{
+    Advice, Job, JobKind, JobState, Lock, Log, Refusal, Role, Server, Snapshot, Step, Transaction, Tree, advice, paths,
+};
 
 /// The objects that are keyed by server id, and from which a removal deletes the server.
 const SERVER_ENTRIES: [&str; 11] = [
@@ -28,7 +30,9 @@ const SERVER_ENTRIES: [&str; 11] = [
 const MAX_ADVISED_LOGS: usize = 20;
 
 /// The command for a server that [has missed its failover](has_missed_failover).
-pub const START_FAILOVER: &str = "agencysh doctor --fix failover-not-started";
+pub fn failover_command() -> Advice {
+    fix_command("failover-not-started")
+}
 
 /// Which replicas on a server are meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -139,7 +143,7 @@ fn after_resignations(snapshot: &Snapshot, jobs: &[Job]) -> Result<Snapshot, Ref
     }
     let tree = tree.after(&release);
     Ok(Snapshot {
-        tree: tree.map_err(|error| Refusal::WrongState(error.to_string()))?,
+        tree: tree.map_err(|error| Refusal::WrongState(error.to_string().into()))?,
         ..snapshot.clone()
     })
 }
@@ -170,10 +174,10 @@ fn require_ready_for_job(snapshot: &Snapshot, server: &Server<'_>) -> Result<(),
     }
 
     if server.is_listed_as_failed() {
-        refuse!(
-            "{} is still listed as failed: agencysh doctor --fix server-not-failed",
-            server.name()
-        );
+        refuse!([
+            format!("{} is still listed as failed: ", server.name()),
+            fix_command("server-not-failed")
+        ]);
     }
 
     // Moves to the server, such as those of another clean-out, share its lock. The supervision waits for them.
@@ -183,11 +187,10 @@ fn require_ready_for_job(snapshot: &Snapshot, server: &Server<'_>) -> Result<(),
         Lock::Exclusive(_) => false,
     };
     if !is_lock_passing {
-        refuse!(
-            "{} is locked by job {}; see `agencysh doctor`",
-            server.name(),
-            listed(server.lock().holders())
-        );
+        refuse!([
+            format!("{} is locked by job {}", server.name(), listed(server.lock().holders())),
+            see_doctor()
+        ]);
     }
     Ok(())
 }
@@ -246,10 +249,10 @@ fn check_clean_out(snapshot: &Snapshot, server: &Server<'_>, step: Step) -> Deci
     let tree = snapshot.tree.without_recording();
     let mut own = tree.shards().filter(|shard| shard.planned().contains(&server.id));
     if let Some(shard) = own.find(needs_failover) {
-        refuse!(
-            "{} has lost its leader, and cannot be moved; see `agencysh doctor`",
-            shard.name
-        );
+        refuse!([
+            format!("{} has lost its leader, and cannot be moved", shard.name),
+            see_doctor()
+        ]);
     }
     Ok(step)
 }
@@ -344,10 +347,10 @@ pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
         );
     }
     if !server.lock().holders().is_empty() {
-        refuse!(
-            "{name} is locked by job {}; see `agencysh doctor`",
-            listed(server.lock().holders())
-        );
+        refuse!([
+            format!("{name} is locked by job {}", listed(server.lock().holders())),
+            see_doctor()
+        ]);
     }
     if server.role() != Some(Role::Coordinator) {
         require_unused(snapshot, server)?;
@@ -386,10 +389,10 @@ fn delete_entries(mut step: Step, tree: &Tree, server: &Server<'_>) -> Step {
 fn require_unused(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> {
     let tree = &snapshot.tree;
     if let Some(path) = tree.unreadable_shards() {
-        refuse!(
-            "{path} is missing or invalid, and may name {}; see `agencysh doctor`",
-            server.name()
-        );
+        refuse!([
+            format!("{path} is missing or invalid, and may name {}", server.name()),
+            see_doctor()
+        ]);
     }
 
     let mut uses = replicas_on(tree, server.id, Replicas::All);
@@ -412,13 +415,16 @@ fn require_unused(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusa
     let Some(first) = uses.first() else {
         return Ok(());
     };
-    let advice = steps_out_of_logs(snapshot, server).unwrap_or_else(|| "see `agencysh doctor`".to_owned());
-    refuse!("{} still has shards or logs, such as {first}; {advice}", server.name())
+    let reason = format!("{} still has shards or logs, such as {first}", server.name());
+    match steps_out_of_logs(snapshot, server) {
+        Some(steps) => refuse!([reason, "; ", steps]),
+        None => refuse!([reason, see_doctor()]),
+    }
 }
 
 /// Says how to take a lost DB-server out of its replicated logs, which the supervision never does by itself. Returns
 /// `None` if it is in none.
-fn steps_out_of_logs(snapshot: &Snapshot, server: &Server<'_>) -> Option<String> {
+fn steps_out_of_logs(snapshot: &Snapshot, server: &Server<'_>) -> Option<Advice> {
     let logs = Vec::from_iter(
         snapshot
             .tree
@@ -431,38 +437,39 @@ fn steps_out_of_logs(snapshot: &Snapshot, server: &Server<'_>) -> Option<String>
 
     // The steps are on one line, because a command escapes the line breaks in a message.
     let advised = logs.iter().take(MAX_ADVISED_LOGS);
-    let mut steps: Vec<String> = advised.map(|log| step_out_of(snapshot, log, server)).collect();
+    let mut steps: Vec<Advice> = advised.map(|log| step_out_of(snapshot, log, server)).collect();
     if logs.len() > MAX_ADVISED_LOGS {
         let rest = count(logs.len() - MAX_ADVISED_LOGS, "more log");
-        steps.push(format!("then repeat this command for {rest}"));
+        steps.push(format!("then repeat this command for {rest}").into());
     }
-    let steps = steps.join("; ");
-    Some(format!(
-        "the supervision does not replace it in replicated logs, so first: {steps}"
-    ))
+    Some(advice![
+        "the supervision does not replace it in replicated logs, so first: ",
+        Advice::steps(steps)
+    ])
 }
 
-fn step_out_of(snapshot: &Snapshot, log: &Log<'_>, server: &Server<'_>) -> String {
+fn step_out_of(snapshot: &Snapshot, log: &Log<'_>, server: &Server<'_>) -> Advice {
     let name = format!("replicated log {}/{}", log.database, log.id);
     let mut candidates = snapshot.tree.planned_servers(Role::DbServer);
     let Some(free) = candidates.find(|other| other.accepts_shards() && !log.participants().contains(&other.id)) else {
-        return format!("add a DB-server, since none is free for {name}");
+        return format!("add a DB-server, since none is free for {name}").into();
     };
     let lost = server.name();
     let Some(shard) = log.shards().first().map(|shard| shard.prototype().name) else {
         return format!(
             "in a script, call reconfigure(#{{ add: [{:?}], remove: [{lost:?}] }}) on {name}",
             free.name()
-        );
+        )
+        .into();
     };
 
     match move_replica(snapshot, shard, server.id, free.id) {
-        Ok(_) => format!(
-            "agencysh shard move {} {} {}",
+        Ok(_) => Advice::command(format!(
+            "shard move {} {} {}",
             word(shard),
             word(lost),
             word(free.name())
-        ),
-        Err(refusal) => format!("{shard} cannot be moved yet: {refusal}"),
+        )),
+        Err(refusal) => advice![format!("{shard} cannot be moved yet: "), refusal.advice()],
     }
 }

@@ -6,10 +6,11 @@
 
 use serde_json::json;
 
-use super::{Decision, find_server, job, refuse};
+use super::{Decision, find_server, fix_command, job, refuse, see_doctor};
 use crate::words::{count, listed, names, server_with_state, word};
 use crate::{
-    Comparison, Job, JobKind, Refusal, ReplicaChecksum, Role, Server, Shard, ShardGroup, Snapshot, Step, server_id,
+    Advice, Comparison, Job, JobKind, Refusal, ReplicaChecksum, Role, Server, Shard, ShardGroup, Snapshot, Step,
+    server_id,
 };
 
 /// The reason why a change of the leader cannot be undone.
@@ -21,7 +22,7 @@ pub const LEADER_CHANGE: &str = "the new leader accepts writes at once, and the 
 /// There is none of this name.
 pub fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Refusal> {
     let shard = snapshot.tree.find_shard(name);
-    shard.ok_or_else(|| Refusal::UnknownName(format!("unknown shard '{name}'; its name is like s1234")))
+    shard.ok_or_else(|| Refusal::UnknownName(format!("unknown shard '{name}'; its name is like s1234").into()))
 }
 
 /// Such as `s11 of shop/orders and 2 shards that are distributed like it`.
@@ -45,7 +46,7 @@ fn require_idle(shard: &Shard<'_>, group: &ShardGroup<'_>) -> Result<(), Refusal
         None => Ok(()),
         Some((busy, id)) if Job::find_open(shard.tree(), id).is_some() => Err(job::busy(id, busy.name)),
         Some((busy, _)) => {
-            refuse!("{} has a stale lock: agencysh doctor --fix lock-stale", busy.name)
+            refuse!([format!("{} has a stale lock: ", busy.name), fix_command("lock-stale")])
         }
     }
 }
@@ -62,10 +63,10 @@ pub fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal
     let group = shard.group();
     require_idle(shard, &group)?;
     if group.is_chained() {
-        refuse!(
-            "the prototype of {} has a prototype itself: agencysh doc distribute-shards-like-mismatch",
-            shard.name
-        );
+        refuse!([
+            format!("the prototype of {} has a prototype itself: ", shard.name),
+            Advice::explanation("distribute-shards-like-mismatch")
+        ]);
     }
 
     Ok(group)
@@ -101,18 +102,21 @@ fn require_working_leader(snapshot: &Snapshot, group: &ShardGroup<'_>) -> Result
         };
 
         if !snapshot.tree.server(leader).is_good() {
-            refuse!(
-                "the leader of {} is {}; see `agencysh doctor`",
-                shard.name,
-                server_with_state(snapshot, leader)
-            );
+            refuse!([
+                format!(
+                    "the leader of {} is {}",
+                    shard.name,
+                    server_with_state(snapshot, leader)
+                ),
+                see_doctor()
+            ]);
         }
 
         if !shard.is_led_as_planned() || shard.current().at("error").is_true() {
-            refuse!(
-                "the planned leader of {} does not lead it at present; see `agencysh doctor`",
-                shard.name
-            );
+            refuse!([
+                format!("the planned leader of {} does not lead it at present", shard.name),
+                see_doctor()
+            ]);
         }
     }
     Ok(())
@@ -206,10 +210,10 @@ fn require_valid_move(
     let hands_over_leadership = prototype.leader() == Some(from.id) && from.id != to.id;
 
     if prototype.collection.distribute_shards_like().is_some() {
-        refuse!(
-            "the prototype of {} is missing or has a prototype itself; see `agencysh doctor`",
-            shard.name
-        );
+        refuse!([
+            format!("the prototype of {} is missing or has a prototype itself", shard.name),
+            see_doctor()
+        ]);
     }
     if !planned.contains(&from.id) {
         refuse!(
@@ -231,10 +235,10 @@ fn require_valid_move(
             .iter()
             .any(|shard| shard.failover_candidates().contains(&to.id))
     {
-        refuse!(
-            "{} is still a failover candidate: agencysh doctor --fix shard-unplanned-server",
-            to.name()
-        );
+        refuse!([
+            format!("{} is still a failover candidate: ", to.name()),
+            fix_command("shard-unplanned-server")
+        ]);
     }
     Ok(())
 }
@@ -305,14 +309,19 @@ fn stale_removal(shard: &Shard<'_>, group: &ShardGroup<'_>, server: &Server<'_>)
         .iter()
         .find(|other| other.complete_copies().contains(&server.id))
     {
-        refuse!(
-            "{name} would also lose its complete copy of {}, which must have the same servers. A move replaces it only \
-             when another copy is complete: agencysh shard move {} {} OTHER_SERVER",
-            other.name,
-            word(shard.name),
-            word(server.name()),
-            name = server.name(),
-        );
+        refuse!([
+            format!(
+                "{} would also lose its complete copy of {}, which must have the same servers. ",
+                server.name(),
+                other.name
+            ),
+            "A move replaces it only when another copy is complete: ",
+            Advice::command(format!(
+                "shard move {} {} OTHER_SERVER",
+                word(shard.name),
+                word(server.name())
+            ))
+        ]);
     }
 
     Ok(Step::new(
@@ -444,11 +453,14 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
         .visible_shards()
         .find(|other| !other.planned().contains(&leader.id))
     {
-        refuse!(
-            "{} has no copy of {}, which must have the same leader; see `agencysh doctor`",
-            leader.name(),
-            other.name
-        );
+        refuse!([
+            format!(
+                "{} has no copy of {}, which must have the same leader",
+                leader.name(),
+                other.name
+            ),
+            see_doctor()
+        ]);
     }
 
     let losing = incomplete_on(&group, leader.id);
@@ -477,18 +489,28 @@ fn require_lost_leader(
     former: &str,
 ) -> Result<(), Refusal> {
     if !needs_failover(shard) {
-        refuse!(
-            "the leader of {} is {}; `agencysh shard move` changes it safely",
-            shard.name,
-            server_with_state(snapshot, former)
-        );
+        refuse!([
+            format!(
+                "the leader of {} is {}; `",
+                shard.name,
+                server_with_state(snapshot, former)
+            ),
+            Advice::command(format!(
+                "shard move {} {} OTHER_SERVER",
+                word(shard.name),
+                word(snapshot.tree.server(former).name())
+            )),
+            "` changes it safely"
+        ]);
     }
     if let Some(other) = group.shards().iter().find(|other| other.leader() != Some(former)) {
-        refuse!(
-            "{} should have the same leader as {}, but does not; see `agencysh doctor`",
-            other.name,
-            shard.name
-        );
+        refuse!([
+            format!(
+                "{} should have the same leader as {}, but does not",
+                other.name, shard.name
+            ),
+            see_doctor()
+        ]);
     }
     Ok(())
 }

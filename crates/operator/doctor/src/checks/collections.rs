@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use agencysh_model::words::{count, plain, shown, word};
-use agencysh_model::{Collection, Node, Shard, Snapshot, Step, Tree, is_creator_running};
+use agencysh_model::{Advice, Collection, Node, Shard, Snapshot, Step, Tree, is_creator_running};
 use agencysh_store::Value;
 
 use super::{IN_USE_AT_ONCE, NO_ACCESS, TreeEntry};
@@ -92,10 +92,10 @@ fn missing_member(collection: &Collection<'_>, key: &str) -> Problem {
     }
 
     let consequence = "may not find documents, as the default depends on the edition";
-    let next_step = format!(
-        "agencysh collection set {} --sharding-strategy STRATEGY",
+    let next_step = Advice::command(format!(
+        "collection set {} --sharding-strategy STRATEGY",
         word(collection.database)
-    );
+    ));
     Degraded.at(&collection.plan, consequence, cause).next(next_step)
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 
 use agencysh_model::words::{bring_back, listed, server_with_state, servers_with_state};
-use agencysh_model::{Role, Snapshot, Tree, paths};
+use agencysh_model::{Advice, Role, Snapshot, Tree, paths};
 
 use crate::Impact::{Note, Unavailable};
 use crate::finding::Problem;
@@ -35,7 +35,7 @@ fn tree_incomplete(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         "the cluster cannot be assessed as a whole",
         cause,
     );
-    Some(problem.next("agencysh dump --output dump.zip"))
+    Some(problem.next(Advice::command("dump --output dump.zip")))
 }
 
 fn deployment_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {

@@ -8,7 +8,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use agencysh_model::words::{collection_of_job, count, duration, listed, names, plain, word};
-use agencysh_model::{Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot, Step, Tree, child_str, repair};
+use agencysh_model::{
+    Advice, Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot, Step, Tree, advice, child_str, repair,
+};
 use agencysh_store::Value;
 
 use super::TreeEntry;
@@ -45,7 +47,7 @@ fn problem(tree: &Tree, impact: Impact, job: &Job, consequence: &str, cause: imp
     let problem = impact.at(&tree.node(job.path()), consequence, cause);
     problem
         .about(format!("job {}", job.id))
-        .next(format!("agencysh jobs {}", word(&job.id)))
+        .next(repair::job::show_command(&job.id))
 }
 
 /// The servers that a job needs.
@@ -335,7 +337,7 @@ fn part_failed(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
         Note
     };
     let problem = impact.at(&entry.node, consequence, cause).servers([server.id]);
-    Some(problem.next(format!("agencysh jobs {}", word(&job.id))))
+    Some(problem.next(repair::job::show_command(&job.id)))
 }
 
 /// Reports each set of jobs that wait for each other's locks. They never end, so their age does not matter.
@@ -417,10 +419,10 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
 
     let name = server.name();
     let mut cause = format!("job {} has failed: {reason}", job.id);
-    let mut next_step = format!("agencysh server clean-out {}", word(name));
+    let mut next_step = Advice::command(format!("server clean-out {}", word(name)));
     if let Some(shortage) = repair::server::server_shortage(snapshot, server) {
         cause += &format!("; {shortage}");
-        next_step = format!("add a DB-server, or lower the replicationFactor; then: {next_step}");
+        next_step = advice!["add a DB-server, or lower the replicationFactor; then: ", next_step];
     }
 
     let consequence = format!("{name} is not cleaned out, and must not be removed");

@@ -13,9 +13,9 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_model::repair::server::{START_FAILOVER, has_missed_failover};
+use agencysh_model::repair::server::{failover_command, has_missed_failover};
 use agencysh_model::words::{bring_back, duration, listed, plain, shown, word};
-use agencysh_model::{Job, Lease, Node, Snapshot, Step, Tree, paths};
+use agencysh_model::{Advice, Job, Lease, Node, Snapshot, Step, Tree, advice, paths};
 use agencysh_store::Value;
 
 use super::TreeEntry;
@@ -171,11 +171,17 @@ fn server_maintenance(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Prob
         return Some(Leftover.at(&entry.node, MAINTENANCE_STILL_SHOWN, cause));
     }
 
-    let mut next_step = format!("agencysh server maintenance {} off", word(name));
+    let mut next_step = Advice::command(format!("server maintenance {} off", word(name)));
     // If the server has failed during its maintenance, ending that does not start a failover.
     if has_missed_failover(&snapshot.tree, &server) {
         let recovery = bring_back(snapshot, &[server.id]);
-        next_step = format!("{recovery}; or, for a failover: {next_step}; and then: {START_FAILOVER}");
+        next_step = advice![
+            recovery,
+            "; or, for a failover: ",
+            next_step,
+            "; and then: ",
+            failover_command()
+        ];
     }
 
     let cause = format!("it is in maintenance until {}", end.string().unwrap_or("that is ended"));
@@ -354,7 +360,10 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
 fn suspicious_backup_lock(tree: &Tree, cause: &str) -> Problem {
     let node = tree.node(paths::HOT_BACKUP_LOCK);
     let problem = Degraded.at(&node, "no hot backup can be created", cause);
-    problem.next("if no backup is running: agencysh maintenance off --force")
+    problem.next(advice![
+        "if no backup is running: ",
+        Advice::command("maintenance off --force")
+    ])
 }
 
 /// The problem of a lock that no backup needs, with its removal as the fix.

@@ -5,7 +5,7 @@
 //! A mere difference between the sections is a notice, as the supervision may still be working on it.
 
 use agencysh_model::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state, word};
-use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, Step, child_str};
+use agencysh_model::{Advice, Log, Node, Outage, ParticipantFlags, Snapshot, Step, advice, child_str};
 
 use super::groups::counterpart;
 use super::{NO_ACCESS, NO_WRITES, NOT_AS_REQUESTED, REDUCED_REDUNDANCY, TreeEntry};
@@ -59,10 +59,13 @@ fn advise_new_term(problem: Problem, snapshot: &Snapshot, log: &Log<'_>) -> Prob
         "logs::get({:?}, #{{ database: {:?} }}).bump_term()",
         log.id, log.database
     );
-    let advice = format!("if this persists, start a new term: agencysh eval {}", word(&code));
+    let advice = advice![
+        "if this persists, start a new term: ",
+        Advice::command(format!("eval {}", word(&code)))
+    ];
     // During maintenance, no election is held.
     if snapshot.tree.maintenance(snapshot.now).is_active() {
-        return problem.next(format!("agencysh maintenance off; {advice}"));
+        return problem.next(Advice::steps([Advice::command("maintenance off"), advice]));
     }
     problem.next(advice)
 }

@@ -13,8 +13,8 @@ use agencysh_model::copy::original_address;
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::words::{bring_back, collection_of_job, duration, listed, names, server_with_state, shown, word};
 use agencysh_model::{
-    BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot, Step,
-    Tree, repair,
+    Advice, BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot,
+    Step, Tree, advice, repair,
 };
 use agencysh_store::Value;
 
@@ -89,11 +89,11 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     } else {
         "and once it has no shard"
     };
-    let next_step = format!(
-        "{}; if it is lost for good, {condition}: agencysh server remove {}",
+    let next_step = advice![
         bring_back(snapshot, &[server.id]),
-        word(server.name())
-    );
+        format!("; if it is lost for good, {condition}: "),
+        Advice::command(format!("server remove {}", word(server.name())))
+    ];
     Some(
         Degraded
             .at(&server.health(), "the cluster is missing a DB-server", cause)
@@ -155,7 +155,11 @@ fn restarting(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let name = server.name();
 
     let cause = format!("it has restarted {restarts} times in the last {}", duration(time));
-    let next_step = format!("look for the cause in the log of {name}; `agencysh events` has their times");
+    let next_step = advice![
+        format!("look for the cause in the log of {name}; `"),
+        Advice::events(),
+        "` has their times"
+    ];
     let problem = Degraded.at(
         &server.entry("Current/ServersKnown"),
         format!("{name} keeps restarting"),

@@ -9,12 +9,12 @@
 
 use std::collections::HashSet;
 
-use agencysh_model::repair::server::START_FAILOVER;
+use agencysh_model::repair::server::failover_command;
 use agencysh_model::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
 use agencysh_model::words::{
     bring_back, bring_back_one, count, duration, names, plain, server_with_state, servers_with_state, word,
 };
-use agencysh_model::{Job, JobState, Outage, Role, Server, Shard, ShardGroup, Snapshot, Step, Tree};
+use agencysh_model::{Advice, Job, JobState, Outage, Role, Server, Shard, ShardGroup, Snapshot, Step, Tree, advice};
 
 use super::{NO_ACCESS, NO_WRITES, REDUCED_REDUNDANCY, satellite_replicas};
 use crate::Impact::{Degraded, Note, Unavailable};
@@ -153,32 +153,35 @@ fn lost_leader(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
         return outage(cause).next(format!("{recovery}, or restore a backup"));
     }
 
-    let failover = format!("agencysh shard failover {}", word(shard.name));
+    let failover = Advice::command(format!("shard failover {}", word(shard.name)));
     if successors.is_empty() {
         let cause = format!("the leader is {state}, and no running follower is known to have all writes");
         let others = shard.complete_copies().into_iter().filter(|id| *id != lost);
         let holders: Vec<&str> = [lost].into_iter().chain(others).collect();
         let restart = bring_back_one(snapshot, &holders);
-        return outage(cause).next(format!("{restart}; if the data there is lost for good: {failover}"));
+        return outage(cause).next(advice![restart, "; if the data there is lost for good: ", failover]);
     }
 
     let cause = format!("the leader is {state}, and no follower has taken over yet, though one has all writes");
-    let next_step = missed_failover_advice(snapshot, lost)
-        .unwrap_or_else(|| format!("agencysh jobs; if the supervision does not act: {failover}"));
+    let next_step = missed_failover_advice(snapshot, lost).unwrap_or_else(|| {
+        advice![
+            Advice::inspection("jobs"),
+            "; if the supervision does not act: ",
+            failover
+        ]
+    });
     outage(cause).next(next_step)
 }
 
 /// The advice for a server that is down, if there is a reason why its failover has not begun.
-fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
+fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<Advice> {
     let server = snapshot.tree.server(id);
     if let Some(left) = snapshot.supervision_pause()
         && !server.is_failed()
     {
         let recovery = bring_back(snapshot, &[id]);
         let left = duration(left);
-        return Some(format!(
-            "{recovery}, or wait {left} until the agency's new leader checks the servers"
-        ));
+        return Some(format!("{recovery}, or wait {left} until the agency's new leader checks the servers").into());
     }
     if !server.is_failed() || !server.is_planned() || server.is_listed_as_failed() {
         return None;
@@ -187,9 +190,10 @@ fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
     let name = word(server.name());
     let recovery = bring_back(snapshot, &[id]);
     Some(if server.has_maintenance(snapshot.now) {
-        format!("{recovery}; or agencysh server maintenance {name} off, then {START_FAILOVER}")
+        let end = Advice::command(format!("server maintenance {name} off"));
+        advice![recovery, "; or ", end, ", then ", failover_command()]
     } else {
-        format!("{recovery}; or {START_FAILOVER}")
+        advice![recovery, "; or ", failover_command()]
     })
 }
 
@@ -213,7 +217,7 @@ fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
     if matches!(shard.outage(), Some(Outage::WaitsForFollowers(ids)) if ids.iter().any(|awaited| awaited == id)) {
         let cause = format!("writes wait for the follower on {state}, whose failover has not begun");
         let problem = Unavailable.at(&shard.plan(), NO_WRITES, cause);
-        let next_step = missed_failover_advice(snapshot, id).unwrap_or_else(|| bring_back(snapshot, &[id]));
+        let next_step = missed_failover_advice(snapshot, id).unwrap_or_else(|| bring_back(snapshot, &[id]).into());
         return problem.servers([id]).next(next_step);
     }
     if !is_replaced(shard, id) {
@@ -310,7 +314,7 @@ fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
             format!("would lose a replica if {name} were removed"),
             cause,
         );
-        let next_step = format!("agencysh shard move {} {} OTHER_SERVER", word(shard.name), word(name));
+        let next_step = Advice::command(format!("shard move {} {} OTHER_SERVER", word(shard.name), word(name)));
         problems.push(problem.servers([server.id]).next(next_step));
     }
     problems
@@ -374,7 +378,7 @@ fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     Some(
         problem
             .servers(job.string("fromServer"))
-            .next(wait.next_step.unwrap_or_else(|| "agencysh jobs".to_owned())),
+            .next(wait.next_step.unwrap_or_else(|| Advice::inspection("jobs"))),
     )
 }
 
@@ -524,17 +528,17 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
     let mut problems = Vec::new();
     for server in behind {
         let cause = format!("the follower {} is planned, but not in sync", server.name());
-        let resync = format!("agencysh shard resync {} {}", word(shard.name), word(server.name()));
+        let resync = Advice::command(format!("shard resync {} {}", word(shard.name), word(server.name())));
         let problem = Degraded
             .at(&shard.current(), REDUCED_REDUNDANCY, cause)
             .servers([server.id]);
         let next_step = if shard.complete_copies().contains(&server.id) {
-            format!(
-                "wait: it has all writes so far; if it does not return, read the log of {}",
+            advice![
+                "wait: it has all writes so far; if it does not return, read the log of ",
                 server.name()
-            )
+            ]
         } else {
-            format!("wait while it catches up; if it does not: {resync}")
+            advice!["wait while it catches up; if it does not: ", resync]
         };
         problems.push(problem.next(next_step).in_progress_if(shard.is_settling(snapshot)));
     }

@@ -2,7 +2,7 @@
 
 use std::time::SystemTime;
 
-use agencysh_model::Role;
+use agencysh_model::{Advice, Role};
 use serde::{Serialize, Serializer};
 
 use crate::{Finding, Impact};
@@ -172,7 +172,7 @@ pub struct JobSummary {
     /// Why the job has not ended yet, or a remark that the tree does not show why. `None` once it has ended.
     pub waiting: Option<String>,
     /// The action that the operator must take if the job is blocked.
-    pub next_step: Option<String>,
+    pub next_step: Option<Advice>,
     /// Why it has failed.
     pub reason: Option<String>,
 }

@@ -2,7 +2,8 @@
 
 use std::cmp::Reverse;
 
-use agencysh_model::{Node, Tree};
+use agencysh_model::repair::fix_command;
+use agencysh_model::{Advice, Node, Tree, advice};
 use agencysh_store::{Value, json};
 use serde::Serialize;
 
@@ -12,7 +13,7 @@ struct GrowingSubtree {
     noun: &'static str,
     /// True if it has an object for each database, with the entries below that.
     is_by_database: bool,
-    advice: &'static str,
+    advice: fn() -> Advice,
 }
 
 const GROWING_SUBTREES: [GrowingSubtree; 8] = [
@@ -20,40 +21,68 @@ const GROWING_SUBTREES: [GrowingSubtree; 8] = [
         paths: &["Plan/Collections", "Current/Collections", "Target/Collections"],
         noun: "collection",
         is_by_database: true,
-        advice: "grows with collections, shards and indexes: drop unused databases and collections, and give small \
-            collections one shard; `agencysh doctor` finds the remains of dropped ones",
+        advice: || {
+            advice![
+                "grows with collections, shards and indexes: drop unused databases and collections, and give ",
+                "small collections one shard; `",
+                Advice::inspection("doctor"),
+                "` finds the remains of dropped ones"
+            ]
+        },
     },
     GrowingSubtree {
         paths: &["Plan/ReplicatedLogs", "Current/ReplicatedLogs", "Target/ReplicatedLogs"],
         noun: "log",
         is_by_database: true,
-        advice: "grows with the shards of replication version 2; collections with distributeShardsLike share logs",
+        advice: || {
+            advice![
+                "grows with the shards of replication version 2; collections with distributeShardsLike share ",
+                "logs"
+            ]
+        },
     },
     GrowingSubtree {
         paths: &["Target/Finished"],
         noun: "job",
         is_by_database: false,
-        advice: "the supervision removes old records; many recent ones mean that a server fails again and again, or \
-            that shards are being moved: agencysh jobs --state Finished",
+        advice: || {
+            advice![
+                "the supervision removes old records; many recent ones mean that a server fails again and ",
+                "again, or that shards are being moved: ",
+                Advice::inspection("jobs --state Finished")
+            ]
+        },
     },
     GrowingSubtree {
         paths: &["Target/Failed"],
         noun: "job",
         is_by_database: false,
-        advice: "see why they fail with `agencysh jobs --state Failed`; `agencysh doctor --fix jobs-failed` \
-            removes them",
+        advice: || {
+            advice![
+                "see why they fail with `",
+                Advice::inspection("jobs --state Failed"),
+                "`; `",
+                fix_command("jobs-failed"),
+                "` removes them"
+            ]
+        },
     },
     GrowingSubtree {
         paths: &["Target/ToDo", "Target/Pending"],
         noun: "job",
         is_by_database: false,
-        advice: "`agencysh jobs` says why they wait",
+        advice: || advice!["`", Advice::inspection("jobs"), "` says why they wait"],
     },
     GrowingSubtree {
         paths: &["Target/HotBackup"],
         noun: "key",
         is_by_database: false,
-        advice: "keeps a record of each upload and download: agencysh size --path Target/HotBackup",
+        advice: || {
+            advice![
+                "keeps a record of each upload and download: ",
+                Advice::inspection("size --path Target/HotBackup")
+            ]
+        },
     },
     GrowingSubtree {
         paths: &[
@@ -63,14 +92,24 @@ const GROWING_SUBTREES: [GrowingSubtree; 8] = [
         ],
         noun: "server",
         is_by_database: false,
-        advice: "replaced servers leave their entries behind: agencysh doctor --only server-leftover \
-            --only coordinator-zombie",
+        advice: || {
+            advice![
+                "replaced servers leave their entries behind: ",
+                Advice::inspection("doctor --only server-leftover --only coordinator-zombie")
+            ]
+        },
     },
     GrowingSubtree {
         paths: &["Plan/Databases", "Current/Databases", "Plan/Analyzers", "Plan/Views"],
         noun: "database",
         is_by_database: false,
-        advice: "grows with the databases: drop unused ones; `agencysh doctor` finds the remains of dropped ones",
+        advice: || {
+            advice![
+                "grows with the databases: drop unused ones; `",
+                Advice::inspection("doctor"),
+                "` finds the remains of dropped ones"
+            ]
+        },
     },
 ];
 
@@ -98,7 +137,7 @@ pub struct Subtree {
     /// The key and size of its largest child.
     pub largest: Option<(String, usize)>,
     /// What to do if it is too large; only for the subtrees that are known to grow.
-    pub advice: Option<&'static str>,
+    pub advice: Option<Advice>,
 }
 
 /// Measures the children of a path. Without a path, measures the whole tree, split at keys such as `Plan/Collections`.
@@ -147,7 +186,7 @@ fn subtree(node: &Node<'_>, buffer: &mut Vec<u8>) -> Option<Subtree> {
     let largest = sizes
         .max_by_key(|(_, bytes)| *bytes)
         .map(|(key, bytes)| (key.to_string(), bytes));
-    let advice = known.map(|known| known.advice);
+    let advice = known.map(|known| (known.advice)());
     Some(Subtree {
         path,
         bytes: json_bytes(value, buffer),

@@ -364,7 +364,11 @@ fn an_empty_follower_of_a_shard_with_one_replica_is_no_copy() {
         let findings = diagnose(&cluster.health("C", "FAILED").snapshot(), &["shard-on-failed-server"]);
         let Finding { cause, next_step, .. } = &findings[0];
         assert_eq!(cause.starts_with("the only copy is on"), is_only_copy, "{cause}");
-        assert_eq!(next_step.contains("shard failover"), !is_only_copy, "{next_step}");
+        assert_eq!(
+            next_step.without_target().contains("shard failover"),
+            !is_only_copy,
+            "{next_step:?}"
+        );
     }
 }
 
@@ -420,7 +424,12 @@ fn the_consequence_comes_first_and_distinguishes_unavailable_from_degraded() {
             ),
         ]
     );
-    assert!(findings[1].next_step.ends_with("agencysh shard failover s31"));
+    assert!(
+        findings[1]
+            .next_step
+            .without_target()
+            .ends_with("agencysh shard failover s31")
+    );
     assert!(
         findings[0]
             .explanation
@@ -593,7 +602,7 @@ fn jobs_in_a_deadlock_are_one_finding_with_the_aborts_that_end_it() {
     const RESIGN: &str = "resignLeadership";
     let next_steps = |changes: Json, id: &str| {
         let findings = diagnose(&healthy().with(changes).snapshot(), &[id]).into_iter();
-        Vec::from_iter(findings.map(|finding| finding.next_step.replace("agencysh ", "")))
+        Vec::from_iter(findings.map(|finding| finding.next_step.without_target().replace("agencysh ", "")))
     };
 
     #[rustfmt::skip]
@@ -632,7 +641,7 @@ fn a_term_that_is_stuck_on_healthy_servers_needs_another_one() {
             json!(PAST),
         );
         let findings = diagnose(&cluster.snapshot(), &["log-term-not-established"]);
-        findings[0].next_step.clone()
+        findings[0].next_step.without_target().to_owned()
     };
     assert!(next_step(&mut healthy()).ends_with(r#"#{ database: "r" }).bump_term()'"#));
     assert!(!next_step(healthy().health("C", "FAILED")).contains("bump_term"));

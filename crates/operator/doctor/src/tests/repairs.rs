@@ -99,6 +99,7 @@ fn a_failover_that_may_lose_writes_needs_a_name_and_warns() {
     });
     assert!(
         change.steps()[0].warnings[0]
+            .without_target()
             .starts_with("DATA MAY BE LOST: DBServer0002 is not known to have all writes of s21")
     );
 }
@@ -270,7 +271,7 @@ fn a_server_is_cleaned_out_only_if_the_others_can_take_its_shards() {
     });
     assert_eq!(
         resignation.steps()[0].warnings,
-        ["it stays the leader of s31 of d/c30: no follower can take over"]
+        ["it stays the leader of s31 of d/c30: no follower can take over".into()]
     );
 }
 
@@ -401,8 +402,12 @@ fn settings_go_to_the_collections_that_they_suit_and_to_the_database() {
         [10, 100].map(|id| cluster.get(&format!("Plan/Collections/d/{id}/waitForSync"))),
         [true, false]
     );
-    assert!(change.steps()[0].warnings[0].contains("only after its restart"));
-    assert!(change.steps()[0].warnings[1].contains("d/_graphs"));
+    assert!(
+        change.steps()[0].warnings[0]
+            .without_target()
+            .contains("only after its restart")
+    );
+    assert!(change.steps()[0].warnings[1].without_target().contains("d/_graphs"));
 
     repair(&mut cluster, |snapshot| collection::set(snapshot, "r", &settings));
     let group = cluster.get("Target/CollectionGroups/r/50");
@@ -500,7 +505,11 @@ fn a_server_that_has_failed_in_its_maintenance_needs_a_job_for_its_failover() {
     let change = repair(&mut cluster, |snapshot| {
         maintenance::stop_for_server(snapshot, "PRMR-A")
     });
-    assert!(change.steps()[0].warnings[0].contains("will not start a failover"));
+    assert!(
+        change.steps()[0].warnings[0]
+            .without_target()
+            .contains("will not start a failover")
+    );
 
     let transaction = start(&cluster).unwrap();
     assert!(!cluster.clone().health("A", "GOOD").apply(&transaction));

@@ -32,7 +32,9 @@ fn assert_no(verdict: RestartVerdict, reason: &str) {
     let RestartVerdict::No(obstacles) = &verdict else {
         panic!("expected '{reason}': {verdict:?}")
     };
-    let has_reason = obstacles.iter().any(|obstacle| obstacle.explanation.contains(reason));
+    let has_reason = obstacles
+        .iter()
+        .any(|obstacle| obstacle.explanation.without_target().contains(reason));
     assert!(has_reason, "expected '{reason}': {verdict:?}");
 }
 

@@ -360,7 +360,8 @@ fn run(seed: u64) -> Option<(&'static str, bool)> {
     let warning = change
         .steps()
         .iter()
-        .flat_map(|step| step.warnings.clone())
+        .flat_map(|step| &step.warnings)
+        .map(|warning| warning.without_target())
         .collect::<String>();
 
     let mut send = |transaction: &Transaction, warning: &str| {

@@ -1,0 +1,71 @@
+//! The options that a recommended command needs in order to reach the servers of this run.
+
+use std::path::Path;
+
+use agencysh_logging::secrets::mask_endpoint;
+use agencysh_model::words::word;
+use agencysh_natives::{AdvisedOptions, input_word};
+use clap::ArgMatches;
+use clap::parser::ValueSource;
+
+use crate::host::target_choice::Servers;
+use crate::host::{HostSettings, Target};
+
+/// The files of credentials and trust settings. Their paths are no secrets, unlike a token or a password.
+const FILES: [&str; 5] = [
+    "jwt-secret-file",
+    "password-file",
+    "ca-file",
+    "client-cert",
+    "client-key",
+];
+
+const FLAGS: [&str; 2] = ["insecure", "no-discovery"];
+
+/// Collects them from the command line and its configuration files. The environment reaches the next command anyway,
+/// where it selects the servers `by_default`.
+pub(super) fn advised_options(matches: &ArgMatches, by_default: Servers) -> AdvisedOptions {
+    let mut options = AdvisedOptions::default();
+    for proxy in given_values(matches, "proxy") {
+        options.route.push(format!("--proxy {}", word(&mask_endpoint(&proxy))));
+    }
+    for mapping in given_values(matches, "connect-to") {
+        options.route.push(format!("--connect-to {}", word(&mapping)));
+    }
+
+    for name in given_values(matches, "username") {
+        options.access.push(format!("--username {}", word(&name)));
+    }
+    for option in FILES {
+        for file in given_values(matches, option) {
+            options
+                .access
+                .push(format!("--{option} {}", input_word(Path::new(&file))));
+        }
+    }
+    for flag in FLAGS {
+        if given_values(matches, flag) == ["true"] {
+            options.access.push(format!("--{flag}"));
+        }
+    }
+
+    match by_default {
+        Servers::Topology(file) => options.default_topology = Some(file),
+        Servers::Endpoints(endpoints) => {
+            if let Ok(Target::Running { agency, .. }) = HostSettings::default().target_of_endpoints(&endpoints) {
+                options.default_endpoints = agency.endpoints;
+            }
+        }
+        _ => {}
+    }
+    options
+}
+
+fn given_values(matches: &ArgMatches, option: &str) -> Vec<String> {
+    let id = option.replace('-', "_");
+    if matches.value_source(&id) != Some(ValueSource::CommandLine) {
+        return Vec::new();
+    }
+    let values = matches.get_raw(&id).into_iter().flatten();
+    values.map(|value| value.to_string_lossy().into_owned()).collect()
+}
