@@ -6,6 +6,9 @@
 //! request waits for up to `arango::timeout()`, even during a failover, and is never repeated. After
 //! `arango.timeout`, a change may or may not have been made. ArangoDB chooses the defaults that are not stated.
 //!
+//! A collection, cursor or transaction stays with its cluster. It follows a reconnect to another server there, and
+//! keeps its connection after one to a server that is not known to belong to that cluster.
+//!
 //! For the rest of ArangoDB's API, such as views, analyzers and tasks, use `arango::request`. The emulator has no
 //! transactions, and does not explain queries.
 //! Option `timeout: seconds`: for all requests together; by default each has `arango::timeout()`.
@@ -24,6 +27,7 @@ const CREATE_OPTIONS = COLLECTION_OPTIONS + #{
     wait_for_sync_replication: "boolean",
     enforce_replication_factor: "boolean",
 };
+const ACCESS_KINDS = ["read", "write", "exclusive"];
 const TRANSACTION_OPTIONS = support::REQUEST_OPTIONS + #{
     allow_implicit: "boolean",
     lock_timeout: "seconds",
@@ -118,8 +122,10 @@ fn create(collection_name, properties, options) {
         _ => body.type,
     };
 
-    let created = support::send("POST", "/_api/collection", body, #{ database: database, query: query }, options);
-    support::collection(created, database, ())
+    support::with_origin(options, |origin| {
+        let created = support::send("POST", "/_api/collection", body, #{ database: database, query: query }, #{});
+        support::collection(created, origin, database, ())
+    })
 }
 
 /// Returns the collection with the given name or id, in the current database or that of the option `database`.
@@ -135,12 +141,15 @@ fn collection(collection_name, options) {
 
     let database = options.database ?? name();
     let parts = #{ database: database, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
-    let existing = support::send("GET", path("collection", collection_name), (), parts, options);
-    if existing == () {
-        let message = `there is no collection '${collection_name}' in database '${database}'`;
-        throw support::error(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message) + #{ code: 404 };
-    }
-    support::collection(existing, database, ())
+    let collection_path = path("collection", collection_name);
+    support::with_origin(options, |origin| {
+        let existing = support::send("GET", collection_path, (), parts, #{});
+        if existing == () {
+            let message = `there is no collection '${collection_name}' in database '${database}'`;
+            throw support::error(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message) + #{ code: 404 };
+        }
+        support::collection(existing, origin, database, ())
+    })
 }
 
 /// Lists the names of the collections, including system collections.
@@ -185,7 +194,7 @@ fn document(selector, options) {
     if type_of(id) != "string" || !id.contains("/") {
         throw support::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
     }
-    support::collection(#{ name: id.split("/")[0] }, name(), ()).get(selector, options)
+    support::collection(#{ name: id.split("/")[0] }, (), name(), ()).get(selector, options)
 }
 
 /// Runs an AQL query, and returns all rows.
@@ -222,10 +231,12 @@ fn cursor(text, bind_vars) { cursor(text, take(bind_vars), #{}) }
 fn cursor(text, bind_vars, options) {
     let options = errors::check_options(options, support::QUERY_OPTIONS, "other keys belong in the bind_vars");
 
-    let batch = support::first_batch(#{}, text, take(bind_vars), options);
-    let properties = #{ _database: name(), _count: batch?.count };
-    properties._state = cell::create(#{ batch: take(batch), position: 0 });
-    new_handle("Cursor", "cursor", properties)
+    support::with_origin(options, |origin| {
+        let batch = support::first_batch(#{}, text, take(bind_vars), options + #{ timeout: () });
+        let properties = #{ _origin: origin, _database: name(), _count: batch?.count };
+        properties._state = cell::create(#{ batch: take(batch), position: 0 });
+        new_handle("Cursor", "cursor", properties)
+    })
 }
 
 /// Returns `plan`, `warnings` and `stats` of a query without running it.
@@ -260,9 +271,12 @@ fn parse(text, options) {
 fn begin(collections) { begin(collections, #{}) }
 fn begin(collections, options) {
     let options = errors::check_options(options, global::TRANSACTION_OPTIONS);
-    let id = send("POST", "/_api/transaction/begin", transaction_body(collections, options), options).result.id;
-    let state = cell::create(#{ has_ended: false });
-    new_handle("Transaction", `transaction ${id}`, #{ id: id, _database: name(), _state: state })
+    let body = transaction_body(collections, options);
+    support::with_origin(options, |origin| {
+        let id = send("POST", "/_api/transaction/begin", body, #{}).result.id;
+        let state = cell::create(#{ has_ended: false });
+        new_handle("Transaction", `transaction ${id}`, #{ id: id, _origin: origin, _database: name(), _state: state })
+    })
 }
 
 /// Lists `id` and `state` of the stream transactions.
@@ -346,7 +360,15 @@ private fn query_flag(option) { if option == () { () } else if option { 1 } else
 private fn transaction_body(collections, given) {
     let collections = support::plain(take(collections));
     support::check_map(collections, `the collections of a transaction, such as #{ write: "orders" },`);
-    for access in ["read", "write", "exclusive"] {
+    for key in collections.keys() {
+        // A server would ignore a misplaced option.
+        if key !in global::ACCESS_KINDS && key != "allowImplicit" {
+            let remedy = "the collections have read, write and exclusive, and options follow in a map of their own";
+            throw errors::of_kind("argument.invalid", `'${key}' is no kind of access: ${remedy}`);
+        }
+    }
+
+    for access in global::ACCESS_KINDS {
         if collections[access] != () && type_of(support::plain(collections[access])) != "array" {
             collections[access] = [collections[access]];
         }

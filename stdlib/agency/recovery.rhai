@@ -62,7 +62,9 @@ fn recover(collection, options) {
 
 /// Lists the shards of a collection; there is at least one.
 private fn shards_of(collection, options) {
-    if type_of(collection) == "string" {
+    if type_of(collection) == "Collection" {
+        options.cluster = options.cluster ?? arango::cluster_of(collection._origin);
+    } else if type_of(collection) == "string" {
         collection = #{ name: collection, database: options.database ?? arango::database() };
     }
 

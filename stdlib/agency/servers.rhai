@@ -51,9 +51,9 @@ fn set_maintenance(on, options) {
 ///
 /// `servers::rolling_restart(options?: map) -> array`
 ///
-/// A DB-server first resigns its leaderships if another one can take them, and maintenance mode is on while an agent or
-/// a DB-server is down. Both steps are skipped if the mode is already on. Even if the call fails or is interrupted,
-/// it starts a server that it has stopped, and ends the mode unless another client has set it meanwhile.
+/// A DB-server first resigns its leaderships if another one can take them, and maintenance mode is on while it is down.
+/// Both steps are skipped if the mode is already on. Even if the call fails or is interrupted, it starts a server that
+/// it has stopped, and ends the mode unless another client has set it meanwhile.
 /// It reads the whole tree. Maintenance mode has no owner, so the call recognizes its own by the second in which it
 /// ends, and cannot keep another client from ending it early. It cannot tell the maintenance mode of a hot backup from
 /// that of an operator.
@@ -149,11 +149,11 @@ private fn revive(cluster, roles) {
     down
 }
 
-/// Restarts one server in maintenance mode, so that the supervision does not replace it while it is down.
+/// Restarts one server so that the supervision does not replace it. `limit` is a map with the `timeout` of each wait.
 ///
-/// A DB-server resigns first, because the supervision runs no jobs in that mode. A coordinator holds no shards, and
-/// needs neither step. If the mode is on already, it is left as it is. `limit` is a map with the `timeout` of each
-/// wait.
+/// A DB-server is down only in maintenance mode, and resigns before that, because the supervision runs no jobs in that
+/// mode. If the mode is on already, it is left as it is. Other servers hold no shards, and need neither step: a new
+/// leader of the agency waits for heartbeats before it fails anyone over.
 private fn restart_without_failover(server, upgrade, limit) {
     let cluster = server.cluster;
     let location = limit + #{ cluster: cluster };
@@ -169,8 +169,8 @@ private fn restart_without_failover(server, upgrade, limit) {
     let start_again = || if server.state() in ["stopped", "unreachable"] { server.restart() };
     let down = #{ left_behind: `${server} may still be down; servers::revive_all() starts it` };
 
-    let seen = wait::retry(|| model::read(cluster, [global::MAINTENANCE]), limit);
-    if server.role == "coordinator" || seen.is_in_maintenance() {
+    let is_in_maintenance = || model::read(cluster, [global::MAINTENANCE]).is_in_maintenance();
+    if server.role != "dbserver" || wait::retry(is_in_maintenance, limit) {
         return errors::finally(restart, start_again, down);
     }
 
@@ -179,12 +179,8 @@ private fn restart_without_failover(server, upgrade, limit) {
         resign(server, limit);
     }
 
-    // Turning maintenance mode off is the more urgent cleanup, but it may need the agent.
-    if server.role == "agent" {
-        during_maintenance(location, || errors::finally(restart, start_again, down));
-    } else {
-        errors::finally(|| during_maintenance(location, restart), start_again, down);
-    }
+    // Turning maintenance mode off is the more urgent cleanup.
+    errors::finally(|| during_maintenance(location, restart), start_again, down);
 }
 
 /// Lets a DB-server resign. Throws as soon as another client starts a maintenance, during which no job runs.

@@ -23,12 +23,14 @@ const OPERATORS = [
 ///
 /// `changes` maps paths to values, or to operations such as `#{ op: "delete" }`. Among the `preconditions`, a map is
 /// a condition only if it has keys, and all of them are operators of the agency. Any other map is an expected value.
+/// A counter other than the `Version` of Plan, Current or Target is read first, to make sure that it is a number.
 /// Option `bump: array = []`: the paths of versions to increment.
 /// Option `preconditions: map = {}`: maps paths to expected values, or to conditions such as `#{ oldEmpty: true }`.
 /// Option `timeout: seconds = 120`.
 /// Option `cluster: Cluster`: the current one by default.
 /// Errors: `agency.precondition_failed`, whose context lists the failed paths in `failed`; `agency.not_applied` if the
-/// agency rejects an operation; `argument.invalid` for a path that has an empty key or is given twice; those of
+/// agency rejects an operation; `argument.invalid` for a path that has an empty key or is given twice;
+/// `agency.type_error` for a path that points into an array, and for an operator that does not suit its value; those of
 /// `agency::write`.
 /// arangosh equivalent: `agencyMgr.set(…)` followed by `agencyMgr.increaseVersion(…)`.
 ///

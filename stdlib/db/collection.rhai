@@ -1,7 +1,8 @@
 //! The methods of the collections that `db` returns.
 //!
-//! A collection has the properties `name`, `id` and `database`. It stays bound to its database. A *selector*
-//! is a key, `NAME/KEY`, or a map with `_id` or `_key`; with `_rev`, the document must have this revision (1200).
+//! A collection has the properties `name`, `id` and `database`. It stays with its database and its cluster. A
+//! *selector* is a key, `NAME/KEY`, or a map with `_id` or `_key`; with `_rev`, the document must have this revision
+//! (1200). A call with a selector of another collection is refused as a whole (1213).
 //! For an array of documents or selectors, the result is an array in the same order, in which a failed element is a map
 //! with `error`, `errorNum` and `errorMessage`.
 //! Option `timeout: seconds`: for all requests together; by default each has `arango::timeout()`.
@@ -43,7 +44,7 @@ fn Collection.insert(data, options) {
     check_type(type_of(data));
     let parts = scope_of(this) + #{ query: arango::parameters(options) };
     let result = support::send("POST", documents_path(this), take(data), take(parts), options);
-    if options.silent == true { true } else { take(result) }
+    if options.silent == true { silent_result(take(result)) } else { take(result) }
 }
 
 /// Returns the document for a selector, or the documents for an array of selectors.
@@ -105,7 +106,7 @@ fn Collection.update(selector, patch, options) {
 ///
 /// Option `wait_for_sync: boolean`.
 /// Option `return_old: boolean`.
-/// Option `silent: boolean`.
+/// Option `silent: boolean`: the result is true, or the array of errors if elements of an array have failed.
 /// Option `refill_index_caches: boolean`.
 /// Option `overwrite: boolean`: ignores `_rev`.
 /// Options of `get`.
@@ -163,7 +164,8 @@ fn Collection.truncate(options) {
 ///
 /// `collection.properties(changes?: map, options?: map) -> map`
 ///
-/// Properties that cannot change, such as `numberOfShards`, are not sent. With `()` as `changes`, nothing is changed.
+/// With `()` as `changes`, nothing is changed.
+/// Errors: `argument.invalid` for an unknown property, or a new value of one that is fixed, such as `numberOfShards`.
 fn Collection.properties() { this.properties(()) }
 fn Collection.properties(changes) { this.properties(changes, #{}) }
 fn Collection.properties(changes, options) {
@@ -174,18 +176,19 @@ fn Collection.properties(changes, options) {
     let all = if changes == () {
         send(this, "GET", "/properties", (), options)
     } else {
+        check_changes(this, changes, options);
         send(this, "PUT", "/properties", support::members(changes, support::CHANGEABLE_PROPERTIES), options)
     };
     support::members(all, support::CHANGEABLE_PROPERTIES + support::FIXED_PROPERTIES)
 }
 
-/// Lists the shards in `cluster::current()`, each with its leader, followers and wait methods.
+/// Lists the shards, each with its leader, followers and wait methods.
 ///
 /// `collection.shards(options?: map) -> array`
 fn Collection.shards() { this.shards(#{}) }
 fn Collection.shards(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    cluster::shards(this.name, this.database, options)
+    cluster_of(this, options).shards(this.name, this.database, options)
 }
 
 /// Lists the shards with a follower that counts as in sync, but whose documents differ from the leader's.
@@ -198,10 +201,10 @@ fn Collection.shards(options) {
 fn Collection.diverged_shards() { this.diverged_shards(#{}) }
 fn Collection.diverged_shards(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    cluster::diverged_shards(this.name, this.database, options)
+    cluster_of(this, options).diverged_shards(this.name, this.database, options)
 }
 
-/// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and wait methods.
+/// Returns the shard of a document or a key, with its leader, followers and wait methods.
 ///
 /// `collection.shard(document: map | string, options?: map) -> Shard`
 ///
@@ -214,7 +217,7 @@ fn Collection.shard(document, options) {
         let name = collection.shard_of(document);
         // The shards of a smart edge collection belong to hidden collections, so they take a search.
         let own = collection.shards(options).find(|shard| shard.name == name);
-        own ?? cluster::shard(name, options)
+        own ?? cluster_of(collection, options).shard(name, options)
     })
 }
 
@@ -233,7 +236,7 @@ fn Collection.shard_of(document, options) {
 /// `collection.start_writer(options?: map) -> Writer`
 ///
 /// `agencysh doc writer` has the details.
-/// Options of `writer::start`.
+/// Options of `writer::start` except `origin`.
 /// Errors: `argument.invalid` unless this is a document collection that accepts the writer's keys.
 fn Collection.start_writer() { this.start_writer(#{}) }
 fn Collection.start_writer(options) {
@@ -251,7 +254,7 @@ fn Collection.start_writer(options) {
         throw errors::of_kind("argument.invalid", `cannot write to '${this.name}': a writer needs ${needed}`);
     }
 
-    writer::start(this.database, this.name, options)
+    writer::start(this.database, this.name, options + #{ origin: this._origin })
 }
 
 /// Returns the statistics of the collection.
@@ -326,10 +329,34 @@ fn Collection.drop(options) {
     ()
 }
 
-/// Returns the `database` and `transaction` for the requests of a collection. Throws if its transaction has ended.
+/// Throws unless the server would apply all `changes`. A fixed property may have its present value, so that a result
+/// of `properties` can be passed back.
+private fn check_changes(collection, changes, limit) {
+    let others = changes.keys().filter(|name| name !in support::CHANGEABLE_PROPERTIES);
+    if others.is_empty() {
+        return;
+    }
+
+    let present = send(collection, "GET", "/properties", (), limit);
+    for name in others {
+        let is_fixed = name in support::FIXED_PROPERTIES;
+        if !is_fixed || support::plain(changes[name]) != present.get(name) {
+            let problem = if is_fixed { "cannot be changed" } else { "is unknown" };
+            let remedy = `the changeable ones are ${support::CHANGEABLE_PROPERTIES.join(", ")}`;
+            throw errors::of_kind("argument.invalid", `the property '${name}' ${problem}; ${remedy}`);
+        }
+    }
+}
+
+private fn cluster_of(collection, limit) { support::within(limit, || arango::cluster_of(collection._origin)) }
+
+/// Returns the scope for the requests of a collection. Throws if its transaction has ended.
 private fn scope_of(collection) {
     let transaction = collection._transaction;
-    if transaction == () { #{ database: collection.database } } else { support::scope_of(transaction) }
+    if transaction != () {
+        return support::scope_of(transaction);
+    }
+    #{ origin: collection._origin, database: collection.database }
 }
 
 private fn collection_path(collection) { `/_api/collection/${http::percent_encode(collection.name)}` }
@@ -349,6 +376,7 @@ private fn send_to_indexes(collection, method, body, limit) {
 private fn read(collection, selector, unless, limit) {
     let parts = scope_of(collection) + #{ unless: unless };
     if type_of(selector) == "array" {
+        selector.check_belong_to(collection.name);
         // The selectors go in the body, so ArangoDB takes this read as a PUT with `onlyget`.
         parts.query = #{ onlyget: true, ignoreRevs: false };
         return support::send("PUT", documents_path(collection), take(selector), parts, limit);
@@ -370,18 +398,36 @@ private fn change(collection, method, selector, data, given) {
     parts.query.ignoreRevs = given.overwrite == true;
 
     let result = if type_of(selector) == "array" {
+        selector.check_belong_to(collection.name);
         let body = if method == "DELETE" { take(selector) } else { with_identities(selector, take(data)) };
         support::send(method, documents_path(collection), take(body), parts, given)
     } else {
         parts.headers = if !parts.query.ignoreRevs { precondition(selector) };
         support::send(method, document_path(collection, selector), take(data), parts, given)
     };
-    if given.silent == true { true } else { take(result) }
+    if given.silent == true { silent_result(take(result)) } else { take(result) }
+}
+
+/// With the option `silent`, the response to an array lists only the elements that have failed.
+private fn silent_result(response) {
+    if type_of(response) == "array" && !response.is_empty() { take(response) } else { true }
 }
 
 private fn check_type(type) {
     if type !in ["map", "array"] {
         throw support::error(errors::ARANGO_DOCUMENT_TYPE_INVALID);
+    }
+}
+
+/// Throws if a selector in `this` names another collection, since its key would select a document of this one.
+private fn check_belong_to(name) {
+    let prefix = name + "/";
+    let has_foreign = this.some(|| {
+        let id = if type_of(this) == "string" { this } else { id_of(support::plain(this)) };
+        type_of(id) == "string" && id.contains("/") && !id.starts_with(prefix)
+    });
+    if has_foreign {
+        throw support::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
     }
 }
 

@@ -71,10 +71,12 @@ fn Cursor.close(options) {
 
     let id = id_on_server(this);
     if id != () {
-        support::send("DELETE", `/_api/cursor/${id}`, (), #{ database: this._database }, options);
+        support::send("DELETE", `/_api/cursor/${id}`, (), scope_of(this), options);
         mark_closed(this);
     }
 }
+
+private fn scope_of(cursor) { #{ origin: cursor._origin, database: cursor._database } }
 
 // The properties of a handle are constant, so the current `batch` and the `position` in it are kept in a cell.
 // Only the functions below access it. They also read with `modify`, because `get` would copy the batch.
@@ -82,11 +84,11 @@ fn Cursor.close(options) {
 /// Requests batches until one has an unread row, and returns whether there is such a row.
 private fn fill_batch(cursor) {
     let state = cursor._state;
-    let database = cursor._database;
+    let scope = scope_of(cursor);
     state.modify(|| {
         // A batch of a streaming query may be empty.
         while this.position >= this.batch.result.len() && this.batch?.hasMore == true {
-            this.batch = support::next_batch(database, this.batch.id);
+            this.batch = support::next_batch(scope, this.batch.id);
             this.position = 0;
         }
         this.position < this.batch.result.len()

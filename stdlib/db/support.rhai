@@ -1,6 +1,7 @@
 //! The shared helpers of `db`: requests with a timeout, options, queries and handles.
 //!
-//! A *scope* is a map with the `database` and the `transaction` of a request, as `arango::request` takes them.
+//! A *scope* is a map with the `database` and the `transaction` of a request, as `arango::request` takes them, and
+//! the `origin` of its handle, if it has one. That keeps the request in the handle's cluster.
 //!
 //! Rhai copies maps and arrays when it passes them. `take` moves them instead, so it is used for documents and rows.
 //!
@@ -39,15 +40,15 @@ export const QUERY_OPTIONS = REQUEST_OPTIONS + #{
     allow_dirty_reads: "boolean",
 };
 
-/// Calls `arango::request` with the options in `parts`. Of the caller's options, `limit`, only `timeout` counts.
+/// Sends a request with the scope and the options in `parts`. Of the caller's options, `limit`, only `timeout` counts.
 ///
 /// `support::send(method: string, path: string, body: any, parts: map, limit: map) -> any`
 fn send(method, path, body, parts, limit) {
-    parts.avoid_agents = true;
+    let origin = parts.remove("origin");
     if limit.timeout == () {
-        return arango::request(method, path, take(body), take(parts));
+        return arango::request_to(origin, method, path, take(body), take(parts));
     }
-    within(limit, || arango::request(method, path, body, parts))
+    within(limit, || arango::request_to(origin, method, path, body, parts))
 }
 
 /// Calls `action` once, with the `timeout` in `limit` for all its requests together.
@@ -69,6 +70,11 @@ fn within(limit, action) {
     // With a single attempt, this only applies the timeout.
     wait::retry(attempt, #{ timeout: limit.timeout, attempts: 1 })
 }
+
+/// Calls `action` with the origin for a new handle, and limits both as `within` does.
+///
+/// `support::with_origin(limit: map, action: function) -> any`
+fn with_origin(limit, action) { within(limit, || action.call(arango::origin())) }
 
 /// Converts a list or object of ported code to an array or map; returns other values as they are.
 ///
@@ -108,12 +114,13 @@ fn check_maps(usage, properties, given) {
 
 /// Returns the handle for the server's description of a collection. `transaction` is a handle, or `()`.
 ///
-/// `support::collection(description: map, database: string, transaction: any) -> Collection`
-fn collection(description, database, transaction) {
+/// `support::collection(description: map, origin: any, database: string, transaction: any) -> Collection`
+fn collection(description, origin, database, transaction) {
     new_handle("Collection", `collection ${description.name}`, #{
         name: description.name,
         id: description?.id,
         database: database,
+        _origin: origin,
         _type: description?.type,
         _transaction: transaction,
     })
@@ -128,7 +135,7 @@ fn scope_of(transaction) {
     if transaction._state.get().has_ended {
         throw error(errors::TRANSACTION_INTERNAL, `transaction ${transaction.id} has ended`);
     }
-    #{ database: transaction._database, transaction: transaction.id }
+    #{ origin: transaction._origin, database: transaction._database, transaction: transaction.id }
 }
 
 /// Runs a query, and returns the response with its first batch. The last arguments are those of `db::query`.
@@ -146,8 +153,8 @@ fn first_batch(scope, text, bind_vars, given) {
 
 /// Requests the next batch of a cursor.
 ///
-/// `support::next_batch(database: string | (), id: string) -> map`
-fn next_batch(database, id) { send("POST", `/_api/cursor/${id}`, (), #{ database: database }, #{}) }
+/// `support::next_batch(scope: map, id: string) -> map`
+fn next_batch(scope, id) { send("POST", `/_api/cursor/${id}`, (), members(scope, ["origin", "database"]), #{}) }
 
 /// Like `first_batch`, but returns all rows; the timeout covers all batches.
 ///
@@ -157,7 +164,7 @@ fn rows(scope, text, bind_vars, given) {
         let batch = first_batch(scope, text, take(bind_vars), given + #{ timeout: () });
         let rows = batch.remove("result");
         while batch?.hasMore == true {
-            batch = next_batch(scope?.database, batch.id);
+            batch = next_batch(scope, batch.id);
             rows += batch.remove("result");
         }
         take(rows)

@@ -17,11 +17,22 @@ import "<stdlib>/db/support" as support;
 /// Returns a collection whose operations belong to the transaction.
 ///
 /// `transaction.collection(collection: Collection | string, options?: map) -> Collection`
+///
+/// Errors: `argument.invalid` for a collection of another database or cluster.
 fn Transaction.collection(collection) { this.collection(collection, #{}) }
 fn Transaction.collection(collection, options) {
     errors::check_options(options, support::REQUEST_OPTIONS);
-    let name = if type_of(collection) == "Collection" { collection.name } else { collection };
-    support::collection(#{ name: name }, this._database, this)
+    if type_of(collection) != "Collection" {
+        return support::collection(#{ name: collection }, this._origin, this._database, this);
+    }
+
+    let description = #{ name: collection.name, id: collection.id, type: collection._type };
+    let own = support::collection(description, this._origin, this._database, this);
+    if own != collection {
+        let problem = "belongs to another database or cluster than the transaction";
+        throw errors::of_kind("argument.invalid", `the collection '${collection.name}' ${problem}`);
+    }
+    own
 }
 
 /// Like `db::query`, in the transaction.
@@ -64,7 +75,8 @@ fn Transaction.abort(options) {
 }
 
 private fn send(transaction, method, limit) {
-    support::send(method, `/_api/transaction/${transaction.id}`, (), #{ database: transaction._database }, limit)
+    let scope = #{ origin: transaction._origin, database: transaction._database };
+    support::send(method, `/_api/transaction/${transaction.id}`, (), scope, limit)
 }
 
 private fn end(transaction, method, limit) {

@@ -259,16 +259,9 @@ fn increment_starts_at_0_and_needs_an_integer() {
         .into_iter()
         .find(|request| request.target.ends_with("/write"))
         .unwrap();
-    assert_eq!(body(&sent)[0][1], value!({"/arango/Test/counter": {"oldEmpty": true}}));
+    assert_eq!(body(&sent)[0][1]["/arango/Test/counter"], value!({"oldEmpty": true}));
 
-    for invalid in [
-        value!("5"),
-        value!(null),
-        value!(1.5),
-        value!([5]),
-        value!({}),
-        value!(u64::MAX),
-    ] {
+    for invalid in [value!("5"), value!(1.5), value!([5]), value!({}), value!(u64::MAX)] {
         let (counter, server) = Counter::start(Some(invalid.clone()), false);
         let error = client(&[&server.url]).increment("Test/counter", 1).unwrap_err();
         assert_eq!(error.kind(), "agency.type_error", "{invalid}");

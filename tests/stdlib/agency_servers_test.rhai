@@ -48,6 +48,16 @@ fn test_a_rolling_restart_leaves_maintenance_mode_as_it_was() {
 }
 
 /// Spec: M68
+fn test_agents_are_restarted_without_maintenance_mode_or_failovers() {
+    let start = agency::set("Test/start", true);
+
+    servers::rolling_restart(#{ roles: ["agent"] });
+
+    let written = agency::poll(start).log.map(|entry| entry.operations.keys()).flat();
+    assert::equal(written.filter(|path| "Supervision/Maintenance" in path || "Target/ToDo" in path), []);
+}
+
+/// Spec: M68
 fn test_a_restart_that_cannot_work_is_refused() {
     // Servers that are known only by their endpoints cannot be restarted.
     let endpoints = |role| cluster::current().servers(role).map(|server| server.endpoint);

@@ -98,6 +98,15 @@ fn test_update_keeps_the_hidden_keys_that_it_has_not_seen() {
     assert::equal([agency.get("Test/shop/.key"), agency.get("Test/shop/till/.code")], [1, 3]);
 }
 
+fn test_update_keeps_hidden_keys_beside_an_empty_one() {
+    agency::set("Test/odd", #{ "": 1, ".key": 2, coins: 3 });
+
+    agency::update("Test/odd", |odd| odd + #{ coins: 4 });
+    assert::throws(|| agency::update("Test/odd", |odd| odd + #{ "": 5 }), "argument.invalid");
+
+    assert::equal([agency::get("Test/odd"), agency::get("Test/odd/.key")], [#{ "": 1, coins: 4 }, 2]);
+}
+
 fn test_a_map_without_operators_is_an_expected_value() {
     for value in [#{}, #{ owner: "Ada" }, #{ old: 1, owner: "Ada" }] {
         let replace = || state::update(#{ "Test/map": #{ other: 1 } }, #{ preconditions: #{ "Test/map": value } });
@@ -112,4 +121,98 @@ fn test_a_map_without_operators_is_an_expected_value() {
 
 fn test_a_path_that_is_given_twice_is_refused() {
     assert::throws(|| state::update(#{ "Test/twice": 7 }, #{ bump: ["/arango/Test/twice"] }), "argument.invalid");
+}
+
+/// Lists the ways to apply an array operator to a path.
+private fn array_operations(path) {
+    let attempts = [
+        || agency::push(path, 1),
+        || agency::prepend(path, 1),
+        || agency::erase(path, 1),
+        || agency::replace(path, 1, 2),
+    ];
+    attempts + ["push", "prepend", "erase", "replace", "pop", "shift", "push-queue"].map(|op| {
+        let changes = [[path, #{ op: op, "new": 1, val: 1, len: 5 }]].to_map();
+        || state::update(changes)
+    })
+}
+
+/// Spec: M32
+fn test_an_array_operation_needs_an_array_or_nothing() {
+    for change in array_operations("Test/operand") {
+        for stored in [#{ kept: 1 }, #{}, #{ ".hidden": 1 }, "text", 0, false] {
+            agency::set("Test/operand", stored);
+            assert::equal(assert::throws(change, "agency.type_error").context.path, "/arango/Test/operand");
+        }
+        assert::equal(agency::get("Test/operand"), false);
+
+        for stored in [(), [], ["agencysh:no such element"]] {
+            agency::set("Test/operand", stored);
+            change.call();
+            assert::equal(type_of(agency::get("Test/operand")), "array");
+        }
+        agency::remove("Test/operand");
+        change.call();
+    }
+}
+
+/// Spec: M32
+fn test_no_write_passes_through_an_array() {
+    agency::set("Test/servers", [#{ id: 1 }, "B"]);
+
+    for path in ["Test/servers/0", "/arango/Test/servers/0/id", "Test/servers/.hidden"] {
+        let attempts = array_operations(path) + [
+            || agency::set(path, 1),
+            || agency::remove(path),
+            || agency::increment(path),
+            || agency::cas(path, (), 1),
+            || agency::update(path, |old| 1),
+            || state::update([[path, 1], ["Test/beside", 1]].to_map()),
+            || state::update(#{}, #{ bump: [path] }),
+            || state::update([[path, 1]].to_map(), #{ preconditions: #{ "Test/servers": #{ isArray: true } } }),
+            || state::update([[path, 1]].to_map(), #{ preconditions: #{ "Test/servers": [#{ id: 1 }, "B"] } }),
+            || state::update([[path, 1], ["Test/servers", #{ op: "erase", val: 7 }]].to_map()),
+            || state::update([[path, 1], ["Test/servers", [7]]].to_map()),
+        ];
+        for change in attempts {
+            assert::contains(assert::throws(change, "agency.type_error").message, "the array '/arango/Test/servers'");
+        }
+        assert(!agency::cas(path, "B", "C"));
+    }
+
+    assert::equal([agency::get("Test/servers"), agency::get("Test/beside")], [[#{ id: 1 }, "B"], ()]);
+}
+
+/// Spec: M32
+fn test_only_a_number_is_bumped() {
+    for stored in [#{ kept: 1 }, [1], "7"] {
+        agency::set("Test/bumped", stored);
+        assert::throws(|| state::update(#{}, #{ bump: ["Test/bumped"] }), "agency.type_error");
+        assert::throws(|| state::update(#{ "Test/bumped": #{ op: "decrement" } }), "agency.type_error");
+        assert::equal(agency::get("Test/bumped"), stored);
+    }
+
+    agency::set("Test/bumped", ());
+    state::update(#{}, #{ bump: ["Test/bumped"] });
+    assert::equal(agency::get("Test/bumped"), 1);
+}
+
+/// Spec: M32
+fn test_an_array_may_be_replaced_by_name_or_by_a_raw_write() {
+    for replace in [
+        || agency::set("Test/named", #{ a: 1 }),
+        || state::update(#{ "Test/named": #{}, "Test/named/a": 1 }),
+        || agency::write([[#{ "Test/named/a": 1 }]]),
+        || agency::transact([[#{ "Test/named/a": 1 }]]),
+        || agencyMgr::set("Test/named/a", 1),
+    ] {
+        agency::set("Test/named", [1, 2]);
+        replace.call();
+        assert::equal(agency::get("Test/named"), #{ a: 1 });
+    }
+}
+
+fn test_an_operation_that_the_agency_rejects_is_not_applied() {
+    assert::throws(|| state::update(#{ "Test/odd": #{ op: "unknown" } }), "agency.not_applied");
+    assert::throws(|| state::update(#{ "/.agency/odd": 1 }), "agency.not_applied");
 }

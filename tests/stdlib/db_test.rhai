@@ -50,6 +50,26 @@ fn test_lists_and_objects_of_js_are_accepted_as_arrays_and_maps() {
     db::create("others", js::object(#{ numberOfShards: 2 })).drop();
 }
 
+fn test_a_batch_with_a_selector_of_another_collection_is_refused() {
+    let orders = db::collection("orders");
+    orders.insert([#{ _key: "a" }, #{ _key: "b" }]);
+    let before = orders.get(["a", "orders/b"]);
+
+    let foreign = #{ _id: "orders2/b", _key: "b" };
+    for selector in [foreign._id, foreign, js::object(foreign)] {
+        let selectors = ["a", selector];
+        let changes = [#{ coins: 1 }, #{ coins: 2 }];
+        let calls = [
+            || orders.get(selectors),
+            || orders.update(selectors, changes),
+            || orders.replace(selectors, changes),
+            || orders.remove(selectors),
+        ];
+        assert::equal(calls.map(|action| error_num(action)), [1213, 1213, 1213, 1213]);
+    }
+    assert::equal(orders.get(before), before);
+}
+
 fn test_a_document_from_insert_to_removal() {
     let orders = db::collection("orders");
     let first = orders.insert(#{ _key: "a", coins: 3, note: () });
@@ -106,6 +126,57 @@ fn test_failed_elements_stay_in_the_result_of_a_list() {
     assert::equal(orders.get(["b", "none", "a"]).map(|order| order.n ?? order.errorNum), [2, 1202, 1]);
     assert::equal(orders.remove(["a", "none"]).map(|result| result?.errorNum), [(), 1202]);
     assert::equal(orders.all().map(|order| order._key), ["b"]);
+}
+
+fn test_a_silent_list_returns_its_errors() {
+    let orders = db::collection("orders");
+    let silent = #{ silent: true };
+    let numbers = |failed| failed.map(|result| result.errorNum);
+
+    assert::equal(orders.insert([#{ _key: "a" }], silent), true);
+    assert::equal(numbers.call(orders.insert([#{ _key: "a" }, #{ _key: "b" }], silent)), [1210]);
+    assert::equal(numbers.call(orders.update(["a", "none"], [#{}, #{}], silent)), [1202]);
+    assert::equal(numbers.call(orders.replace(["none", "b"], [#{}, #{}], silent)), [1202]);
+    assert::equal(numbers.call(orders.remove(["a", "none"], silent)), [1202]);
+    assert::equal(orders.remove("b", silent), true);
+}
+
+fn test_a_property_that_would_be_ignored_is_refused() {
+    let orders = db::collection("orders");
+    let message = |changes| assert::throws(|| orders.properties(changes), "argument.invalid").message;
+
+    assert("'numberOfShards' cannot be changed" in message.call(#{ numberOfShards: 5, waitForSync: true }));
+    assert("'waitforsync' is unknown" in message.call(#{ waitforsync: true }));
+    assert(!orders.properties().waitForSync);
+    assert(orders.properties(orders.properties() + #{ waitForSync: true }).waitForSync);
+}
+
+fn test_options_are_not_sent_as_a_body() {
+    let orders = db::collection("orders");
+    orders.insert(#{});
+    let path = "/_api/collection/orders/truncate";
+    let options = #{ database: "shop" };
+
+    for action in [
+        || arango::put(path, options),
+        || arango::put(path, js::object(options)),
+        || arango::put(path, #{ query: #{ compact: false }, headers: #{}, unless: [1203] }),
+        || arango::post(path, #{ transaction: "7" }),
+        || arango::patch(path, options),
+        || arango::options(path, options),
+        || arango::request("PUT", path, options),
+        || arango::response("PUT", path, options),
+    ] {
+        assert("in the place of the body" in assert::throws(action, "argument.invalid").message);
+    }
+    assert::equal(orders.count(), 1);
+
+    assert::equal(arango::post("/_api/cursor", #{ query: "RETURN 1" }).result, [1]);
+    arango::post("/_api/document/orders", options, #{});
+    for body in [#{}, #{ database: 5 }, #{ database: "shop", coins: 1 }, #{ query: #{ a: [] } }] {
+        arango::post("/_api/document/orders", body);
+    }
+    assert::equal([orders.count(), orders.find(options).len()], [6, 2]);
 }
 
 fn test_a_transaction_does_not_move_a_collection_into_its_database() {
@@ -270,5 +341,6 @@ fn test_a_key_in_the_wrong_map_is_refused() {
     let properties = #{ replicationFactor: 2 };
     assert("in the properties" in message.call(|| db::create("c", #{}, properties)));
     assert("in the properties" in message.call(|| db::create_database("d", #{}, properties)));
+    assert("'wait_for_sync'" in message.call(|| db::begin(#{ write: "orders", wait_for_sync: true })));
     assert("'replicationFactor'" in message.call(|| db::create("c", #{ replication_factor: 2 })));
 }

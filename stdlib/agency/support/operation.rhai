@@ -121,20 +121,22 @@ fn with_timeout(label, timeout, action) { wait::retry(action, #{ label: label, t
 
 /// Sends one transaction, and returns its log index. If a precondition fails, the error has the kind `failure`.
 fn commit(agency, transaction, preconditions, failure) {
-    let response = agency.write([[transaction, preconditions]]);
-    if response.applied {
-        return response.results[0];
-    }
-
     let context = #{ op: "update", key: transaction.keys().join(", ") };
-    if response.code != 412 {
-        let message = `the agency did not apply the change of ${context.key} (status ${response.code})`;
-        throw errors::of_kind("agency.not_applied", message, context);
+    let result = ();
+    try {
+        result = model::commit(agency, [transaction, preconditions]);
+    } catch (error) {
+        if error.kind !in ["agency.forbidden", "agency.operation_failed"] {
+            throw;
+        }
+        throw errors::of_kind("agency.not_applied", error.message, context);
+    }
+    if "index" in result {
+        return result.index;
     }
 
-    // The response does not say which preconditions have failed, so evaluate them on the current tree.
-    context.failed = agency.preview([[transaction, preconditions]]).failed.to_array();
-    let paths = if context.failed.is_empty() { "a value that has changed since" } else { context.failed.join(", ") };
+    context.failed = result.failed;
+    let paths = if context.failed.is_empty() { "a malformed condition" } else { context.failed.join(", ") };
     let cause = if failure == global::CONFLICT { "conflict with another client at" } else { "precondition failed for" };
     throw errors::of_kind(failure, `${cause} ${paths}`, context);
 }

@@ -100,6 +100,7 @@ fn a_forwarded_leader_is_the_way_in() {
     for command in INSPECTING {
         assert_output(&run(&port.url, command), 0, "", "");
     }
+    assert_output(&run(&port.url, "status"), 0, "1 of 3 respond; 2 cannot be queried", "");
     assert_output(&run(&port.url, "servers"), 0, "DBServer0002", "");
     assert_output(&run(&port.url, "eval agency::current().leader().id"), 0, &leader, "");
     assert_output(&run(&port.url, "set Note second"), 0, "", "");
@@ -158,7 +159,26 @@ fn a_forwarded_follower_shows_its_copy_and_names_the_leader() {
         "",
         "it is the leader",
     );
-    assert_output(&agencysh(&["doctor", &dump]), 3, "", "may be stale");
+    for command in INSPECTING {
+        assert_output(&agencysh(&[command, &dump]), 3, "", "may be stale");
+    }
+    for command in [
+        &["get", &dump, "Note"][..],
+        &["dump", "log", &dump],
+        &["dump", "diff", &dump, &dump],
+    ] {
+        assert_output(&agencysh(command), 3, "", &advice);
+    }
+    let script = format!("dump::open({dump:?}).tree().arango.Note");
+    assert_output(&agencysh(&["eval", &script]), 0, "first", "may be stale");
+    for read in ["taken.log()", "doctor::events(taken)"] {
+        let script = format!("let taken = dump::open({dump:?}); {read};");
+        assert_output(&agencysh(&["eval", &script]), 0, "", "may be stale");
+    }
+    // The unknown server ends the command once it has read the dump.
+    let copy = agencysh(&["cluster", "up", "--from", &dump, "--rename", "PRMR-none=PRMR-other"]);
+    assert_output(&copy, 2, "", "may be stale");
+    assert_output(&run(follower, "eval model::read(agency::current())"), 3, "", &advice);
 
     // With the leader's port among them, the order does not matter.
     let others = format!("--endpoint {} --endpoint {}", ports[2].url, ports[0].url);
@@ -379,7 +399,7 @@ fn a_dump_without_a_leader_is_read_from_the_newest_log() {
     }
     let dump = folder.path().to_str().unwrap();
 
-    assert_output(&agencysh(&["get", "--dump", dump, "Note"]), 0, "3", "");
+    assert_output(&agencysh(&["get", "--dump", dump, "Note"]), 3, "3", "may be stale");
     assert_output(&agencysh(&["get", "--dump", dump, "Note", "--agent", "2"]), 0, "2", "");
     assert_output(
         &agencysh(&["get", "--dump", dump, "Note", "--agent", "9", "--at", "1"]),

@@ -45,6 +45,7 @@ const CALLS: &[&str] = &[
     "arango::response(`PATCH`, path, #{})",
     "arango::request(`PUT`, path, ())",
     "arango::request_raw(`PUT`, path, ())",
+    "arango::request_to(arango::origin(), `PUT`, path, ())",
     "arango::send_file(path, `upload`)",
     "arango::is_connected()",
     "arango::mode()",

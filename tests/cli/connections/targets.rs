@@ -67,3 +67,43 @@ fn a_run_that_was_meant_for_running_servers_fails_at_its_first_use_of_one() {
         }
     }
 }
+
+#[test]
+fn two_variables_choose_no_servers() {
+    let folder = Folder::new();
+    let run = |args: &[&str]| {
+        let mut command = program();
+        command.env("AGENCYSH_ENDPOINT", "http://127.0.0.1:1");
+        output_of(command.env("AGENCYSH_TOPOLOGY", folder.path_of("t.json")).args(args))
+    };
+
+    let conflict = "AGENCYSH_ENDPOINT cannot be used with AGENCYSH_TOPOLOGY";
+    for args in [
+        &["set", "Shop/open", "true"][..],
+        &["status"],
+        &["cluster", "kill", "agent1"],
+        &["eval", r#"agency::remove("Shop")"#],
+    ] {
+        let result = run(args);
+        assert!(result.code != Some(0) && result.stderr.contains(conflict), "{result:?}");
+    }
+    assert_prints(&run(&["eval", "6 * 7"]), "42\n");
+    assert_prints(&run(&["--embedded=1", "eval", r#"!agency::exists("Shop")"#]), "true\n");
+}
+
+#[test]
+fn a_suite_does_not_run_on_the_servers_of_a_variable() {
+    let folder = Folder::new();
+    let suite = "const jsunity = require('jsunity');
+        jsunity.run(function () { return { testIt() { print('has run'); } }; });
+        return jsunity.done();";
+    let suite = folder.file("suite.js", suite);
+    let run = |args: &[&str]| output_of(program().env("AGENCYSH_ENDPOINT", "http://127.0.0.1:1").args(args));
+
+    for start in ["run", "--javascript.execute", "--javascript.unit-tests"] {
+        let result = run(&[start, &suite]);
+        assert_exit(&result, 2, "tests do not run on the servers of AGENCYSH_ENDPOINT");
+        assert_eq!(result.stdout, "");
+    }
+    assert!(run(&["--simulated=1", "run", &suite]).stdout.contains("has run"));
+}

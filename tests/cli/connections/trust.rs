@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use agencysh_test_support::tls::start_tls_with;
+use agencysh_test_support::tls::{self_signed, start_tls, start_tls_asking_for, start_tls_with};
 
 use crate::running_cluster::RunningCluster;
 use crate::server::{MockServer, json, redirect};
@@ -27,7 +27,7 @@ const WITH_SETTINGS_OF_RUN: &[&str] = &[
     "cluster::adopt(snapshot).agency().get(`x`)",
 ];
 
-/// The same for arangosh's API, which verifies only if there is a CA.
+/// The same for arangosh's API.
 const OF_ARANGOSH: &[&str] = &[
     "internal::download(url)",
     "request::get(url)",
@@ -156,10 +156,23 @@ fn no_way_to_send_a_request_accepts_a_certificate_that_curl_refuses() {
 }
 
 #[test]
-fn only_the_api_of_arangosh_accepts_any_certificate_and_only_without_a_ca() {
+fn any_certificate_is_accepted_only_if_the_run_or_the_call_says_so() {
     let setup = Setup::new("server", "other-root");
     setup.assert_reach(&["--endpoint=none"], WITH_SETTINGS_OF_RUN, false, "no CA");
-    setup.assert_reach(&["--endpoint=none"], OF_ARANGOSH, true, "no CA");
+    setup.assert_reach(&["--endpoint=none"], OF_ARANGOSH, false, "no CA");
+    setup.assert_reach(&["--endpoint", &setup.url], OF_ARANGOSH, false, "the target");
+    setup.assert_reach(
+        &["--endpoint", &setup.url, "--insecure"],
+        OF_ARANGOSH,
+        true,
+        "the target",
+    );
+    setup.assert_reach(
+        &["--endpoint=127.0.0.1:1", "--insecure"],
+        OF_ARANGOSH,
+        false,
+        "another target",
+    );
     setup.assert_reach(
         &["--endpoint=none", "--ca-file", &setup.ca],
         OF_ARANGOSH,
@@ -175,6 +188,7 @@ fn only_the_api_of_arangosh_accepts_any_certificate_and_only_without_a_ca() {
 
     let unverified = [
         "http::get(url, #{ insecure: true })",
+        r#"{ import "arangosh/request" as request; request::get(url, #{ verifyCertificates: false }) }"#,
         "agency::connect(#{ endpoints: url, insecure: true }).get(`x`)",
     ];
     setup.assert_reach(&["--endpoint=none"], &unverified, true, "insecure call");
@@ -203,6 +217,71 @@ fn a_program_named_arangosh_verifies_only_with_a_ca() {
             .output()
             .unwrap();
         assert_eq!(setup.was_reached(), expected, "{options:?}");
+    }
+}
+
+#[test]
+fn a_program_named_arangosh_verifies_all_but_its_target_and_loopback() {
+    let setup = Setup::new("server", "other-root");
+    let link = setup.folder.install_program("bin/arangosh");
+    let local = &setup.url;
+    let remote = &local.replace("localhost", "db.test");
+    let port = local.rsplit(':').next().unwrap();
+    let location = remote.clone();
+    let redirecting = start_tls(move |_| redirect(307, &location));
+
+    let get = |url: &str| format!("require('@arangodb/request').get('{url}')");
+    let verified = format!("require('internal').download('{local}', '', {{ verifyCertificates: true }})");
+    let reconnect = |url: &str| format!("arango.reconnect('{url}', '_system', 'root', '')");
+    for (target, code, expected) in [
+        ("none", get(local), true),
+        ("none", reconnect(local), true),
+        ("none", verified, false),
+        ("none", get(remote), false),
+        ("none", reconnect(remote), false),
+        ("none", get(&redirecting), false),
+        (&redirecting, get(&redirecting), false),
+        (remote, get(remote), true),
+        (remote, reconnect(remote), true),
+    ] {
+        let mut command = assert_cmd::Command::new(&link);
+        command
+            .env("HOME", setup.folder.path())
+            .args(["--server.endpoint", target])
+            .arg(format!("--connect-to=db.test:{port}:127.0.0.1:{port}"))
+            .args(["--javascript.execute-string", &code]);
+        let result = output_of(&mut command);
+        assert_eq!(setup.was_reached(), expected, "{target}: {code}: {}", result.stdout);
+    }
+}
+
+#[test]
+fn the_target_is_asked_for_its_servers_before_one_is_refused_as_untrusted() {
+    let cluster = RunningCluster::start(&["--agents", "3", "--tls"]);
+    let urls: Vec<_> = cluster.agents().iter().map(|agent| agent["url"].clone()).collect();
+
+    let code = format!("print(http::get({} + `/_api/version`).code)", urls[1]);
+    let result = agencysh(&["--endpoint", urls[0].as_str().unwrap(), "--insecure", "eval", &code]);
+    assert_eq!(result.stdout, "200\n", "{}", result.stderr);
+}
+
+#[test]
+fn an_agency_client_follows_a_redirect_with_credentials_only_to_a_host_of_the_pool() {
+    for (is_in_pool, options, is_followed) in [
+        (false, &["--jwt-token=t"][..], false),
+        (true, &["--jwt-token=t"], true),
+        (false, &[], true),
+    ] {
+        let other = MockServer::start(|_| json(401, "{}"));
+        let location = other.url.replace("127.0.0.1", "localhost");
+        let config = serde_json::json!({"configuration": {"pool": {"A": location}}}).to_string();
+        let gateway = MockServer::start(move |request| match &*request.target {
+            "/_api/agency/config" if is_in_pool => json(200, &config),
+            path => redirect(307, &format!("{location}{path}")),
+        });
+
+        let result = agencysh(&[&["get", "Plan", "--endpoint", &gateway.url], options].concat());
+        assert_eq!(!other.requests().is_empty(), is_followed, "{}", result.stderr);
     }
 }
 
@@ -246,6 +325,7 @@ fn credentials_reach_only_the_servers_that_they_are_meant_for() {
     let [first, second, neighbour] = servers.each_ref().map(|server| server.url.as_str());
     let [second, stranger] = [second, neighbour].map(|url| url.replace("127.0.0.1", "localhost"));
 
+    let as_arangosh = "jwt_token: `own`, arangosh_defaults: true";
     for (url, options, expected) in [
         (first.to_owned(), "", "bearer target"),
         (first.to_owned(), "jwt_token: ``", "none"),
@@ -259,6 +339,14 @@ fn credentials_reach_only_the_servers_that_they_are_meant_for() {
         (format!("{first}/?{second}"), "jwt_token: `own`", "bearer own"),
         (format!("{first}/?{stranger}"), "jwt_token: `own`", "none"),
         (format!("{first}/?{stranger}/?{first}"), "jwt_token: `own`", "none"),
+        (format!("{first}/?{neighbour}"), as_arangosh, "bearer own"),
+        (format!("{first}/?{second}"), as_arangosh, "bearer own"),
+        (format!("{first}/?{stranger}"), as_arangosh, "none"),
+        (
+            format!("{first}/?{stranger}").replacen("//", "//ann:pw@", 1),
+            "arangosh_defaults: true",
+            "none",
+        ),
     ] {
         let code = format!("print(http::get(`{url}`, #{{ {options} }}).body)");
         let result = agencysh(&[
@@ -271,6 +359,69 @@ fn credentials_reach_only_the_servers_that_they_are_meant_for() {
             &code,
         ]);
         assert_eq!(result.stdout.trim(), expected, "{code}: {}", result.stderr);
+    }
+}
+
+#[test]
+fn a_client_certificate_follows_no_redirect_to_another_host() {
+    let folder = Folder::new();
+    let (certificate, key) = self_signed();
+    let file = folder.file("client.pem", format!("{certificate}{key}"));
+    let [first, neighbour] = [(); 2].map(|()| {
+        start_tls_asking_for(&certificate, |request, is_presented| {
+            match request.target.split_once('?') {
+                Some((_, location)) => redirect(307, location),
+                None => json(200, &is_presented.to_string()),
+            }
+        })
+    });
+    let stranger = neighbour.replace("127.0.0.1", "localhost");
+
+    for (target, url, expected) in [
+        (&*first, first.clone(), true),
+        (&*first, neighbour.clone(), false),
+        (&*first, format!("{first}/?{neighbour}"), false),
+        (&*first, format!("{first}/?{stranger}"), false),
+        (&*first, format!("{stranger}/?{first}"), false),
+        ("none", format!("{first}/?{neighbour}"), true),
+        ("none", format!("{first}/?{stranger}"), false),
+    ] {
+        for as_arangosh in [false, true] {
+            let code =
+                format!("print(http::get(`{url}`, #{{ insecure: true, arangosh_defaults: {as_arangosh} }}).body)");
+            let result = agencysh(&["--endpoint", target, "--client-cert", &file, "eval", &code]);
+            assert_eq!(
+                result.stdout.trim(),
+                expected.to_string(),
+                "{target}: {code}: {}",
+                result.stderr
+            );
+        }
+    }
+}
+
+#[test]
+fn the_credentials_of_the_target_stay_below_its_path_prefix() {
+    let proxy = MockServer::start(|_| json(200, "{}"));
+    let endpoint = format!("{}/graphs", proxy.url);
+
+    for (path, is_below) in [
+        ("/_api/document/a%2Fb..c", true),
+        ("/../../../other", false),
+        ("/..%2f..%2f..%2fother", false),
+        ("/%2e%2e%5Cother", false),
+        ("/..;/other", false),
+    ] {
+        for call in ["http::get", "arango::get"] {
+            let before = proxy.requests().len();
+            let code = format!("{call}(`{path}`)");
+            agencysh(&["--endpoint", &endpoint, "--jwt-token=t", "eval", &code]);
+
+            let has_token = proxy.requests()[before..]
+                .iter()
+                .any(|request| request.header("authorization").is_some());
+            assert_eq!(has_token, is_below, "{code}");
+        }
     }
 }
 
@@ -305,11 +456,17 @@ fn the_ca_of_the_command_line_outranks_that_of_a_topology() {
     let description = serde_json::json!({"agents": [agent], "ca_file": other});
     let topology = setup.folder.file("topology.json", description.to_string());
 
-    let code = format!("cluster::adopt(`{topology}`).agency().get(`x`)");
-    for target in [&*setup.url, "none"] {
-        let result = agencysh(&["--endpoint", target, "--ca-file", &setup.ca, "eval", &code]);
-        // The server refuses the request, but only after the handshake.
-        assert_contains(&result.stderr, "agency.unauthorized");
+    let agent = "#{ name: `agent1`, instanceRole: `agent`, url: url, endpoint: url, upAndRunning: true }";
+    let snapshot = format!("#{{ instanceCount: 1, caFile: `{other}`, arangods: [{agent}] }}");
+    let another_target = MockServer::start(|_| json(401, "{}"));
+
+    for source in [format!("`{topology}`"), snapshot] {
+        let code = format!("let url = `{}`; cluster::adopt({source}).agency().get(`x`)", setup.url);
+        for target in [&*setup.url, "none", &another_target.url] {
+            let result = agencysh(&["--endpoint", target, "--ca-file", &setup.ca, "eval", &code]);
+            // The server refuses the request, but only after the handshake.
+            assert_contains(&result.stderr, "agency.unauthorized");
+        }
     }
 }
 

@@ -349,7 +349,7 @@ fn downloads_are_written_completely_or_not_at_all() {
 
 /// Spec: H23
 #[test]
-fn a_self_signed_server_needs_the_option_insecure_except_in_arangosh() {
+fn a_self_signed_server_needs_the_option_insecure() {
     let url = start_tls(|_| respond(200, &[], "hi"));
     assert_eq!(run(&url, "http::get(url, #{ insecure: true }).body").to_string(), "hi");
 
@@ -357,7 +357,7 @@ fn a_self_signed_server_needs_the_option_insecure_except_in_arangosh() {
         .permissions(agencysh::Permissions::all())
         .build()
         .unwrap();
-    for (options, code) in [("#{}", 200), ("#{ verifyCertificates: true }", 500)] {
+    for (options, code) in [("#{}", 500), ("#{ verifyCertificates: false }", 200)] {
         let script = format!("import `arangosh/internal` as shell; shell::download(`{url}`, ``, {options}).code");
         assert_eq!(host.eval(&script).unwrap().value.as_int(), Ok(code));
     }
@@ -373,11 +373,13 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
     use agencysh_client::http::Endpoint;
 
     let url = start_tls(|_| respond(200, &[], "hi"));
-    let script = "arango::reconnect(url, #{ jwt_token: `T`, arangosh_defaults: true }); arango::response(`GET`, `/x`)";
+    let script = "arango::reconnect(url, #{ jwt_token: `T`, insecure: true });
+        arango::reconnect(url, #{ keep_credentials: true });
+        arango::response(`GET`, `/x`)";
     assert_eq!(
         eval_response(&url, script)["code"].as_int(),
         Ok(200),
-        "arangosh accepts any certificate"
+        "a reconnect to the same server keeps its trust settings"
     );
 
     let target = Target::agency(vec![Endpoint::parse(&url).unwrap()], ClientAuth::None);
@@ -592,21 +594,17 @@ fn only_301_302_and_307_are_followed_with_method_and_body() {
 
 /// Spec: H11
 #[test]
-fn after_a_redirect_only_content_type_and_credentials_are_sent() {
+fn after_a_redirect_to_another_host_only_the_content_type_is_sent() {
     let end = MockServer::start(|_| respond(200, &[], ""));
     let target = format!("{}/end", end.url.replace("127.0.0.1", "localhost"));
     let server = MockServer::start(move |_| redirect(307, &target));
     let headers = "headers: #{ \"X-A\": 1, Authorization: `own`, \"Content-Type\": `text/x` }";
 
-    for (options, credentials) in [
-        ("", None),
-        (", jwt_token: `T`", None),
-        (", jwt_token: `T`, arangosh_defaults: true", Some("bearer T")),
-    ] {
+    for options in ["", ", jwt_token: `T`", ", jwt_token: `T`, arangosh_defaults: true"] {
         let _ = run(&server.url, &format!("http::post(url, `x`, #{{ {headers}{options} }})"));
         let last = end.requests().pop().unwrap();
         assert_eq!(last.header("x-a"), None);
-        assert_eq!(last.header("authorization"), credentials);
+        assert_eq!(last.header("authorization"), None);
         assert_eq!(last.header("content-type"), Some("text/x"));
     }
 

@@ -57,11 +57,14 @@ fn alias(module: &str) -> &str {
 fn copy_modules(edit: impl Fn(String) -> String) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let prefix = format!("{}/", folder.path().display());
+    let arangosh = format!("{}arangosh/", library::SOURCE_PREFIX);
     for module in modules() {
         let source = CATALOGUE
             .module_source(module)
             .unwrap()
-            .replace(library::SOURCE_PREFIX, &prefix);
+            .replace(library::SOURCE_PREFIX, &prefix)
+            // The modules of arangosh are not copied.
+            .replace(&format!("{prefix}arangosh/"), &arangosh);
 
         let file = folder.path().join(format!("{module}.rhai"));
         fs::create_dir_all(file.parent().unwrap()).unwrap();

@@ -479,6 +479,32 @@ fn document_methods_in_rhai_send_the_expected_requests() {
 }
 
 #[test]
+fn a_transaction_in_rhai_stays_with_its_server() {
+    let network = MockNetwork::new();
+    let answer = |_: &ReceivedRequest| json(200, r#"{"name": "orders", "id": "5", "result": {"id": "71"}}"#);
+    let [own, other] = [serve(&network, answer), serve(&network, answer)];
+
+    let script = format!(
+        r#"let transaction = plain::begin(#{{ write: "orders" }});
+           let orders = plain::collection("orders");
+           arango::reconnect({:?}, #{{ database: "shop" }});
+           assert::throws(|| transaction.collection(plain::collection("orders")), "argument.invalid");
+           transaction.collection(orders).insert(#{{}});
+           transaction.commit();"#,
+        other.url
+    );
+    run(&network, &own, &script);
+
+    let writes = |server: &VirtualServer| -> Vec<String> {
+        let requests = server.requests().into_iter().filter(|request| request.method != "GET");
+        requests.map(|request| request.target).collect()
+    };
+    let expected = ["transaction/begin", "document/orders", "transaction/71"];
+    assert_eq!(writes(&own), expected.map(|path| format!("/_db/shop/_api/{path}")));
+    assert!(writes(&other).is_empty());
+}
+
+#[test]
 fn a_document_keeps_the_order_of_its_attributes_for_javascript() {
     let network = MockNetwork::new();
     let server = serve(&network, |_| json(200, r#"{"name": "orders", "b": 1, "a": 2}"#));

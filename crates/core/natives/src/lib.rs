@@ -31,6 +31,8 @@ pub mod testing;
 use system::env::EnvironmentVariables;
 use system::fs::{io_error, with_errno};
 
+pub use agency::advice::{AdvisedOptions, advice_target, dump_advice_target, input_word};
+pub use agency::dump::note_gaps;
 pub use agency::model::{Model, TargetOption, is_dump_name, open_source, refusal_error};
 pub use agencysh_runtime::printing::{escape_control_characters, escape_within_lines};
 pub use agencysh_runtime::tree::{of_tree, open_tree};
@@ -69,6 +71,7 @@ pub static LIBRARY: Library = Library {
         cluster::methods::natives::FUNCTIONS,
         cluster::tools::natives::FUNCTIONS,
         cluster::arango::connections::natives::FUNCTIONS,
+        cluster::arango::origin::natives::FUNCTIONS,
         cluster::arango::requests::natives::FUNCTIONS,
         cluster::arango::verbs::natives::FUNCTIONS,
         cluster::server::natives::FUNCTIONS,

@@ -7,14 +7,16 @@ use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
+use crate::cluster::arango::TargetGuard;
 use crate::cluster::connection_settings;
 
 /// Returns the client of the agency that a run was started with, with the permissions of the run; `None` if there is
 /// no such agency.
 ///
 /// # Errors
-/// The agency does not start.
+/// The agency does not start, or the user of a REPL has left its cluster.
 pub fn target_client(run: &Run) -> Result<Option<AgencyClient>> {
+    TargetGuard::check(run)?;
     let client = run.extension::<AgencyTarget>().client(&run.control)?;
     Ok(client.map(|client| with_permissions(run, client)))
 }

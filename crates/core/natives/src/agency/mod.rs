@@ -8,6 +8,7 @@
 //!
 //! Two further namespaces read the agency's tree: `model` is the typed view of it, and `dump` archives it.
 
+pub(crate) mod advice;
 mod connect;
 pub(crate) mod dump;
 pub(crate) mod model;

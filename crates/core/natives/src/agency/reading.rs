@@ -3,8 +3,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use agencysh_client::AgencyClient;
+use agencysh_dump::is_secret_path;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::tree::to_tree;
 use agencysh_store::{Value, absolute_path, segments};
 
@@ -43,6 +45,13 @@ fn read_maps(run: &Run, agency: &AgencyClient, paths: &[&str]) -> Result<Dynamic
 /// Moves a member out of a map, so that a large value is not copied.
 fn take_member(map: Dynamic, key: &str) -> Option<Dynamic> {
     map.try_cast::<Map>()?.remove(key)
+}
+
+/// Tells a wait that its attempt takes a secret out of the tree, which has the only name for it.
+pub(super) fn note_if_secret(run: &Run, path: &str) {
+    if is_secret_path(&absolute_path(path)) {
+        SecretReads::note(run);
+    }
 }
 
 /// Option `timeout: seconds`: limits the call with all its retries; defaults to the client's timeout, usually 30.
@@ -87,6 +96,7 @@ pub mod natives {
     /// assert::equal(agency::get("Shop/owner"), ());
     /// ```
     fn get(run: &Run, agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
+        note_if_secret(run, path);
         within_timeout(agency, &options, |agency| {
             let tree = read_maps(run, agency, &[path]).during("get", path)?;
             let value = segments(&absolute_path(path)).try_fold(tree, take_member);
@@ -105,7 +115,8 @@ pub mod natives {
     /// let databases = agency::tree("Plan/Databases");
     /// assert::equal(databases.keys(), ["_system"]);
     /// ```
-    fn tree(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
+    fn tree(run: &Run, agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
+        note_if_secret(run, path);
         within_timeout(agency, &options, |agency| {
             let value = agency.read_value(&[path]).during("tree", path)?;
             let absolute = absolute_path(path);

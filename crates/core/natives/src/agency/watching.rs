@@ -4,12 +4,12 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use agencysh_client::{AgencyClient, Mirror, PollResult};
-use agencysh_logging::secrets::is_secret_name;
 use agencysh_model::Scope;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::{script_value, to_tree};
 use agencysh_store::absolute_path;
 
+use super::reading::note_if_secret;
 use super::{During, call_with, to_int};
 use crate::system::wait::{Wait, WaitAttempt, condition};
 
@@ -125,11 +125,12 @@ pub mod natives {
         let value = wait.until(run, || {
             let tree = mirror.read(agency, &scope)?;
             let value = tree.node(path).value().cloned().unwrap_or_default();
-            condition(ctx, run, || {
+            condition(ctx, run, &predicate, || {
+                note_if_secret(run, path);
                 let verdict: Dynamic = predicate.call_within_context(ctx, (script_value(run, &value)?,))?;
                 match verdict.as_bool() {
                     Ok(true) => Ok(WaitAttempt::Done(script_value(run, &value)?)),
-                    Ok(false) => Ok(WaitAttempt::seen(to_tree(&value), is_secret_name(path))),
+                    Ok(false) => Ok(WaitAttempt::NotYet(to_tree(&value))),
                     Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
                 }
             })

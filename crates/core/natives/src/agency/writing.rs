@@ -52,6 +52,8 @@ pub mod natives {
     ///
     /// `agency.write(transactions: array, options?: map) -> map`
     ///
+    /// The transactions are sent as they are given, whereas `state::update` refuses to overwrite a value of the wrong
+    /// type.
     /// Each transaction is `[operations, preconditions?, client id?]`; client ids are generated if absent. Returns
     /// `code` (200; 412 when a precondition failed), `applied` (whether all were), `results`
     /// (a log index for each, 0 if not applied) and `client_ids`.
@@ -87,7 +89,8 @@ pub mod natives {
     /// failed preconditions), `rejected` (the reasons of other failures) and `changes`: maps of `path`, `before` and
     /// `after`, sorted by path; `before` or `after` is omitted if there is no such value. `lost` has the paths of data
     /// that would be lost and that no `old` precondition covers; `guarded` is the first transaction with preconditions
-    /// for the values that it replaces; `undo` is a transaction, or `()` without changes.
+    /// for the values that it replaces; `undo` is a transaction, or `()` without changes. `steps` has `guarded` and
+    /// `undo` for each of the first 100 transactions, after those before it; both are `()` if its preconditions fail.
     /// Errors: `argument.invalid` (10), and as for `get`.
     ///
     /// ```rhai
@@ -155,8 +158,9 @@ pub mod natives {
     /// As for `get`, a path is relative to `/arango` unless it starts with `/`. A value never expires: the agency of
     /// ArangoDB 3.12 ignores a `ttl`.
     /// A map is replaced together with its hidden keys, which begin with a dot.
-    /// Errors: `argument.invalid` (10) for a path with an empty key, such as "Shop/"; `agency.forbidden` (11),
-    /// `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for `get`.
+    /// Errors: `argument.invalid` (10) for a path with an empty key, such as "Shop/"; `agency.type_error` (17) for one
+    /// that points into an array, such as "Shop/queue/0"; `agency.forbidden` (11), `agency.operation_failed` (10),
+    /// `agency.unknown_outcome` (2003), and as for `get`.
     /// arangosh equivalent: `agencyMgr.set`.
     ///
     /// ```rhai
@@ -188,7 +192,7 @@ pub mod natives {
         })
     }
 
-    /// Adds to the integer at a path atomically, and returns the new value; a missing value counts as 0.
+    /// Adds to the integer at a path atomically, and returns the new value; a missing value or null counts as 0.
     ///
     /// `agency.increment(path: string, step?: integer, options?: map) -> integer`
     ///
@@ -213,7 +217,7 @@ pub mod natives {
     ///
     /// `agency.push(path: string, value: any, options?: map) -> integer`
     ///
-    /// Errors: as for `set`.
+    /// Errors: `agency.type_error` (17) for a value that is neither an array nor null; as for `set`.
     /// arangosh equivalent: operator `push`.
     ///
     /// ```rhai
@@ -250,7 +254,7 @@ pub mod natives {
     ///
     /// `agency.prepend(path: string, value: any, options?: map) -> integer`
     ///
-    /// Errors: as for `set`.
+    /// Errors: `agency.type_error` (17) for a value that is neither an array nor null; as for `set`.
     /// arangosh equivalent: operator `prepend`.
     ///
     /// ```rhai
@@ -290,7 +294,7 @@ pub mod natives {
     ///
     /// `agency.erase(path: string, value: any, options?: map) -> integer`
     ///
-    /// Errors: as for `set`.
+    /// Errors: `agency.type_error` (17) for a value that is neither an array nor null; as for `set`.
     /// arangosh equivalent: operator `erase`.
     ///
     /// ```rhai
@@ -308,7 +312,7 @@ pub mod natives {
     ///
     /// `agency.replace(path: string, old: any, new_value: any, options?: map) -> integer`
     ///
-    /// Errors: as for `set`.
+    /// Errors: `agency.type_error` (17) for a value that is neither an array nor null; as for `set`.
     /// arangosh equivalent: operator `replace`.
     ///
     /// ```rhai
@@ -364,9 +368,10 @@ pub mod natives {
     ///
     /// `change` receives the current value (`()` if there is none) and returns the new one. To write nothing, it
     /// returns the value unchanged. Returns the resulting value.
-    /// The hidden keys of a map, which begin with a dot, are kept unless the map has an empty key.
-    /// Errors: `argument.invalid` (10) if `change` gets a value and returns `()`; `agency.cas_exhausted` (412) if other
-    /// clients changed the value during each try until the timeout; as for `set`; errors of `change`.
+    /// The hidden keys of a map, which begin with a dot, are kept.
+    /// Errors: `argument.invalid` (10) if `change` gets a value and returns `()`, or if it changes a key that is empty
+    /// or has a `/`; `agency.cas_exhausted` (412) if other clients changed the value during each try until the timeout;
+    /// as for `set`; errors of `change`.
     ///
     /// ```rhai
     /// agency::set("Shop/price", 20);

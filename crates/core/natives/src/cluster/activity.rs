@@ -1,11 +1,11 @@
 //! Records a script's changes to its clusters and its failed requests, for the timeline of a failed test.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Mutex;
 use std::time::SystemTime;
 
 use agencysh_client::http::{RequestOutcome, RequestRecord, set_request_listener};
-use agencysh_cluster::{Action, Fault};
+use agencysh_cluster::{Action, Fault, Server};
 use agencysh_runtime::link::{CurrentLine, ScriptLine};
 use agencysh_runtime::{NativeContext, lock};
 
@@ -143,6 +143,18 @@ fn push_bounded<T>(steps: &mut VecDeque<T>, step: T) -> usize {
     excess
 }
 
+/// The servers that a script may have left down, by name, and the processes that it has signalled, by id.
+#[derive(Debug, Default)]
+pub struct DisturbedServers(Mutex<BTreeSet<String>>);
+
+impl DisturbedServers {
+    /// Returns whether a script has acted on this server, and has not brought it back since.
+    pub fn contains(&self, server: &Server) -> bool {
+        let disturbed = lock(&self.0);
+        disturbed.contains(&server.name) || server.pid.is_some_and(|pid| disturbed.contains(&pid.to_string()))
+    }
+}
+
 /// The recording of a run. There is none until [`Self::enable`] is called.
 #[derive(Debug, Default)]
 pub struct Activity(Mutex<Option<Recording>>);
@@ -191,7 +203,17 @@ impl Activity {
         apply: impl FnOnce() -> Result<T, E>,
     ) -> Result<T, E> {
         let time = run.control.environment().system_now();
+        // An action that fails or is interrupted may still have its effect.
+        let disturbed = run.extension::<DisturbedServers>();
+        if let ClusterChange::Server(target, _) | ClusterChange::Signal(target, _) = &change {
+            lock(&disturbed.0).insert(target.clone());
+        }
         let value = apply()?;
+        if let ClusterChange::Server(target, Action::Resume | Action::Restart(_))
+        | ClusterChange::Signal(target, "SIGCONT") = &change
+        {
+            lock(&disturbed.0).remove(target);
+        }
 
         // A server's arguments may contain secrets.
         if let ClusterChange::Server(_, Action::Restart(arguments)) = &mut change {

@@ -134,7 +134,7 @@ pub enum ClusterSource {
 
 /// Returns a handle that obeys these permissions. Every cluster passes through here on its way into a run, so that
 /// the restrictions bind the test runner as they bind scripts.
-fn restricted(cluster: Cluster, permissions: &Permissions) -> Cluster {
+pub(super) fn restricted(cluster: Cluster, permissions: &Permissions) -> Cluster {
     cluster
         .restrict_hosts(permissions.hosts())
         .with_read_only(permissions.is_read_only())

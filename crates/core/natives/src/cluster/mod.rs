@@ -116,6 +116,7 @@ pub mod natives {
     /// `cluster::snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
     /// suspended, stopped or started. No request is sent before the cluster is used. Certificates are verified. The
     /// trust settings default to those of the run, and so do the credentials if all servers belong to its target.
+    /// The run's CA file replaces one that a topology file or a snapshot names.
     /// The result of `instanceManager.getStructure()` in ArangoDB's test framework also counts as a snapshot.
     /// The cluster of a map has only the servers in it. A map may also have the options of `agency::connect`, such as
     /// `jwt_secret` and `connect_timeout`, except for `endpoints` and `velocypack`. `timeout` defaults to the run's.
@@ -171,6 +172,7 @@ pub mod natives {
     /// ```
     fn current(run: &Run) -> Result<Cluster> {
         run.control.check()?;
+        arango::TargetGuard::check(run)?;
         let cluster = Clusters::of_target(run)?;
         cluster
             .backend()

@@ -4,6 +4,9 @@
 //! has started, and of those that they report. Only these get its credentials and trust settings, except for a reported
 //! server without TLS in a target with TLS. The route belongs to the run, and leads to every server but those that the
 //! run has started.
+//!
+//! Other servers are verified. The exception is a server on loopback under the name `arangosh`, because ArangoDB's test
+//! framework starts its servers there with a self-signed certificate, and has no target.
 
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -11,7 +14,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, Routing, TlsOptions};
-use agencysh_client::{ClientError, ClientOptions, Discovery, ServerAccess};
+use agencysh_client::{ClientError, ClientOptions, CredentialFile, Discovery, ServerAccess};
 use agencysh_cluster::BackendKind;
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
@@ -57,6 +60,18 @@ impl TargetSettings {
         lock(&self.options).discovery
     }
 
+    /// The CA file of a target that is given by its endpoints.
+    pub fn ca_file_of_endpoints(&self) -> Option<CredentialFile> {
+        if self.topology().is_some() {
+            return None;
+        }
+        lock(&self.options).access.tls.ca_file.clone()
+    }
+
+    pub(crate) fn endpoints(&self) -> Vec<Endpoint> {
+        lock(&self.options).endpoints.clone()
+    }
+
     pub(crate) fn topology(&self) -> Option<PathBuf> {
         lock(&self.topology).clone()
     }
@@ -89,11 +104,13 @@ impl TargetAccess {
         let is_named = !servers.is_empty();
 
         // Without named servers, trust settings can only be meant for those that the script chooses.
-        let others = if is_named {
+        let mut others = if is_named {
             TlsOptions::default()
         } else {
             access.tls.clone()
         };
+        others.trusts_loopback = run.is_arangosh;
+
         let mut clusters = run.extension::<Clusters>().started_clusters();
         clusters.retain(|cluster| cluster.backend().kind() != BackendKind::Attached);
         let started = clusters.iter().flat_map(|cluster| cluster.backend().known_urls());
@@ -124,7 +141,7 @@ impl TargetAccess {
 
     /// Like [`Self::of`], for a client of these URLs.
     ///
-    /// A script may have an address of the target from elsewhere. If the target's CA file would make a
+    /// A script may have an address of the target from elsewhere. If the target's TLS settings would make a
     /// difference, it is therefore asked for its servers before an address counts as somebody else's. A failure to
     /// list them is no error, because a script must be able to report that its cluster is down.
     ///
@@ -132,15 +149,13 @@ impl TargetAccess {
     /// As [`Self::of`].
     pub fn for_urls(run: &Run, urls: &[impl AsRef<str>]) -> Result<Self> {
         let mut target = Self::of(run)?;
-        let has_own_ca = target.own.tls.ca_file != target.others.ca_file;
         let settings = run.extension::<TargetSettings>();
 
         for url in urls {
             let Ok((address, _)) = Endpoint::split_url(url.as_ref()) else {
                 continue;
             };
-            let matters = has_own_ca && address.is_tls();
-            if !matters || target.contains(&[url]) {
+            if !target.has_own_tls_for(&address) || target.contains(&[url]) {
                 continue;
             }
             let was_looked_up = lock(&settings.looked_up).contains(&address);
@@ -154,6 +169,15 @@ impl TargetAccess {
             }
         }
         Ok(target)
+    }
+
+    /// Returns whether a handshake with this server may succeed only if it belongs to the target.
+    fn has_own_tls_for(&self, address: &Endpoint) -> bool {
+        let own = &self.own.tls;
+        let has_own_ca = own.ca_file != self.others.ca_file;
+        let has_own_certificate = own.client_cert.is_some() && self.others.client_cert.is_none();
+        let is_less_strict = own.insecure && !self.others.accepts_any_at(address);
+        address.is_tls() && (has_own_ca || has_own_certificate || is_less_strict)
     }
 
     /// A target with TLS gains no servers without it, because they would get its credentials in the clear.
@@ -177,7 +201,10 @@ impl TargetAccess {
 
     /// Adds the agents that the agency names, if it responds.
     pub(crate) fn add_agents(&mut self) {
-        if let Ok(Some(client)) = self.agency.client(&self.control)
+        // The question would start the servers of a run that has named none.
+        let is_named = !self.own.known.given().is_empty();
+        if is_named
+            && let Ok(Some(client)) = self.agency.client(&self.control)
             && let Ok(agents) = client.with_timeout(DISCOVERY_TIMEOUT).agents()
         {
             self.add_servers(agents.iter().filter_map(|agent| Endpoint::parse(&agent.endpoint).ok()));

@@ -14,6 +14,7 @@ use serde_json::json;
 use crate::FailureNotes;
 use crate::cluster::Clusters;
 use crate::cluster::arango::data_server;
+use crate::cluster::arango::origin::Origin;
 use crate::handle::{Handle, HandleDeclaration};
 
 /// The number of anomalies that the report of a failure shows.
@@ -57,12 +58,13 @@ pub mod natives {
     ///
     /// Internal: `collection.start_writer` uses it.
     /// The writer keeps its rate while requests hang, with up to 64 in flight but only one for each key, and never
-    /// retries. It uses the coordinators of the current server's cluster in turn, or else only that server. It runs
+    /// retries. It uses the coordinators of the collection's cluster in turn, or else only its server. It runs
     /// until `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time passes. Its
     /// choices come from the seed of the run, and do not affect `random`.
     /// Option `operations: array = ["insert"]`: you can add "update" and "remove".
     /// Option `per_second: number = 10`: the highest rate.
     /// Option `timeout: seconds = 5`: a write that takes longer has an unknown outcome.
+    /// Option `origin: any`: a result of `arango::origin`; the current server by default.
     /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
     ///
     /// ```rhai
@@ -72,7 +74,7 @@ pub mod natives {
     /// ```
     fn start(run: &Run, database: &str, collection: &str, options: CallOptions) -> Result<SharedWriter> {
         run.require(Permission::AgencyWrites)?;
-        // All three options always have a value, because their declarations above give defaults.
+        // The options with a default in their declarations above always have a value.
         let per_second = options.number("per_second")?.unwrap_or_default();
         if !WRITES_PER_SECOND.contains(&per_second) {
             let (min, max) = WRITES_PER_SECOND.into_inner();
@@ -91,7 +93,10 @@ pub mod natives {
             "operations must include 'insert', because a writer changes only its own documents"
         );
 
-        let connection = data_server::connection(run)?;
+        let connection = match options.value("origin")? {
+            Some(origin) => Origin::from_argument(origin)?.connection(run)?,
+            None => data_server::connection(run)?,
+        };
         let options = WriterOptions {
             other_servers: &other_coordinators(run, &connection),
             database,

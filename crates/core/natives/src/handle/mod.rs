@@ -21,6 +21,7 @@ use agencysh_runtime::{call, nearest};
 use rhai::Module;
 
 use crate::LIBRARY;
+use crate::cluster::arango::origin::Origin;
 use crate::cluster::target::TargetAccess;
 use crate::cluster::writer::SharedWriter;
 use crate::cluster::{Clusters, ServerHandle, Shard};
@@ -100,6 +101,11 @@ pub(crate) trait Handle: Clone + Send + Sync + 'static {
     /// Returns whether both handles refer to the same thing.
     fn is_same(&self, other: &Self) -> Result<bool>;
 
+    /// The origin of a handle of `db`.
+    fn origin(&self) -> Option<Origin> {
+        None
+    }
+
     /// Returns the same thing as reached through another handle of its cluster, and so with the limits of another run.
     fn through(&self, cluster: &Cluster) -> Result<Self>;
 
@@ -124,13 +130,20 @@ macro_rules! handle_types {
             &TYPES
         }
 
-        /// Returns the cluster that a handle names. A handle of `db` has none: it uses the connection of its run.
+        /// Returns the cluster that a handle names. A handle of `db` has only an origin.
         pub fn cluster_of(value: &Dynamic) -> Option<Cluster> {
             if let Some(cluster) = value.read_lock::<Cluster>() {
                 return Some(cluster.clone());
             }
             $(if let Some(handle) = value.read_lock::<$handle>() {
                 return handle.property("cluster").ok()??.try_cast();
+            })+
+            None
+        }
+
+        fn origin_of(value: &Dynamic) -> Option<Origin> {
+            $(if let Some(handle) = value.read_lock::<$handle>() {
+                return handle.origin();
             })+
             None
         }
@@ -169,12 +182,26 @@ handle_types!(
     ScriptedHandle<scripted::TransactionKind>
 );
 
-/// Returns whether a value is a handle that has a client of the run's target. No request is sent.
-pub fn is_of_target(run: &Run, value: &Dynamic) -> bool {
-    if let Some(agency) = value.read_lock::<AgencyClient>() {
-        return TargetAccess::of(run).is_ok_and(|target| target.contains(&agency.endpoints()));
+/// Returns whether a value is a handle that has stayed behind when `arango` was connected to another cluster.
+///
+/// `has_left_target` tells whether that is another one than the run's target. A handle of `db` may send requests.
+pub fn is_left_behind(run: &Run, value: &Dynamic, has_left_target: bool) -> bool {
+    if let Some(origin) = origin_of(value) {
+        return !origin.follows_current(run);
     }
-    cluster_of(value).is_some_and(|cluster| run.extension::<Clusters>().is_target(&cluster))
+    is_of_target(run, value) == Some(has_left_target)
+}
+
+/// Returns whether a handle has a client of the run's target; `None` if the value has no client.
+fn is_of_target(run: &Run, value: &Dynamic) -> Option<bool> {
+    let urls = if let Some(agency) = value.read_lock::<AgencyClient>() {
+        agency.endpoints()
+    } else if let Some(writer) = value.read_lock::<SharedWriter>() {
+        vec![writer.server_url().to_owned()]
+    } else {
+        return cluster_of(value).map(|cluster| run.extension::<Clusters>().is_target(&cluster));
+    };
+    Some(TargetAccess::of(run).is_ok_and(|target| target.contains(&urls)))
 }
 
 /// Finds a type by its name (`Server`), or by the receiver in the signatures of its methods (`server`).

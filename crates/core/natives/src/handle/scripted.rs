@@ -12,6 +12,7 @@ use agencysh_runtime::prelude::*;
 use rhai::Module;
 
 use super::{Handle, HandleDeclaration};
+use crate::cluster::arango::origin::Origin;
 
 /// The kind of a [`ScriptedHandle`]. This is a type parameter because Rhai selects methods by the Rust type.
 pub(super) trait ScriptedKind: Clone + Send + Sync + 'static {
@@ -25,7 +26,7 @@ impl ScriptedKind for CollectionKind {
     const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("db/collection"),
         properties: &["database", "id", "name"],
-        private_properties: &["_transaction", "_type"],
+        private_properties: &["_origin", "_transaction", "_type"],
         key_property: Some("name"),
         alternatives: &[
             ("contains", "exists(…)"),
@@ -45,7 +46,7 @@ pub(super) struct CursorKind;
 impl ScriptedKind for CursorKind {
     const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("db/cursor"),
-        private_properties: &["_count", "_database", "_state"],
+        private_properties: &["_count", "_database", "_origin", "_state"],
         alternatives: &[
             ("all", "rest()"),
             ("is_empty", "has_next() == false"),
@@ -106,7 +107,7 @@ impl ScriptedKind for TransactionKind {
     const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("db/transaction"),
         properties: &["id"],
-        private_properties: &["_database", "_state"],
+        private_properties: &["_database", "_origin", "_state"],
         key_property: Some("id"),
         alternatives: &[("rollback", "abort()"), ("state", "status()")],
         ..HandleDeclaration::new("Transaction", "a transaction")
@@ -157,6 +158,10 @@ impl<K: ScriptedKind> Handle for ScriptedHandle<K> {
         Ok(self.properties.get(name).cloned())
     }
 
+    fn origin(&self) -> Option<Origin> {
+        self.properties.get("_origin")?.clone().try_cast()
+    }
+
     fn through(&self, cluster: &Cluster) -> Result<Self> {
         let mut handle = self.clone();
         if handle.properties.contains_key("cluster") {
@@ -170,6 +175,11 @@ impl<K: ScriptedKind> Handle for ScriptedHandle<K> {
         let names = K::DECLARATION.properties;
         if names.is_empty() {
             return Ok(Arc::ptr_eq(&self.properties, &other.properties));
+        }
+        if let (Some(own), Some(other)) = (self.origin(), other.origin())
+            && own.differs_from(&other)
+        {
+            return Ok(false);
         }
         for name in names {
             if !is_same_value(&self.properties[*name], &other.properties[*name])? {

@@ -66,7 +66,7 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
     },
     FunctionGroup {
         namespace: "arango",
-        functions: &["post", "request", "request_raw", "response"],
+        functions: &["post", "request", "request_raw", "request_to", "response"],
         always: &[],
         sometimes: &[AgencyWrites, Processes],
     },
@@ -120,7 +120,7 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
     },
     FunctionGroup {
         namespace: "model",
-        functions: &["apply"],
+        functions: &["apply", "commit"],
         always: &[AgencyWrites],
         sometimes: &[],
     },

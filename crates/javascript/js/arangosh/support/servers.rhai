@@ -12,8 +12,11 @@ import "<stdlib>/arangosh/support/values" as values;
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();
 
-// The `details` of the servers' version, which are requested once.
-const BUILD = cell::create(());
+// The instance of each handle, by `name_and_url`. With it, a handle stays with its cluster if the target changes.
+const INSTANCES = cell::create(#{});
+
+// The `details` of the servers' version by the number of their cluster. They are requested once.
+const BUILDS = cell::create(#{});
 
 /// Returns the agency of the run's cluster.
 ///
@@ -48,7 +51,15 @@ fn with_role(role) {
 /// `servers::instance_of(server: any) -> Server`
 ///
 /// Errors: `cluster.unknown_server`.
-fn instance_of(server) { cluster::find(if type_of(server) == "string" { server } else { server.name }) }
+fn instance_of(server) {
+    if type_of(server) == "string" {
+        return cluster::find(server);
+    }
+    let key = name_and_url(server);
+    global::INSTANCES.get().get(key) ?? cluster::find(server.name)
+}
+
+private fn name_and_url(handle) { `${handle.name} ${handle?.url}` }
 
 /// Finds the instance that `arango` is connected to.
 ///
@@ -94,6 +105,9 @@ fn handle_of(instance) {
             port: status.port,
             url: status.url,
         });
+        let instances = global::INSTANCES;
+        let name = name_and_url(handles[key]);
+        instances.modify(|| { this[name] = instance; });
     }
     handles[key]
 }
@@ -139,17 +153,19 @@ fn structure() {
 
 /// Returns the build details that the servers report.
 private fn build_details() {
-    let build = global::BUILD;
-    if build.get() == () {
+    let builds = global::BUILDS;
+    let key = `${cluster::current().number}`;
+    if key !in builds.get() {
         // A test may have stopped the frontend, and the others may be unreachable.
         let running = all_instances().filter(|instance| may_respond(instance));
         let instance = running.find(|instance| instance.role == "coordinator") ?? running.get(0);
         if instance == () {
             return #{};
         }
-        build.set(json::parse(instance.request("GET", "/_api/version?details=true").body).details ?? #{});
+        let details = json::parse(instance.request("GET", "/_api/version?details=true").body).details ?? #{};
+        builds.modify(|| { this[key] = details; });
     }
-    build.get()
+    builds.get()[key]
 }
 
 /// Lists all servers. Unlike `cluster::servers`, arangosh keeps those that have been removed from the agency.

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use agencysh_dump::DumpError;
+use agencysh_model::Gap;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::{script_value, to_tree};
 use agencysh_runtime::{argument, resolve, stop_error};
@@ -76,7 +77,21 @@ fn tree_of(run: &Run, source: &Dynamic, subject: &str, agent: Option<&str>) -> R
         Some(dump) => dump,
         None => open_dump(run, &path_of(source, subject)?, dump_error)?,
     };
-    read_part(run, |check| dump.tree(agent, check))
+    read_tree(run, &dump, agent)
+}
+
+/// Reads a tree, and says so if it may be stale.
+fn read_tree(run: &Run, dump: &agencysh_dump::Dump, agent: Option<&str>) -> Result<agencysh_store::Value> {
+    let (tree, gap) = read_part(run, |check| dump.tree(agent, check))?;
+    note_gaps(run, &gap);
+    Ok(tree)
+}
+
+/// Tells the user what could not be read, as a command does.
+pub fn note_gaps<'a>(run: &Run, gaps: impl IntoIterator<Item = &'a Gap>) {
+    for gap in gaps {
+        run.note(&crate::escape_control_characters(&gap.to_string()));
+    }
 }
 
 #[natives("dump")]
@@ -216,7 +231,8 @@ pub mod natives {
     /// `dump.tree(agent?: Server | string) -> Tree`
     ///
     /// A `Tree` is read like a map and passed in constant time, see `json::tree`; `to_map()` returns a mutable copy.
-    /// `agent` is an id, name, process or URL; by default the leader, or the agent with the most complete dump.
+    /// `agent` is an id, name, process or URL; by default the leader. If the dump lacks that, it is the newest
+    /// follower, and a note on stderr says that its copy may be stale.
     /// Errors: `agency.unknown_agent` (number 10), `dump.missing` (14), `dump.malformed` (37).
     ///
     /// ```rhai
@@ -226,7 +242,7 @@ pub mod natives {
     /// ```
     fn tree(run: &Run, dump: &mut Dump, agent: Option<Dynamic>) -> Result<Dynamic> {
         let agent = agent.as_ref().map(identifier).transpose()?;
-        Ok(to_tree(&read_part(run, |check| dump.tree(agent.as_deref(), check))?))
+        Ok(to_tree(&read_tree(run, dump, agent.as_deref())?))
     }
 
     /// Returns the configuration of an agent.
@@ -262,6 +278,10 @@ pub mod natives {
     /// ```
     fn log(run: &Run, dump: &mut Dump, agent: Option<Dynamic>) -> Result<Dynamic> {
         let agent = agent.as_ref().map(identifier).transpose()?;
-        script_value(run, &read_part(run, |check| dump.log(agent.as_deref(), check))?)
+        let log = read_part(run, |check| dump.log(agent.as_deref(), check))?;
+        if agent.is_none() {
+            note_gaps(run, &read_part(run, |check| dump.leader_gap(check))?);
+        }
+        script_value(run, &log)
     }
 }

@@ -5,12 +5,14 @@ mod rows;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::{AgencyClient, CommitResult, Mirror};
+use agencysh_client::{AgencyClient, CheckedWrite, CommitResult, Mirror};
 use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
-use agencysh_model::{Agents, Change, JobState, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths};
+use agencysh_model::{
+    AdviceTarget, Agents, Change, JobState, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths,
+};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
@@ -18,11 +20,11 @@ use agencysh_store::{absolute_path, segments};
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::agency::dump::{open_dump, read_part};
-use crate::agency::{current_client, strings, within_timeout};
+use crate::agency::dump::{note_gaps, open_dump, read_part};
+use crate::agency::{During, current_client, strings, to_int, within_timeout};
 use crate::cluster::wait::{heartbeat_wait, liveness_of, observe_until};
 use crate::system::wait::{CONFLICT_KIND, Wait, WaitAttempt, condition};
-use crate::{cluster_error, source_error};
+use crate::{advice_target, cluster_error, source_error};
 
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
@@ -125,10 +127,7 @@ pub struct TargetOption(pub OnceLock<&'static str>);
 pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Result<Source> {
     let Some(path) = dump else {
         if at.is_some() {
-            return Err(NativeError::plain(
-                "usage.at",
-                "reading an earlier state needs a dump; `agencysh dump` takes one",
-            ));
+            return Err(NativeError::plain("usage.at", "reading an earlier state needs a dump"));
         }
         return Ok(Source::Live(current_client(run)?));
     };
@@ -143,11 +142,12 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
 }
 
 /// Converts the refusal of a change, for commands and scripts alike.
-pub fn refusal_error(refusal: Refusal) -> NativeError {
+pub fn refusal_error(refusal: &Refusal, target: &AdviceTarget) -> NativeError {
+    let message = refusal.advice().text_for(target);
     match refusal {
-        Refusal::UnknownName(message) => NativeError::plain("usage.name", message),
+        Refusal::UnknownName(_) => NativeError::plain("usage.name", message),
         Refusal::WrongState(_) | Refusal::NotYet { .. } => {
-            NativeError::plain("change.refused", format!("nothing is changed: {refusal}"))
+            NativeError::plain("change.refused", format!("nothing is changed: {message}"))
         }
     }
 }
@@ -280,6 +280,12 @@ impl ChangeAttempts<'_> {
     }
 }
 
+fn client_of(agency: Dynamic) -> Result<AgencyClient> {
+    agency
+        .try_cast::<AgencyClient>()
+        .ok_or_else(|| NativeError::wrong_type("expected an Agency"))
+}
+
 /// The error for a write whose preconditions have failed at these paths.
 fn conflict(paths: &[String]) -> NativeError {
     let paths = if paths.is_empty() {
@@ -293,6 +299,19 @@ fn conflict(paths: &[String]) -> NativeError {
 /// The scope of a model of a `Cluster`, before the rules have added to it.
 fn with_servers(wanted: &[ImmutableString]) -> Scope {
     Scope::of(wanted.iter().map(ImmutableString::as_str).chain(paths::SERVER_STATE))
+}
+
+/// Reads an agency. A follower's copy does not stand in for the tree of a leader that exists.
+fn snapshot_of_agency(agency: &AgencyClient, wanted: &[&str]) -> Result<Snapshot> {
+    let read = || Source::Live(agency.clone()).snapshot_of(wanted).map_err(source_error);
+    let snapshot = read()?;
+    if snapshot.gaps.is_empty() || snapshot.agents.leader_id.is_none() {
+        return Ok(snapshot);
+    }
+
+    // This waits for a leader that can be reached, or fails as any read does.
+    agency.get(paths::PLAN_VERSION)?;
+    read()
 }
 
 /// Reads these paths and what their rules need, and adds what the backend knows about the servers.
@@ -326,8 +345,8 @@ pub mod natives {
     ///
     /// `model::read(source: Agency | Cluster | Dump | map, paths?: array, options?: map) -> Model`
     ///
-    /// A map is a tree with `arango` in it, such as the result of `agency::read`. If the leader cannot be read, another
-    /// agent's copy of the tree is used.
+    /// A map is a tree with `arango` in it, such as the result of `agency::read`. Only for an agency without a leader,
+    /// and for a dump that lacks it, is another agent's copy used; a note on stderr then says that it may be stale.
     /// If `paths` are given, only these are read from an agency. The rest does not count as missing: a method that
     /// needs it raises `model.not_read`, and the map of a server, shard or log lacks the keys that depend on it. If
     /// that is `job`, `log`, `maintenance` or `problem`, for which `()` means none, the whole list raises the error.
@@ -352,9 +371,7 @@ pub mod natives {
         let mut wanted = Scope::whole();
         let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
             let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-            let mut snapshot = within_timeout(&agency, &options, |agency| {
-                Source::Live(agency.clone()).snapshot_of(&paths).map_err(source_error)
-            })?;
+            let mut snapshot = within_timeout(&agency, &options, |agency| snapshot_of_agency(agency, &paths))?;
             if !paths.is_empty() {
                 wanted = Scope::of(paths);
                 snapshot.tree = snapshot.tree.within(&wanted);
@@ -389,6 +406,7 @@ pub mod natives {
                 "the source must be an Agency, a Cluster, a Dump or a map",
             ));
         };
+        note_gaps(run, &snapshot.gaps);
         Ok(super::Model::new(snapshot, &wanted))
     }
 
@@ -444,7 +462,7 @@ pub mod natives {
                 ..Snapshot::default()
             };
             let model = super::Model::new(snapshot, &wanted);
-            condition(ctx, run, || {
+            condition(ctx, run, &check, || {
                 let verdict: Dynamic = check.call_within_context(ctx, (model,))?;
                 if verdict.as_bool() == Ok(true) {
                     return Ok(WaitAttempt::Done(()));
@@ -468,8 +486,7 @@ pub mod natives {
     /// as `until`, in whole Unix seconds by the cluster's clock. The `database` and `collection_id` of a shard are
     /// optional, and save a search of the whole tree. Without `from`, the leader moves.
     /// Option `job_id: integer`: a result of `agency::unique_id`. Without it, a new job conflicts with every client
-    /// that
-    ///   takes an id.
+    ///   that takes an id.
     /// Option `wait: boolean = false`: waits while the change is refused, as `wait::poll` does.
     /// Option `label: string = "the change"`: completes "waiting for …" in errors.
     /// Option `timeout: seconds`: defaults to the client's timeout, or to 120 for such a wait.
@@ -482,9 +499,7 @@ pub mod natives {
     /// assert::throws(|| model::apply(agency::current(), #{ type: "maintenance_on", seconds: 60 }), "change.refused");
     /// ```
     fn apply(run: &Run, agency: Dynamic, change: Map, options: CallOptions) -> Result<Dynamic> {
-        let agency = agency
-            .try_cast::<AgencyClient>()
-            .ok_or_else(|| NativeError::wrong_type("expected an Agency"))?;
+        let agency = client_of(agency)?;
         // The write would be refused only after the wait.
         agency.check_writable()?;
         let request = serde_json::from_value::<ChangeRequest>(to_json(&change.into())?);
@@ -514,17 +529,43 @@ pub mod natives {
             scope,
             kept: None,
         };
+        let refused = |refusal| refusal_error(&refusal, &advice_target(run, &agency));
         let job = wait.until(run, || match attempts.next()? {
             Ok(job) => Ok(WaitAttempt::Done(job)),
             Err(Refusal::NotYet { until, .. }) => {
                 Ok(WaitAttempt::NotYet(format!("it has to wait until {until}").into()))
             }
             Err(refusal @ Refusal::WrongState(_)) if waits_while_refused => {
-                Ok(WaitAttempt::NotYet(refusal_error(refusal).message().into()))
+                Ok(WaitAttempt::NotYet(refused(refusal).message().into()))
             }
-            Err(refusal) => Err(refusal_error(refusal)),
+            Err(refusal) => Err(refused(refusal)),
         })?;
         Ok(job.map_or(Dynamic::UNIT, Dynamic::from))
+    }
+
+    /// Sends one transaction, unless it would destroy an array or a map by accident.
+    ///
+    /// `model::commit(agency: Agency, transaction: array) -> map`
+    ///
+    /// Internal: the agency manager sends its transactions with it.
+    /// `transaction` is `[operations, preconditions]`. Returns either its log `index`, or the paths of the `failed`
+    /// preconditions.
+    /// Errors: those of `agency::push` and `agency::increment`.
+    ///
+    /// ```rhai
+    /// let creation = [#{ "Shop/queue": [] }, #{ "Shop/queue": #{ oldEmpty: true } }];
+    /// assert(model::commit(agency::current(), creation).index > 0);
+    /// assert::equal(model::commit(agency::current(), creation).failed, ["/arango/Shop/queue"]);
+    /// ```
+    fn commit(agency: Dynamic, transaction: Array) -> Result<Map> {
+        let agency = client_of(agency)?;
+        agency.check_writable()?;
+
+        let transaction = AgencyClient::parse_transaction(&to_json(&transaction.into())?)?;
+        match agency.write_checked(&transaction).during("write", None)? {
+            CheckedWrite::Applied { index } => Ok(map_of([("index", to_int(index).into())])),
+            CheckedWrite::PreconditionFailed { paths } => Ok(map_of([("failed", from_json(paths.into()))])),
+        }
     }
 
     /// Reads the paths on a command line as `get` does: from a dump, or else through an agent or a coordinator.
@@ -563,7 +604,7 @@ pub mod natives {
         if agent.is_some() && dump.is_none() {
             return Err(NativeError::plain(
                 "usage.agent",
-                "choosing an agent needs a dump; `agencysh dump` takes one",
+                "choosing an agent needs a dump; `agencysh dump --endpoint URL` takes one",
             ));
         }
 

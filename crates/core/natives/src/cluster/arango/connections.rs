@@ -70,33 +70,33 @@ fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Resul
 
 /// The trust settings and the client certificate that `arango::reconnect` has unless its options name others.
 ///
-/// `arangosh_defaults` may turn verification off, and `keep_credentials` carries over the certificates of the current
-/// connection. Credentials that are kept must not silently lose protection: if the current server was verified, the new
-/// one needs TLS and `arangosh_defaults` has no effect.
+/// `keep_credentials` carries over the certificates of the current connection. Credentials that are kept must not
+/// silently lose protection: if the current server was verified, so is the new one.
 fn default_tls(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &CallOptions) -> Result<TlsOptions> {
-    let mut accepts_any_certificate = options.is_set("arangosh_defaults")? && defaults.ca_file.is_none();
-
-    if options.is_set("keep_credentials")? && target(run).has_server() {
-        let current = connection(run)?;
-        let is_verified = current.endpoint().is_tls() && !current.tls().insecure;
-        ensure!(
-            !is_verified || endpoint.is_tls() || matches!(current.auth(), ClientAuth::None),
-            "the credentials of a verified server are not sent without TLS; use ssl://, or pass credentials"
-        );
-
-        // A script that keeps the credentials expects another server of the same cluster.
-        if defaults.ca_file.is_none() {
-            defaults.ca_file.clone_from(&current.tls().ca_file);
-        }
-        if current.tls().client_cert.is_some() {
-            defaults.client_cert.clone_from(&current.tls().client_cert);
-            defaults.client_key.clone_from(&current.tls().client_key);
-        }
-        // Credentials that were given for a verified server do not go to an unverified one.
-        accepts_any_certificate &= !is_verified;
+    if !options.is_set("keep_credentials")? || !target(run).has_server() {
+        return Ok(defaults);
+    }
+    let current = connection(run)?;
+    if current.endpoint() == endpoint {
+        return Ok(current.tls().clone());
     }
 
-    defaults.insecure |= accepts_any_certificate;
+    let is_verified = current.endpoint().is_tls() && !current.tls().accepts_any_at(current.endpoint());
+    ensure!(
+        !is_verified || endpoint.is_tls() || matches!(current.auth(), ClientAuth::None),
+        "the credentials of a verified server are not sent without TLS; use ssl://, or pass credentials"
+    );
+    defaults.trusts_loopback &= !is_verified;
+
+    // A script that keeps the credentials expects another server of the same cluster.
+    if defaults.ca_file.is_none() {
+        defaults.ca_file.clone_from(&current.tls().ca_file);
+    }
+    // arangosh has no client certificates, so a script for it has not asked to pass one on.
+    if current.tls().client_cert.is_some() && !options.is_set("arangosh_defaults")? {
+        defaults.client_cert.clone_from(&current.tls().client_cert);
+        defaults.client_key.clone_from(&current.tls().client_key);
+    }
     Ok(defaults)
 }
 
@@ -380,7 +380,7 @@ pub mod natives {
     /// Option `keep_credentials: boolean = false`: the credentials of the current connection, if there is one, have
     ///   priority over all others.
     /// Options of `agency::connect` only `jwt_secret_file`, `ca_file`, `insecure`, `client_cert` and `client_key`.
-    /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file.
+    /// Option `arangosh_defaults: boolean = false`: `keep_credentials` passes no client certificate to another server.
     /// Option `force: boolean = false`: the server becomes the current one even if the call fails.
     /// Option `warn: boolean = true`: logs a failure.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;

@@ -14,16 +14,15 @@ use agencysh_model::copy;
 use agencysh_runtime::prelude::*;
 use serde_json::Value;
 
-use super::ArangoTarget;
 use super::error::to_script_error;
+use super::{ArangoTarget, membership};
 use crate::agency::current_client;
 use crate::cluster::Clusters;
-use crate::cluster::target::{TargetAccess, TargetSettings};
+use crate::cluster::target::TargetSettings;
 use crate::cluster_error;
 
 /// An agent has no other database.
 const ROLE_PATH: &str = "/_db/_system/_admin/server/role";
-const CONFIG_PATH: &str = "/_db/_system/_api/agency/config";
 const ROLE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The connection of `arango` for which a server was last chosen, and the connection to that server.
@@ -36,8 +35,11 @@ struct LastChoice(Mutex<Option<(Arc<Connection>, Arc<Connection>)>>);
 /// # Errors
 /// `arango.no_coordinator`. Also fails if the current server does not respond, since it may be an agent.
 pub(crate) fn connection(run: &Run) -> Result<Arc<Connection>> {
-    let target = run.extension::<ArangoTarget>();
-    let current = target.current(&run.control)?;
+    choose(run, run.extension::<ArangoTarget>().current(&run.control)?)
+}
+
+/// As [`connection`], for a connection of `arango` that is or was `current`.
+pub(super) fn choose(run: &Run, current: Arc<Connection>) -> Result<Arc<Connection>> {
     if !current.may_be_agent() {
         return Ok(current);
     }
@@ -51,7 +53,8 @@ pub(crate) fn connection(run: &Run) -> Result<Arc<Connection>> {
     }
 
     let request = ServerRequest::new("GET", ROLE_PATH);
-    let response = match current.send(request, target.connections.settings(), &run.control) {
+    let settings = run.extension::<ArangoTarget>().connections.settings();
+    let response = match current.send(request, settings, &run.control) {
         Ok(response) => response,
         Err(error) => return Err(to_script_error(error, ROLE_PATH, None)),
     };
@@ -83,8 +86,7 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
         NativeError::arango("arango.no_coordinator", ErrorCode::SimpleClientCouldNotConnect, message)
     };
 
-    let target = TargetAccess::of(run)?;
-    if !target.contains(&[&url]) && !is_known_agent_of_run(run, connection) {
+    if !membership::leads_to_target(run, connection)? {
         return Err(refuse("that is not known to belong to the target of the run"));
     }
 
@@ -113,23 +115,6 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
         ..ConnectionOptions::new(endpoint)
     };
     Connection::new(coordinator).map_err(|error| to_script_error(error, "db", None))
-}
-
-/// Returns whether a connection leads to an agent of the run's cluster. Its address may be spelled in any way. If the
-/// agent or the cluster does not show its ids, the result is false too.
-fn is_known_agent_of_run(run: &Run, connection: &Connection) -> bool {
-    let Ok(cluster) = Clusters::of_target(run) else {
-        return false;
-    };
-    let settings = run.extension::<ArangoTarget>().connections.settings();
-    let response = connection.send(ServerRequest::new("GET", CONFIG_PATH), settings, &run.control);
-    let config = response.ok().and_then(|response| response.parsed).unwrap_or_default();
-    let Some(id) = config["configuration"]["id"].as_str() else {
-        return false;
-    };
-
-    let agents = cluster.agency().ok().and_then(|agency| agency.agents().ok());
-    agents.is_some_and(|agents| agents.iter().any(|agent| agent.id == id))
 }
 
 /// Fails if the run's agency is the copy of a dump. The advice to connect to a coordinator would lead to the original.

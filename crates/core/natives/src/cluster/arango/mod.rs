@@ -6,11 +6,14 @@
 pub mod connections;
 pub(crate) mod data_server;
 mod error;
+mod membership;
+pub(crate) mod origin;
 pub mod requests;
+mod target_guard;
 pub mod verbs;
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 
 use agencysh_client::connection::{
     Connection, ConnectionOptions, Connections, SYSTEM_DATABASE, SharedConnectionSettings,
@@ -18,6 +21,8 @@ use agencysh_client::connection::{
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 use error::to_script_error;
+
+pub use target_guard::TargetGuard;
 
 /// Returns the options of the run's first connection when a script first uses it.
 pub type ArangoConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> + Send + Sync>;
@@ -34,6 +39,8 @@ pub struct ArangoTarget {
     first_database: String,
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
+    /// The connections that have been selected since the first one. The latest is last.
+    selected: Mutex<Vec<Weak<Connection>>>,
     /// The message of the error for a use without a server.
     no_server: String,
 }
@@ -52,6 +59,7 @@ impl ArangoTarget {
             first: Mutex::default(),
             first_database: SYSTEM_DATABASE.to_owned(),
             has_reconnected: AtomicBool::new(false),
+            selected: Mutex::default(),
             no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
                 .to_owned(),
         }
@@ -100,6 +108,7 @@ impl ArangoTarget {
         let connection = Connection::new(options).map_err(|error| to_script_error(error, "arango", None))?;
         self.connections.set_current(Arc::new(connection));
         self.has_reconnected.store(false, Ordering::Relaxed);
+        self.record_selection();
         Ok(())
     }
 
@@ -147,5 +156,22 @@ impl ArangoTarget {
     fn mark_reconnected(&self) {
         self.has_reconnected.store(true, Ordering::Relaxed);
         *lock(&self.first) = None;
+        self.record_selection();
+    }
+
+    fn record_selection(&self) {
+        let Some(current) = self.existing() else { return };
+        let current = Arc::downgrade(&current);
+
+        let mut selected = lock(&self.selected);
+        selected.retain(|earlier| earlier.strong_count() > 0 && !earlier.ptr_eq(&current));
+        selected.push(current);
+    }
+
+    /// Returns the open connections that have been current since `earlier` last was. The latest is first.
+    fn selected_after(&self, earlier: &Arc<Connection>) -> Vec<Arc<Connection>> {
+        let selected = lock(&self.selected);
+        let open = selected.iter().rev().filter_map(Weak::upgrade);
+        open.take_while(|later| !Arc::ptr_eq(later, earlier)).collect()
     }
 }

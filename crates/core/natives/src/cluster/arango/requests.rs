@@ -10,14 +10,39 @@ use agencysh_store::json::MAX_EXACT_INTEGER;
 use serde_json::Value;
 
 use super::error::to_script_error;
+use super::origin::Origin;
 use super::{ArangoTarget, data_server};
 use crate::LIBRARY;
 use crate::system::http::{HTTP_METHODS, percent_encoded};
 
 const MAX_KEY_BYTES: usize = 254;
 
-/// Sends a request, and fails if there is no response.
+/// The server that gets a request.
+enum Recipient {
+    Current,
+    /// The one that [`data_server`] chooses.
+    DataServer,
+    /// The one that a handle of `db` uses.
+    Of(Origin),
+}
+
+impl Recipient {
+    fn from_options(options: &CallOptions) -> Result<Self> {
+        Ok(if options.is_set("avoid_agents")? {
+            Self::DataServer
+        } else {
+            Self::Current
+        })
+    }
+}
+
+/// Sends a request to the server that its options select, and fails if there is no response.
 fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerResponse> {
+    let request = build_request(method, path, body, options)?;
+    send(run, request, &Recipient::from_options(options)?)
+}
+
+fn build_request(method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerRequest> {
     let Some(method) = HTTP_METHODS.into_iter().find(|known| *known == method) else {
         bail!(
             "'{method}' is not an HTTP method; use one of {}",
@@ -25,7 +50,7 @@ fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallO
         );
     };
 
-    reject_options_as_body(method, body)?;
+    reject_options_as_body(method, body, options)?;
 
     let mut path = match options.string("database")? {
         Some(database) => with_database(&database, path),
@@ -43,26 +68,43 @@ fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallO
     for (name, value) in string_pairs(options, "headers")? {
         request = request.header(&name, value);
     }
-    send(run, request, options.is_set("avoid_agents")?)
+    Ok(request)
 }
 
-/// Sends a request to the current server, or with `avoids_agents` to the one that [`data_server`] chooses.
-fn send(run: &Run, request: ServerRequest, avoids_agents: bool) -> Result<ServerResponse> {
+fn send(run: &Run, request: ServerRequest, recipient: &Recipient) -> Result<ServerResponse> {
     let head = request.head();
     run.check_request(&head, Destination::PathOnServer)?;
     run.control.check()?;
     let target = run.extension::<ArangoTarget>();
-    let connection = if avoids_agents {
-        data_server::connection(run)?
-    } else {
-        target.current(&run.control)?
+    let connection = match recipient {
+        Recipient::Current => target.current(&run.control)?,
+        Recipient::DataServer => data_server::connection(run)?,
+        Recipient::Of(origin) => origin.connection(run)?,
     };
 
     let sent = connection.send(request, target.connections.settings(), &run.control);
     sent.map_err(|error| {
         data_server::forget_coordinator(run);
+        if let Recipient::Of(origin) = recipient {
+            origin.forget_foreign();
+        }
         to_script_error(error, &head.url, None)
     })
+}
+
+/// Returns the body of a successful response, or `()` for an error in the option `unless`.
+fn checked_body(run: &Run, response: ServerResponse, options: &CallOptions) -> Result<Dynamic> {
+    reject_diversion(&response)?;
+    if !response.is_error() {
+        return convert_response(run, response, body_of);
+    }
+
+    let number = response.error_num();
+    let unless = options.value("unless")?.and_then(|numbers| numbers.as_array_ref().ok());
+    if unless.is_some_and(|numbers| numbers.iter().any(|known| known.as_int() == Ok(number))) {
+        return Ok(Dynamic::UNIT);
+    }
+    Err(NativeError::arango("arango.error", number, response.error_message()).with_code(response.status.into()))
 }
 
 /// Converts a large response on a thread that can be abandoned, since the deadline may pass meanwhile.
@@ -125,19 +167,27 @@ fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) -> Map {
     map
 }
 
-/// Fails for `arango::delete(path, #{ database: "shop" })` and the like, which would lose their options silently.
-fn reject_options_as_body(method: &str, body: &Dynamic) -> Result<()> {
-    let Ok(members) = body.as_map_ref() else { return Ok(()) };
-    if !["DELETE", "GET", "HEAD"].contains(&method) {
-        return Ok(());
+/// Fails for `arango::put(path, #{ database: "shop" })` and the like, which would lose their options silently.
+fn reject_options_as_body(method: &str, body: &Dynamic, options: &CallOptions) -> Result<()> {
+    // These rarely have a body, so one name of an option in it is enough.
+    if ["DELETE", "GET", "HEAD"].contains(&method)
+        && let Ok(members) = body.as_map_ref()
+    {
+        let declared = LIBRARY.options("arango::request");
+        ensure!(
+            !declared.iter().any(|option| members.contains_key(option.name)),
+            "these options are in the place of the body: pass () before them, or send such a body as a string"
+        );
     }
 
-    let options = LIBRARY.options("arango::request");
+    let Some(misplaced) = options.misplaced_in(body) else {
+        return Ok(());
+    };
+    // `#{ query: "RETURN 1" }` is a body.
     ensure!(
-        !members
-            .keys()
-            .any(|key| options.iter().any(|option| option.name == key)),
-        "these options are in the place of the body: pass () before them, or send such a body as a string"
+        string_pairs(&misplaced, "query").is_err() || string_pairs(&misplaced, "headers").is_err(),
+        "these options are in the place of the body: write `path, (), options` for a request without a body, \
+         or `path, body, #{{}}` to send them as the body"
     );
     Ok(())
 }
@@ -226,6 +276,7 @@ pub mod natives {
     /// sent as it is, and any other value but `()` as JSON. The result is the parsed value for JSON and VelocyPack,
     /// `()` for an empty body, and else a string or a blob. A number without a fraction is an integer. Without
     /// credentials, the user is `root` with an empty password. The request is never retried.
+    /// A body that could be the options, such as `#{ database: "shop" }`, is refused unless options follow it.
     /// Option `database: string`: the current one by default.
     /// Option `transaction: string`: the id of a stream transaction.
     /// Option `query: any`: a map of parameters; those that are `()` are left out.
@@ -247,17 +298,36 @@ pub mod natives {
     /// ```
     fn request(run: &Run, method: &str, path: &str, body: Option<Dynamic>, options: CallOptions) -> Result<Dynamic> {
         let response = exchange(run, method, path, &body.unwrap_or_default(), &options)?;
-        reject_diversion(&response)?;
-        if !response.is_error() {
-            return convert_response(run, response, body_of);
-        }
+        checked_body(run, response, &options)
+    }
 
-        let number = response.error_num();
-        let unless = options.value("unless")?.and_then(|numbers| numbers.as_array_ref().ok());
-        if unless.is_some_and(|numbers| numbers.iter().any(|known| known.as_int() == Ok(number))) {
-            return Ok(Dynamic::UNIT);
-        }
-        Err(NativeError::arango("arango.error", number, response.error_message()).with_code(response.status.into()))
+    /// Like `arango::request`, in the cluster that a result of `arango::origin` stands for.
+    ///
+    /// `arango::request_to(origin: any, method: string, path: string, body: any, options?: map) -> any`
+    ///
+    /// Internal: `db` sends its requests with it.
+    /// With `()` as `origin`, this is `arango::request` with the option `avoid_agents`.
+    /// Options of `request` except `avoid_agents`.
+    /// Errors: as for `arango::request`.
+    ///
+    /// ```rhai
+    /// assert::equal(arango::request_to(arango::origin(), "GET", "/_api/version", ()).server, "arango");
+    /// ```
+    fn request_to(
+        run: &Run,
+        origin: Dynamic,
+        method: &str,
+        path: &str,
+        body: Dynamic,
+        options: CallOptions,
+    ) -> Result<Dynamic> {
+        let recipient = if origin.is_unit() {
+            Recipient::DataServer
+        } else {
+            Recipient::Of(Origin::from_argument(&origin)?)
+        };
+        let response = send(run, build_request(method, path, &body, &options)?, &recipient)?;
+        checked_body(run, response, &options)
     }
 
     /// Sends a request to the current server, and returns the complete response, whatever its status.

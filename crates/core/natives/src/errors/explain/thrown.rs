@@ -85,8 +85,8 @@ pub fn hint_for(kind: &str) -> Option<&'static str> {
         }
         "agency.cas_exhausted" | "agency.conflict" => "other clients write the same path; retry, or write less often",
         "fs.outside_temp" => "remove it anyway with a second argument: remove_dir_all(path, true)",
-        "agency.other_agency" => "check where the endpoint leads; a new client may use the other agency",
-        "http.wrong_server" => "the cluster has named this address, but from here it leads elsewhere",
+        "agency.other_agency" => "check where the endpoint leads, and that a topology file is the current one",
+        "http.wrong_server" => "the cluster or its topology has named this address, but it leads elsewhere",
         "http.tls" => "name the certificates to trust (ca_file), or turn verification off (insecure)",
         "http.tls_client" => "connect with a client certificate that the server trusts",
         "http.no_tls" => "the endpoint of a server without TLS begins with http:// or tcp://",

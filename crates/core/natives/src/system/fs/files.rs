@@ -156,10 +156,19 @@ pub(crate) struct StagedFile {
 
 impl StagedFile {
     /// Creates a staged file for `target`. Follows links, and keeps the mode of an existing target.
-    #[expect(clippy::disallowed_methods, reason = "the file lies beside a permitted one")]
     pub(crate) fn create_for(target: &PermittedPath) -> io::Result<Self> {
+        Self::with_mode(target, atomic_file::DEFAULT_MODE)
+    }
+
+    /// Like [`Self::create_for`], with the mode for a target that does not exist yet.
+    #[expect(clippy::disallowed_methods, reason = "the file lies beside a permitted one")]
+    pub(super) fn with_mode(target: &PermittedPath, mode: u32) -> io::Result<Self> {
         let target = target.canonicalize().unwrap_or_else(|_| target.to_path_buf());
-        let file = atomic_file::StagedFile::beside(&target)?;
+        let file = if target.exists() {
+            atomic_file::StagedFile::beside(&target)?
+        } else {
+            atomic_file::StagedFile::new_in(parent_folder(&target), mode)?
+        };
         Ok(Self { file, target })
     }
 

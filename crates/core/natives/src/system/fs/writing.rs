@@ -2,8 +2,10 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
 
 use agencysh_control::RunControl;
+use agencysh_os::atomic_file::DEFAULT_MODE;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 use flate2::Compression;
@@ -11,6 +13,7 @@ use flate2::write::GzEncoder;
 use nix::errno::Errno;
 
 use super::files::{StagedFile, is_named_pipe, run_until_deadline, write_to_pipe};
+use super::paths::parse_mode;
 use super::{CHUNK_BYTES, io_error, resolve, resolve_no_follow};
 
 /// Resolves a path, which must not be empty.
@@ -25,15 +28,14 @@ fn resolve_non_empty(run: &Run, path: &str) -> Result<PermittedPath> {
     resolve(run, path)
 }
 
-/// Writes a temporary file and renames it, so that no reader sees a part of the content.
+/// Fills a temporary file and renames it, so that no reader sees a part of the content.
 fn write_staged(
-    path: &PermittedPath,
+    mut staged: StagedFile,
     content: &[u8],
     sync: bool,
     overwrite: bool,
     control: &RunControl,
 ) -> io::Result<()> {
-    let mut staged = StagedFile::create_for(path)?;
     write_to(staged.file(), content, sync, control)?;
 
     if !sync {
@@ -83,8 +85,10 @@ pub(crate) mod natives {
     /// Option `atomic: boolean = false`: replaces the file in one step, so that no reader sees a partial one.
     /// Option `overwrite: boolean = true`: false creates the file in one step, unless the path exists, even as a broken
     ///   link.
+    /// Option `mode: integer | string`: the mode of a new file, as for `fs::set_mode`; the umask applies.
     /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `fs.exists` (27); `argument.type`
-    /// (TypeError) for an empty path; `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
+    /// (TypeError) for an empty path; `fs.bad_mode` (TypeError); `deadline.script` (36) while a pipe has no reader;
+    /// `permission.files` (11).
     /// arangosh equivalent: `SYS_WRITE`, `FS_WRITE`, `fs.write(path, content, flush)`.
     ///
     /// ```rhai
@@ -97,6 +101,7 @@ pub(crate) mod natives {
         let sync = options.is_set("sync")?;
         let atomic = options.is_set("atomic")?;
         let overwrite = options.is_set("overwrite")?;
+        let mode = options.value("mode")?.map_or(Ok(DEFAULT_MODE), parse_mode)?;
         if !overwrite && resolve_no_follow(run, path)?.symlink_metadata().is_ok() {
             return Err(io_error("writing", path.as_ref())(Errno::EEXIST.into()));
         }
@@ -111,9 +116,9 @@ pub(crate) mod natives {
 
         // A file may have appeared since the check above. The rename of a staged file refuses to replace it.
         let written = if atomic || !overwrite {
-            write_staged(path, content, sync, overwrite, control)
+            StagedFile::with_mode(path, mode).and_then(|staged| write_staged(staged, content, sync, overwrite, control))
         } else {
-            let file = path.open(OpenOptions::new().write(true).create(true).truncate(true));
+            let file = path.open(OpenOptions::new().write(true).create(true).truncate(true).mode(mode));
             file.and_then(|file| write_to(&file, content, sync, control))
         };
         written.map_err(io_error("writing", path))

@@ -50,9 +50,8 @@ pub(crate) mod natives {
     ///   `proxy` and `connect_to`.
     /// Option `verify_depth: integer`: the maximum number of intermediate CAs; 6 by default.
     /// Option `min_tls: string = "1.2"`: the only value.
-    /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file, and sends only
-    ///   the call's own credentials, but after a redirect to any host. If there is no response, the result has the
-    ///   `code` 500 and a `transport_error`.
+    /// Option `arangosh_defaults: boolean = false`: sends only the call's own credentials, and ignores the proxy
+    ///   variables. If there is no response, the result has the `code` 500 and a `transport_error`.
     /// Errors: `http.unreachable`, `http.resolve`, `http.tls`, `http.closed` (2001), `http.timeout` (408) and other
     /// kinds of `http` if there is no complete response;
     /// `http.bad_url` (SyntaxError); `argument.invalid`, `argument.type` and `http.bad_request` (number 10);

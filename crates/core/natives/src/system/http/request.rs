@@ -4,6 +4,7 @@
 //! for the *target*: the deployment that the run works on. So the client is chosen by the URL, and `CallSettings`
 //! chooses again after each redirect.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -51,11 +52,13 @@ struct CallSettings {
     insecure: Option<bool>,
     /// Whether the call brings credentials, in its options, its URL or a header.
     has_own_credentials: bool,
-    /// Whether to act like arangosh: add no credentials of the target, and by default verify only with a CA file.
+    /// Whether to act like arangosh: add no credentials of the target, and ignore the proxy variables.
     has_arangosh_defaults: bool,
     /// Whether the call ignores the route of the run, and the proxy variables.
     is_direct: bool,
     may_write: bool,
+    /// Set once a redirect has led to a server that gets no credentials. It must not choose where they go next.
+    has_dropped_credentials: AtomicBool,
 }
 
 impl CallSettings {
@@ -76,11 +79,7 @@ impl CallSettings {
 
     /// Applies the options of the call to the defaults for a server.
     fn access(&self, mut access: ServerAccess) -> ServerAccess {
-        if self.has_arangosh_defaults && access.tls.ca_file.is_none() {
-            access.tls.insecure = true;
-        }
-        access.tls = self.tls.clone().or(access.tls);
-        access.tls.insecure = self.insecure.unwrap_or(access.tls.insecure);
+        access.tls = self.tls.clone().or(access.tls).with_insecure(self.insecure);
         access
     }
 
@@ -109,7 +108,7 @@ impl CallSettings {
     /// Chooses the client for a redirect to `url`, and decides whether the request keeps its credentials.
     ///
     /// Credentials follow a redirect to any server of the target. Unless they are the target's, they may also go to the
-    /// first host. With `arangosh_defaults`, they follow every redirect.
+    /// first host. The same holds for a client certificate.
     fn redirect(&self, url: &str) -> std::result::Result<Redirect, HttpError> {
         // Such a run follows only the redirects of reads, and a few paths change something even then.
         if !self.may_write && !is_read_only_request("GET", url) {
@@ -121,17 +120,23 @@ impl CallSettings {
         let mut target = self.target.clone();
         let began_at_target = target.contains(&[&self.first_url]);
         // A follower redirects to its leader, which may not be known yet.
-        if began_at_target && !target.contains(&[url]) {
+        let is_first_host = is_same_host(&self.first_url, url);
+        let is_for_agent = url.contains("/_api/agency/");
+        let may_be_leader = began_at_target || (is_for_agent && self.has_own_credentials && !is_first_host);
+        if may_be_leader && !target.contains(&[url]) {
             target.add_agents();
         }
 
         let uses_target_credentials = began_at_target && !self.has_own_credentials;
-        let is_trusted_host = !uses_target_credentials && is_same_host(&self.first_url, url);
-        let keeps_credentials = self.has_arangosh_defaults || target.contains(&[url]) || is_trusted_host;
+        let is_trusted = target.contains(&[url]) || (is_first_host && !uses_target_credentials);
+        if !is_trusted {
+            self.has_dropped_credentials.store(true, Ordering::Relaxed);
+        }
+        let keeps_credentials = !self.has_dropped_credentials.load(Ordering::Relaxed);
 
         let mut defaults = self.defaults_for(&target, url);
         // The leader is in the network of its follower, even if the pool cannot be read.
-        if began_at_target && url.contains("/_api/agency/") {
+        if began_at_target && is_for_agent {
             defaults.routing.uses_variables = false;
             defaults.routing.allows_forwarding = false;
         }
@@ -212,6 +217,7 @@ pub(super) fn prepare_request(
         has_arangosh_defaults: options.is_set("arangosh_defaults")?,
         is_direct: options.is_set("direct")?,
         may_write: run.require(Permission::AgencyWrites).is_ok(),
+        has_dropped_credentials: AtomicBool::new(false),
     };
     let access = settings.access(settings.defaults_for(&settings.target, &settings.first_url));
     if !has_own_credentials && !settings.has_arangosh_defaults {
@@ -248,8 +254,7 @@ fn apply_request_options(run: &Run, request: &mut Request, options: &CallOptions
 /// Returns whether two URLs name the same host, whatever their ports. An invalid URL matches nothing.
 fn is_same_host(first: &str, second: &str) -> bool {
     match [first, second].map(|url| Endpoint::split_url(url).map(|(endpoint, _)| endpoint)) {
-        [Ok(Endpoint::Tcp { host, .. }), Ok(Endpoint::Tcp { host: other, .. })] => host.eq_ignore_ascii_case(&other),
-        [Ok(first), Ok(second)] => first == second,
+        [Ok(first), Ok(second)] => first.has_same_host(&second),
         _ => false,
     }
 }

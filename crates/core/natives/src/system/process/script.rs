@@ -20,7 +20,7 @@ use super::spawn::SpawnRequest;
 use super::{Child, ChildState, Children, Communication, unknown_process};
 use crate::agency::AgencyTarget;
 use crate::cluster::Clusters;
-use crate::cluster::arango::ArangoTarget;
+use crate::cluster::arango::{ArangoTarget, TargetGuard};
 use crate::cluster::target::TargetSettings;
 use crate::cluster_error;
 use crate::testing::test::TestRegistry;
@@ -155,6 +155,7 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
         ));
     }
 
+    TargetGuard::check(run)?;
     let target = run.extension::<ArangoTarget>();
     let connection = target.current(&run.control)?;
     if run.control.environment().simulation().is_some() {

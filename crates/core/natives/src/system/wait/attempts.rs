@@ -12,13 +12,18 @@ use agencysh_logging::secrets::MASK;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::Operands;
+use agencysh_runtime::rewrite::{FailedComparison, Operands, SecretReads, is_secret_key};
 use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{masked, missing_key};
 
 use crate::errors::caught::CaughtError;
 use crate::testing::assertions::describe;
 use crate::testing::test::{InterruptedWait, TestRegistry};
+
+/// How many levels of a captured array or map are searched for a key, and how many elements on each. Keys come from
+/// settings, and large data must not slow down every attempt.
+const KEY_DEPTH: usize = 2;
+const MAX_KEY_ELEMENTS: usize = 100;
 
 /// The timeout of a wait that is given none.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
@@ -41,27 +46,25 @@ pub(crate) enum WaitAttempt<T> {
     MissingKey(CaughtError),
 }
 
-impl<T> WaitAttempt<T> {
-    /// Returns [`Self::NotYet`] for a value that may have been read under a secret name.
-    pub(crate) fn seen(value: Dynamic, is_secret: bool) -> Self {
-        Self::NotYet(if is_secret && !value.is_unit() {
-            MASK.into()
-        } else {
-            value
-        })
-    }
-}
-
 /// Makes an attempt that calls a script's condition.
 ///
 /// A missing key may yet be written, or it may be misspelt, and only time can tell. So it ends just this attempt. If it
 /// also ends the last one, the wait fails with the original error: a script that expects a timeout would otherwise take
 /// its own mistake for proof that the condition never held.
+///
+/// If the attempt reads a secret's name, all its values are masked.
 pub(crate) fn condition<T>(
     ctx: &Call,
     run: &Run,
+    function: &FnPtr,
     attempt: impl FnOnce() -> Result<WaitAttempt<T>>,
 ) -> Result<WaitAttempt<T>> {
+    let earlier_reads = SecretReads::count(run);
+    // A closure may have captured the key that it reads.
+    if function.curry().iter().any(|value| holds_secret_key(value, KEY_DEPTH)) {
+        SecretReads::note(run);
+    }
+
     // The script may have called the condition itself.
     let operands = run.extension::<Operands>();
     operands.take_for_wait();
@@ -69,10 +72,9 @@ pub(crate) fn condition<T>(
     let comparisons = operands.take_for_wait();
 
     let error = match outcome {
-        // The operands would reveal a value that is masked.
-        Ok(WaitAttempt::NotYet(seen)) if !comparisons.is_empty() && !is_mask(&seen) => {
-            let texts: Vec<String> = comparisons.iter().map(|comparison| describe(ctx, comparison)).collect();
-            return Ok(WaitAttempt::Compared(seen, texts.join("; ")));
+        Ok(WaitAttempt::NotYet(seen)) => {
+            let is_secret = SecretReads::count(run) != earlier_reads;
+            return Ok(not_yet(ctx, seen, comparisons, is_secret));
         }
         Ok(outcome) => return Ok(outcome),
         Err(error) => CaughtError::catch(error)?,
@@ -84,8 +86,60 @@ pub(crate) fn condition<T>(
     }
 }
 
-fn is_mask(value: &Dynamic) -> bool {
-    value.as_immutable_string_ref().is_ok_and(|text| *text == MASK)
+/// Returns whether a value is a secret's name or has one as an element, as `spec` has for `account[spec.field]`.
+fn holds_secret_key(value: &Dynamic, depth: usize) -> bool {
+    let Some(depth) = depth.checked_sub(1) else {
+        return is_secret_key(value);
+    };
+    let holds = |element: &Dynamic| holds_secret_key(element, depth);
+    if let Ok(array) = value.as_array_ref() {
+        array.iter().take(MAX_KEY_ELEMENTS).any(holds)
+    } else if let Ok(map) = value.as_map_ref() {
+        map.values().take(MAX_KEY_ELEMENTS).any(holds)
+    } else {
+        is_secret_key(value)
+    }
+}
+
+/// Describes an attempt whose condition has not held.
+fn not_yet<T>(ctx: &Call, seen: Dynamic, comparisons: Vec<FailedComparison>, is_secret: bool) -> WaitAttempt<T> {
+    let is_secret = is_secret || comparisons.iter().any(|comparison| comparison.is_secret);
+    let is_shown = !is_secret || seen.is_unit() || seen.is_bool();
+    let seen = if is_shown { seen } else { MASK.into() };
+    if comparisons.is_empty() {
+        return WaitAttempt::NotYet(seen);
+    }
+
+    let texts: Vec<String> = comparisons
+        .into_iter()
+        .map(|comparison| {
+            describe(
+                ctx,
+                &FailedComparison {
+                    is_secret,
+                    ..comparison
+                },
+            )
+        })
+        .collect();
+    WaitAttempt::Compared(seen, texts.join("; "))
+}
+
+/// Removes the values from an error of an attempt that has read a secret's name. Only those of assertions need that,
+/// and a thrown value if the wait's `kinds` make it mean "not yet". Other errors know the names of their values.
+fn without_values(error: NativeError, kinds: &[String]) -> NativeError {
+    let error = match CaughtError::catch(error) {
+        Ok(error) => error,
+        Err(uncatchable) => return uncatchable,
+    };
+    let kind = error.kind();
+    let has_values = kind.starts_with("assert.") || (kind == "script.thrown" && kinds.contains(&kind));
+    if !has_values {
+        return error.into();
+    }
+
+    let message = format!("{MASK}; the values of an attempt that reads a secret are masked");
+    NativeError::plain(kind, message).with_id(error.id())
 }
 
 /// Why the latest attempt has not ended the wait.
@@ -219,7 +273,14 @@ impl Wait {
 
             self.attempts = number;
             let start = clock.now();
-            let latest = match attempt() {
+            let earlier_reads = SecretReads::count(run);
+            let mut outcome = attempt();
+            // A single attempt only sets a timeout, and is no wait.
+            if self.max_attempts > 1 && SecretReads::count(run) != earlier_reads {
+                outcome = outcome.map_err(|error| without_values(error, &self.kinds));
+            }
+
+            let latest = match outcome {
                 Ok(WaitAttempt::Done(result)) => return Ok(Some(result)),
                 Ok(WaitAttempt::NotYet(seen)) => WaitObstacle::Seen(seen),
                 Ok(WaitAttempt::Compared(seen, comparisons)) => WaitObstacle::Compared(seen, comparisons),

@@ -8,7 +8,6 @@ use agencysh_client::AgencyClient;
 use agencysh_control::Backoff;
 use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::has_secret_argument;
 
 use crate::LIBRARY;
 use crate::agency::current_client;
@@ -84,7 +83,8 @@ pub mod natives {
     ///
     /// If `check` ends in a comparison, a timeout shows both operands. Otherwise it should return the observed state
     /// until then, such as a value or a description. A temporary error, such as a missing leader, an unreachable server
-    /// or status 503, also means "not yet", and so does a missing key.
+    /// or status 503, also means "not yet", and so does a missing key. If a call reads something under the name of a
+    /// secret, such as `password`, all its values are masked.
     /// Option `timeout: seconds = 120`: it also limits the requests and pauses of the function.
     /// Option `label: string`: completes "waiting for …" in errors.
     /// Option `attempts: integer`: the maximum number of calls; no limit by default.
@@ -107,14 +107,13 @@ pub mod natives {
     /// ```
     fn poll(ctx: &Call, run: &Run, check: Dynamic, options: CallOptions) -> Result<()> {
         let check = expect_function(&check)?;
-        let is_secret = has_secret_argument(ctx, run);
         wait_with(ctx, run, "the condition", &options)?.until(run, || {
-            condition(ctx, run, || {
+            condition(ctx, run, &check, || {
                 let seen: Dynamic = check.call_within_context(ctx, ())?;
                 if seen.as_bool() == Ok(true) {
                     return Ok(WaitAttempt::Done(()));
                 }
-                Ok(WaitAttempt::seen(seen, is_secret))
+                Ok(WaitAttempt::NotYet(seen))
             })
         })
     }

@@ -14,7 +14,7 @@ use std::any::TypeId;
 use agencysh_logging::secrets::MASK;
 use agencysh_runtime::dispatch::add_function;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::has_secret_argument;
+use agencysh_runtime::rewrite::is_assertion_secret;
 use agencysh_runtime::source::Sources;
 use rhai::{FuncRegistration, Module};
 
@@ -62,7 +62,7 @@ impl FailedClaim {
 /// values. The replacement reveals only whether the actual value is missing.
 fn conclude(ctx: &Call, message: Message, failure: Option<FailedClaim>) -> Result<()> {
     let Some(mut failure) = failure else { return Ok(()) };
-    if has_secret_argument(ctx, &*Run::of(ctx)?) {
+    if is_assertion_secret(&*Run::of(ctx)?) {
         let is_unit = failure
             .values
             .iter()

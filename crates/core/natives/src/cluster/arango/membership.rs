@@ -1,0 +1,164 @@
+//! Finds out which cluster the server of a connection belongs to.
+//!
+//! An address proves that only if the connection was made to it as a server of the target. Any other server has to show
+//! an id that the cluster lists. If either does not respond in time or refuses to tell, the server counts as one of
+//! another cluster.
+
+use std::time::Duration;
+
+use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSettings};
+use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_cluster::{BackendKind, Cluster};
+use agencysh_model::copy;
+use agencysh_runtime::prelude::*;
+
+use super::ArangoTarget;
+use crate::agency::AgencyTarget;
+use crate::cluster::Clusters;
+use crate::cluster::handles::restricted;
+use crate::cluster::target::{TargetAccess, TargetSettings};
+use crate::cluster_error;
+
+/// An agent has no other database.
+const STATUS_PATH: &str = "/_db/_system/_admin/status";
+
+/// The longest wait for an id, or for a list of servers. While an agent hangs, a coordinator needs 5 s for the list.
+pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Returns the id of a server; `None` if it does not show one.
+pub(super) fn server_id(run: &Run, connection: &Connection) -> Option<String> {
+    // The run knows the ids of its own servers even while they are down.
+    if let Some(cluster) = launched_cluster(run, connection) {
+        return cluster.find(&connection.endpoint().url()).ok()?.id;
+    }
+
+    let settings = run.extension::<ArangoTarget>().connections.settings();
+    let settings = SharedConnectionSettings {
+        timeout: settings.timeout.min(PROBE_TIMEOUT),
+        ..settings
+    };
+    let response = connection.send(ServerRequest::new("GET", STATUS_PATH), settings, &run.control);
+    let status = response.ok()?.parsed?;
+    status["serverInfo"]["persistedId"].as_str().map(str::to_owned)
+}
+
+/// Returns whether a connection was made to a server of the run's target, under an address that the target has.
+///
+/// The address alone is not enough: a cluster behind a tunnel may list one at which another cluster listens here.
+pub(super) fn is_made_for_target(run: &Run, connection: &Connection) -> bool {
+    let urls = [connection.endpoint().url()];
+    let Some(target) = TargetAccess::of(run).ok().filter(|target| target.contains(&urls)) else {
+        return false;
+    };
+    if let Some(launched) = launched_cluster(run, connection) {
+        return run.extension::<Clusters>().is_target(&launched);
+    }
+
+    // A connection that shares the knowledge of the target checks the id of a server at a learnt address.
+    let own = connection.to_options().access.known;
+    let given = target.access_to(&urls).known.given();
+    given.iter().any(|endpoint| own.is_given(endpoint))
+}
+
+/// Returns whether a connection leads to a server of the run's target. Its address may be spelled in any way.
+///
+/// # Errors
+/// The run has to end.
+pub(super) fn leads_to_target(run: &Run, connection: &Connection) -> Result<bool> {
+    if is_made_for_target(run, connection) {
+        return Ok(true);
+    }
+    // Asking an unused cluster for its servers would start them.
+    let clusters = run.extension::<Clusters>();
+    if clusters.current().is_ok_and(|own| !own.backend().is_started()) {
+        return Ok(false);
+    }
+
+    let Ok(Some(target)) = run.extension::<AgencyTarget>().client(&run.control) else {
+        return Ok(false);
+    };
+    let is_member = server_id(run, connection).is_some_and(|id| lists(&target, &id));
+    run.control.check()?;
+    Ok(is_member)
+}
+
+/// Returns whether two connections lead to one cluster. The server of `earlier` may be down if its id is known.
+///
+/// # Errors
+/// The run has to end.
+pub(super) fn is_same_cluster(
+    run: &Run,
+    earlier: &Connection,
+    earlier_id: Option<String>,
+    later: &Connection,
+) -> Result<bool> {
+    let is_same_address = earlier.endpoint().url() == later.endpoint().url();
+    if is_same_address || (is_made_for_target(run, earlier) && is_made_for_target(run, later)) {
+        return Ok(true);
+    }
+
+    let is_same = match (earlier_id.or_else(|| server_id(run, earlier)), server_id(run, later)) {
+        (Some(earlier_id), Some(later_id)) => earlier_id == later_id || lists(&client_of(run, later)?, &earlier_id),
+        _ => false,
+    };
+    run.control.check()?;
+    Ok(is_same)
+}
+
+/// Returns the cluster of a connection: one that the run has, or else the one that the server lists.
+///
+/// # Errors
+/// As [`Cluster::discover`].
+pub(super) fn cluster_of(run: &Run, connection: &Connection) -> Result<Cluster> {
+    if let Some(cluster) = started_cluster(run, connection) {
+        return Ok(cluster);
+    }
+    if leads_to_target(run, connection)? {
+        return Clusters::of_target(run);
+    }
+
+    let permissions = run.permissions();
+    let found = Cluster::discover(client_of(run, connection)?, permissions.hosts().as_deref());
+    Ok(restricted(found.map_err(cluster_error)?, permissions))
+}
+
+/// Returns the run's first cluster or one that it has launched, if that has a server at the connection's address.
+fn started_cluster(run: &Run, connection: &Connection) -> Option<Cluster> {
+    let has_server = |cluster: &Cluster| {
+        let urls = cluster.backend().known_urls();
+        urls.iter().any(|url| connection.endpoint().serves(url))
+    };
+    let clusters = run.extension::<Clusters>().started_clusters();
+    clusters.into_iter().rfind(has_server)
+}
+
+/// As [`started_cluster`], without the servers of a topology file.
+fn launched_cluster(run: &Run, connection: &Connection) -> Option<Cluster> {
+    started_cluster(run, connection).filter(|cluster| cluster.backend().kind() != BackendKind::Attached)
+}
+
+/// Returns whether the cluster of a client has a server with this id. The copy of a dump only names its original's.
+fn lists(client: &AgencyClient, id: &str) -> bool {
+    let Ok(list) = client.clone().with_timeout(PROBE_TIMEOUT).servers() else {
+        return false;
+    };
+    let member = list.members.iter().find(|member| member.id == id);
+    let is_member = member.is_some_and(|member| !member.endpoint.as_deref().is_some_and(copy::is_moved));
+    is_member || list.agents.iter().any(|agent| agent.id == id)
+}
+
+/// Creates an agency client with the address and the credentials of a connection.
+fn client_of(run: &Run, connection: &Connection) -> Result<AgencyClient> {
+    let mut server = connection.to_options();
+    // What this client learns must not make a server part of the target.
+    server.access.known = server.access.known.fork();
+
+    let options = ClientOptions {
+        endpoints: vec![server.endpoint],
+        access: server.access,
+        hosts: server.hosts,
+        discovery: run.extension::<TargetSettings>().discovery(),
+        ..ClientOptions::default()
+    };
+    Ok(AgencyClient::new(options, run.control.clone())?)
+}
