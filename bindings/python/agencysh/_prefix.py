@@ -36,7 +36,7 @@ def result(agency: Any, method: str, value: Any) -> Any:
         return [_subtree(each, prefix) if isinstance(each, dict) else each for each in value]
     if method == "preview":
         # These transactions may concern keys above the prefix, so this agency could not send them.
-        return {key: each for key, each in value.items() if key not in ("guarded", "undo")}
+        return {key: each for key, each in value.items() if key not in ("guarded", "undo", "steps")}
     return value
 
 

@@ -77,9 +77,10 @@ def pytest_configure(config: pytest.Config) -> None:
     given.target()
     given.deadline()
 
-    variable = options.PluginOptions(config).target_variable()
+    variable = given.ignored_variable()
     if variable is not None and not hasattr(config, "workerinput"):
-        print(f"note: agencysh is using {variable}", file=sys.stderr)
+        remedy = "--agencysh-endpoint or --agencysh-topology runs them on running servers"
+        print(f"note: tests ignore {variable}; {remedy}", file=sys.stderr)
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:

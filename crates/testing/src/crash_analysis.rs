@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use agencysh_cluster::{BackendKind, Cluster, IncidentKind, ServerIncident};
+use agencysh_logging::secrets::mask_source;
 use agencysh_runtime::script::ScriptError;
 
 use crate::{Failure, Phase, Section};
@@ -22,15 +23,16 @@ pub(crate) fn failure(incident: ServerIncident) -> Failure {
     } else {
         "cluster.sanitizer"
     };
+    // A server's log and the arguments in its stacks may quote its command line.
     let sections = incident.details.into_iter().map(|(title, text)| Section {
         title: title.to_owned(),
-        text,
+        text: mask_source(&text),
     });
 
     Failure {
         phase: Phase::Cluster,
         precedes_unsupported: false,
-        error: ScriptError::new(kind, incident.message),
+        error: ScriptError::new(kind, mask_source(&incident.message)),
         sections: sections.collect(),
     }
 }
@@ -50,7 +52,7 @@ pub(crate) fn hang_section(incident: ServerIncident) -> Section {
 
     Section {
         title: incident.message,
-        text,
+        text: mask_source(&text),
     }
 }
 
@@ -81,4 +83,28 @@ pub(crate) fn stop_servers(cluster: &Cluster, is_healthy: bool) -> Vec<String> {
             )
         })
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_sections_of_a_failure_have_no_secrets() {
+        let incident = || ServerIncident {
+            kind: IncidentKind::Crash,
+            message: "agent1 has crashed".to_owned(),
+            details: vec![(
+                "log",
+                "started with --server.jwt-secret=HIDE, got eyJa.HIDE.c".to_owned(),
+            )],
+        };
+
+        for section in [failure(incident()).sections.remove(0), hang_section(incident())] {
+            assert!(
+                section.text.contains("started with") && !section.text.contains("HIDE"),
+                "{section}"
+            );
+        }
+    }
 }

@@ -2,8 +2,9 @@
 //! outlast the run.
 //!
 //! The goal is the state before the test, as recorded in `ActiveFaults`: a server that was already down stays down.
-//! Only the network is always healed completely. Each step appends a phrase such as "resumed dbserver1" to a list of
-//! `actions`, from which the caller builds a note for the report.
+//! Only the network is always healed completely. On servers that the runner has not started, others may be at work, so
+//! whatever is not among the [`OwnChanges`] is only reported. Each step appends a phrase such as "resumed dbserver1" to
+//! a list of `actions`, from which the caller builds a note for the report.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +18,7 @@ use serde_json::Value;
 
 use crate::TestSettings;
 use crate::cluster_checks::{FailurePointsError, POLL_INTERVAL, PROBE_TIMEOUT, failure_points};
+use crate::own_changes::OwnChanges;
 use crate::test_host::TestHost;
 
 /// Time for servers to start, and to become GOOD.
@@ -24,6 +26,12 @@ const HEALING_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Time for the agency to respond. Agents that have just been restarted have to elect a leader first.
 const AGENCY_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The paths that have all [`MaintenanceKeys`].
+pub(crate) const MAINTENANCE_PATHS: [&str; 2] = [paths::MAINTENANCE, paths::TARGET_SERVER_MAINTENANCE];
+
+/// The values of the keys that put the supervision or a DB-server into maintenance, by path.
+pub(crate) type MaintenanceKeys = BTreeMap<String, Value>;
 
 /// The faults that exist at one moment. Faults from `set_up_all` are part of the fixture, and are kept.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -34,8 +42,7 @@ pub(crate) struct ActiveFaults {
     pub(crate) failure_points: BTreeMap<String, Vec<String>>,
     /// Servers that are running, but have not reported their failure points.
     pub(crate) unknown_points: BTreeMap<String, FailurePointsError>,
-    /// The values of the keys that put the supervision or a DB-server into maintenance, by path.
-    pub(crate) maintenance: BTreeMap<String, Value>,
+    pub(crate) maintenance: MaintenanceKeys,
 }
 
 impl ActiveFaults {
@@ -59,8 +66,11 @@ impl ActiveFaults {
     }
 }
 
-/// Finds the entries of [`ActiveFaults::maintenance`] in a tree.
-pub(crate) fn maintenance_in(tree: &Value) -> BTreeMap<String, Value> {
+pub(crate) fn read_maintenance(agency: &AgencyClient) -> Result<MaintenanceKeys, ClientError> {
+    Ok(maintenance_in(&agency.read(&MAINTENANCE_PATHS)?))
+}
+
+pub(crate) fn maintenance_in(tree: &Value) -> MaintenanceKeys {
     let mut keys = BTreeMap::new();
     if let Some(end) = tree.pointer(paths::MAINTENANCE) {
         keys.insert(paths::MAINTENANCE.to_owned(), end.clone());
@@ -152,8 +162,29 @@ fn restore_maintenance(host: &TestHost, before: &ActiveFaults, actions: &mut Vec
     let (Some(probe), Some(cluster)) = (host.probe_agency(AGENCY_TIMEOUT), host.deployment()) else {
         return Ok(());
     };
-    let now = maintenance_in(&probe.read(&[paths::MAINTENANCE, paths::TARGET_SERVER_MAINTENANCE])?);
-    if now == before.maintenance {
+    let now = read_maintenance(&probe)?;
+    let own = OwnChanges::of(host);
+
+    let mut restored = Vec::new();
+    let keys: BTreeSet<&String> = now.keys().chain(before.maintenance.keys()).collect();
+    for path in keys {
+        let current = now.get(path);
+        let earlier = before.maintenance.get(path);
+        if current == earlier {
+            continue;
+        }
+
+        let former = match &own {
+            Some(own) => own.undone(path, current, earlier),
+            None => earlier.cloned(),
+        };
+        if former.as_ref() == current {
+            actions.push(format!("left another client's change of {} alone", paths::short(path)));
+        } else {
+            restored.push((path, current, former));
+        }
+    }
+    if restored.is_empty() {
         return Ok(());
     }
 
@@ -165,20 +196,18 @@ fn restore_maintenance(host: &TestHost, before: &ActiveFaults, actions: &mut Vec
         return Err(remaining_fault("a hot backup holds it"));
     }
 
-    let keys: BTreeSet<&String> = now.keys().chain(before.maintenance.keys()).collect();
-    for path in keys {
-        let former = before.maintenance.get(path);
-        if former == now.get(path) {
-            continue;
-        }
-
-        let transaction = Transaction::new().when_unchanged(path, now.get(path));
-        let (transaction, verb) = match former {
+    for (path, current, former) in restored {
+        let transaction = Transaction::new().when_unchanged(path, current);
+        let (transaction, verb) = match &former {
             Some(former) => (transaction.set(path, former), "restored"),
             None => (transaction.delete(path), "ended"),
         };
         if !matches!(agency.write(&[transaction])?.outcome(0), Outcome::Applied { .. }) {
             return Err(remaining_fault("another client has just changed it"));
+        }
+
+        if let Some(own) = &own {
+            own.note_change(path, current, former.as_ref());
         }
         actions.push(format!("{verb} the maintenance in {}", paths::short(path)));
     }
@@ -212,8 +241,13 @@ fn revive_servers(
 
     let mut remaining = Vec::new();
     let mut running = Vec::new();
+    let own = OwnChanges::of(host);
     for server in &servers {
         let Server { name, state, .. } = server;
+        if state.is_down() && own.as_ref().is_some_and(|own| !own.has_disturbed(&cluster, server)) {
+            remaining.push(format!("{name} is still {state}: this run has not caused that"));
+            continue;
+        }
         match revive_server(&cluster, server, actions) {
             Ok(()) => running.push(name),
             Err(error) => remaining.push(format!("{name} is still {state}: {}", with_causes(&error))),
@@ -221,7 +255,7 @@ fn revive_servers(
     }
 
     for name in running {
-        if let Err(error) = clear_failure_points(&cluster, name, before, actions) {
+        if let Err(error) = clear_failure_points(&cluster, name, before, own.as_deref(), actions) {
             remaining.push(with_causes(&error));
         }
     }
@@ -267,6 +301,7 @@ fn clear_failure_points(
     cluster: &Cluster,
     name: &str,
     before: &ActiveFaults,
+    own: Option<&OwnChanges>,
     actions: &mut Vec<String>,
 ) -> Result<(), HealingError> {
     // The test's failure points cannot be distinguished from the fixture's.
@@ -278,6 +313,11 @@ fn clear_failure_points(
     let known = before.failure_points.get(name).map_or(&[][..], Vec::as_slice);
     let points = failure_points(cluster, name)?;
     for point in points.iter().filter(|point| !known.contains(point)) {
+        if own.is_some_and(|own| !own.has_set_failure_point(point)) {
+            actions.push(format!("left another client's failure point {point} on {name} alone"));
+            continue;
+        }
+
         let path = format!("/_admin/debug/failat/{}", escape_segment(point));
         let status = cluster.request(name, "DELETE", &path, None, PROBE_TIMEOUT)?.status;
         if status != 200 {

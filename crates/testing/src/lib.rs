@@ -10,7 +10,7 @@
 //! * `deployment`: the kind of servers that the tests run on
 //! * `protocols`: `getOptions` and `runSetup` of suites for arangosh
 //! * `false_passes`: tests that have checked nothing
-//! * `cluster_checks`, `isolation`, `healing`: what a file or a failed test leaves behind
+//! * `cluster_checks`, `isolation`, `own_changes`, `healing`: what a file or a failed test leaves behind
 //! * `timeline`, `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what explains a failure
 //! * `settings`, `results`, `results_json`, `reports`: input and output of a run
 //!
@@ -30,6 +30,7 @@ mod file_tags;
 mod healing;
 mod host;
 mod isolation;
+mod own_changes;
 mod protocols;
 #[cfg(feature = "reports")]
 pub mod reports;

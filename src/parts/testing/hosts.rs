@@ -10,6 +10,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_natives::agency::target_client;
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::system::env::EnvironmentVariables;
 use agencysh_natives::testing::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
@@ -161,6 +162,10 @@ impl RecordingHost {
         let host = builder.build().map_err(to_script_error)?;
         host.context.extension::<TestRegistry>().set_pause(script_stack::pause);
         host.interpreter.resolver.linker.prepare_for_tests();
+        // A forgotten `export` must not lead the programs that a test starts to running servers, either.
+        for name in ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"] {
+            host.context.extension::<EnvironmentVariables>().set(name, None);
+        }
         Ok(Self {
             _secrets: host.context.control.credentials().enter(),
             host,

@@ -37,8 +37,8 @@ class Option(NamedTuple):
 
 
 _OPTIONS = [
-    Option("endpoint", "URL", "endpoint of a running agent; repeatable", "AGENCYSH_ENDPOINT", True),
-    Option("topology", "FILE", "topology file of a running cluster", "AGENCYSH_TOPOLOGY"),
+    Option("endpoint", "URL", "endpoint of a running agent; repeatable", repeated=True),
+    Option("topology", "FILE", "topology file of a running cluster"),
     Option("embedded", "N", "number of agents in the test process, must be odd (default: 3)"),
     Option("simulated", None, "run agents and the clusters of agency_cluster in simulated time"),
     Option("seed", "N", "seed of tests in scripts and of simulated clusters (default: a random one)", "AGENCYSH_SEED"),
@@ -66,6 +66,9 @@ _BY_NAME = {option.name: option for option in _OPTIONS}
 
 # The options that name servers.
 _KINDS = ("endpoint", "topology", "embedded", "simulated", "processes", "arangod")
+
+# These name servers for the commands of agencysh. Tests write and remove data, so they never follow a forgotten export.
+_IGNORED_VARIABLES = ("AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY")
 
 
 def add_to(parser: pytest.Parser) -> None:
@@ -193,8 +196,6 @@ class _Given(NamedTuple):
 
     def is_set(self) -> bool:
         """Whether the source has the option. An empty value counts, as it may be meant to name servers."""
-        if self.source.origin == "variable":
-            return self.name in os.environ
         return bool(self.value) or (self.source.origin == "argument" and self.value is not None)
 
     def setting(self) -> dict[str, Any]:
@@ -295,12 +296,12 @@ class PluginOptions:
         arangod = self._first("arangod") if servers["value"] == "processes" else None
         return Target(servers["value"], True, arangod=arangod.file() if arangod else None)
 
-    def target_variable(self) -> Optional[str]:
-        """The environment variable that selects the agency, as ``NAME=VALUE``."""
+    def ignored_variable(self) -> Optional[str]:
+        """The name of a variable that seems to select the agency, if no option does."""
         given, _ = self._choose()
-        if given is None or given.source.value is not _variable:
+        if given is not None:
             return None
-        return f"{given.name}={os.environ[given.name]}"
+        return next((name for name in _IGNORED_VARIABLES if os.environ.get(name)), None)
 
     def deadline(self) -> Optional[float]:
         """Timeout for scripts and agency operations of one test, in seconds."""

@@ -33,18 +33,26 @@ def used(result, cluster):
     return cluster.servers()[0].id in result.stdout.str()
 
 
-def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch):
+def test_the_command_line_outranks_the_file(suite, cluster):
     suite.python(SHOWS)
-    with agencysh.Cluster(agents=1) as other, agencysh.Cluster(agents=1) as third:
-        suite.ini(f"agencysh_endpoint = {url(third)}")
-        assert used(suite.passes("-rA", passed=1), third)
-
-        monkeypatch.setenv("AGENCYSH_ENDPOINT", url(other))
-        result = suite.passes("-rA", passed=1)
-        assert used(result, other) and f"using AGENCYSH_ENDPOINT={url(other)}" in result.stderr.str()
+    with agencysh.Cluster(agents=1) as other:
+        suite.ini(f"agencysh_endpoint = {url(other)}")
+        assert used(suite.passes("-rA", passed=1), other)
 
         result = suite.passes("-rA", "--agencysh-endpoint", url(cluster), passed=1)
         assert used(result, cluster) and not used(result, other)
+
+
+def test_an_exported_cluster_is_ignored(suite, cluster, monkeypatch):
+    suite.python(SHOWS)
+    for name, value in [("AGENCYSH_TOPOLOGY", "none.json"), ("AGENCYSH_ENDPOINT", url(cluster))]:
+        monkeypatch.setenv(name, value)
+        result = suite.passes("-rA", passed=1)
+        assert not used(result, cluster) and f"tests ignore {name}" in result.stderr.str()
+
+    with agencysh.Cluster(agents=1) as other:
+        suite.ini(f"agencysh_endpoint = {url(other)}")
+        assert used(suite.passes("-rA", passed=1), other)
 
 
 def test_explicit_settings_give_the_same_target_as_on_the_command_line(pytester):
@@ -68,7 +76,7 @@ def test_explicit_settings_give_the_same_target_as_on_the_command_line(pytester)
                 assert shell.eval(table["probe"]) == row["target"]
 
 
-def test_no_test_gets_the_emulator_in_place_of_given_servers(suite, cluster, monkeypatch):
+def test_no_test_gets_the_emulator_in_place_of_given_servers(suite, cluster):
     suite.python("""
         from agencysh.pytest_plugin import start_cluster
 
@@ -83,18 +91,12 @@ def test_no_test_gets_the_emulator_in_place_of_given_servers(suite, cluster, mon
     """)
     assert used(suite.passes("-rA", "--agencysh-endpoint", url(cluster), passed=1, skipped=1), cluster)
 
-    monkeypatch.setenv("AGENCYSH_ENDPOINT", "")
-    result = suite.run()
-    assert result.ret != 0 and "AGENCYSH_ENDPOINT is set but empty" in result.stdout.str() + result.stderr.str()
 
-
-def test_several_endpoints_are_one_agency(suite, monkeypatch):
+def test_several_endpoints_are_one_agency(suite):
     suite.python("def test_a(agency):\n    assert len(agency.agents()) == 3\n    agency.set('x', 1)")
     with agencysh.Cluster(agents=3) as cluster:
         urls = [server.url for server in cluster.servers()]
         suite.passes(*(f"--agencysh-endpoint={url}" for url in urls), passed=1)
-        monkeypatch.setenv("AGENCYSH_ENDPOINT", ", ".join(urls))
-        suite.passes(passed=1)
 
 
 def test_the_embedded_option_sets_the_number_of_agents(suite):
@@ -104,7 +106,7 @@ def test_the_embedded_option_sets_the_number_of_agents(suite):
     suite.passes(passed=1)
 
 
-def test_the_topology_option_names_the_agents(suite, monkeypatch):
+def test_the_topology_option_names_the_agents(suite):
     suite.python("""
         def test_a(agency, agency_shell):
             agency.set("x", 1)
@@ -115,8 +117,6 @@ def test_the_topology_option_names_the_agents(suite, monkeypatch):
     with agencysh.Cluster(agents=1, backend="processes") as cluster:
         file = cluster.root / "topology.json"
         suite.passes("--agencysh-topology", file, passed=2)
-        monkeypatch.setenv("AGENCYSH_TOPOLOGY", str(file))
-        suite.passes(passed=2)
 
 
 def test_secrets_authenticate_requests(suite, tmp_path_factory):
@@ -177,11 +177,11 @@ def test_errors_of_ini_settings_have_their_names(suite):
 
 
 def test_invalid_variables_fail_only_tests_that_use_them(suite, monkeypatch):
-    monkeypatch.setenv("AGENCYSH_TOPOLOGY", "none.json")
+    monkeypatch.setenv("AGENCYSH_CA_FILE", "none.pem")
     suite.python("def test_a(): pass\n\ndef test_b(agency): pass")
     result = suite.run()
     result.assert_outcomes(passed=1, errors=1)
-    result.stdout.fnmatch_lines(["*AGENCYSH_TOPOLOGY: there is no file '*none.json'"])
+    result.stdout.fnmatch_lines(["*AGENCYSH_CA_FILE: there is no file '*none.pem'"])
 
 
 def test_unreachable_agents_are_reported(suite, with_enough_time):
@@ -228,7 +228,7 @@ def test_the_deadline_aborts_waits_and_scripts(suite, with_enough_time):
 
 
 def test_help_lists_options_markers_and_fixtures(suite):
-    suite.run("--help").stdout.fnmatch_lines(["*--agencysh-endpoint=URL*", "*AGENCYSH_ENDPOINT]*"])
+    suite.run("--help").stdout.fnmatch_lines(["*--agencysh-endpoint=URL*", "*AGENCYSH_SEED]*"])
     suite.run("--markers").stdout.fnmatch_lines(["@pytest.mark.agency(fresh=False)*", "@pytest.mark.agency_cluster(*"])
     suite.run("--fixtures").stdout.fnmatch_lines(["agency -- *", "agency_cluster -- *", "agency_shell -- *"])
 

@@ -191,6 +191,15 @@ def test_a_server_that_is_gone_fails_the_test_unless_that_is_intended(suite):
     )
 
 
+def test_a_server_that_crashes_in_a_script_is_restarted_for_the_next_test(suite):
+    suite.python(ATTACHED, "conftest.py")
+    suite.script("""
+        fn test_a_crash() { rig::crash(); }
+        fn test_b_next() { assert::equal(cluster::find("dbserver1").state(), "running"); }
+    """)
+    suite.passes(passed=1, failed=1)
+
+
 def test_a_crash_in_a_script_is_not_the_failure_that_xfail_expects(suite):
     marking = """
     def pytest_itemcollected(item):

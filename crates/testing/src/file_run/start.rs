@@ -13,6 +13,7 @@ use agencysh_runtime::script::ScriptError;
 use super::file_host::ClusterRecord;
 use super::{FileHost, FileRun};
 use crate::host::RequestedServers;
+use crate::own_changes::OwnChanges;
 use crate::protocols::{self, FileOptions};
 use crate::script::TestScript;
 use crate::test_host::TestHost;
@@ -36,6 +37,9 @@ impl<'a> FileRun<'a> {
             return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
         }
 
+        if self.runner.hosts.shares_servers() {
+            OwnChanges::observe(&host);
+        }
         let cluster = ClusterRecord::start(&host, script, self.runner.hosts, settings);
         Ok(FileHost {
             test_host: host,

@@ -1,10 +1,18 @@
 //! GitHub workflow commands, which annotate the lines that failed.
 
+use agencysh_os::output_file::OutputKind;
+
 use super::{RenderError, unsupported_line};
 use crate::{Failure, FileResult, TestRun, Verdict};
 
 /// Annotations without a location of their own are shown at the top of the file.
 const FALLBACK_LINE: usize = 1;
+
+/// The kind of file that holds this report.
+pub const OUTPUT: OutputKind = OutputKind {
+    noun: "a list of GitHub annotations",
+    matches: |start| start.starts_with("::error") || start.starts_with("::warning"),
+};
 
 /// Reports an error for each failure, and a warning for each failed attempt of a flaky test. An unsupported test is an
 /// error, or a warning if its file allows unsupported tests. Failures within such a test are always warnings.

@@ -1,8 +1,15 @@
 //! JSON lines: an object for each event, which can be written while the tests run.
 
+use agencysh_os::output_file::OutputKind;
 use serde_json::json;
 
 use crate::{TestEvent, TestRun};
+
+/// The kind of file that holds this report.
+pub const OUTPUT: OutputKind = OutputKind {
+    noun: "a test report in JSON lines",
+    matches: |start| start.starts_with(r#"{"event":"run_began""#) || start.starts_with(r#"{"event":"run_ended""#),
+};
 
 /// The line of an event, as in [`TestEvent::to_json`].
 pub fn line(event: TestEvent<'_>) -> String {

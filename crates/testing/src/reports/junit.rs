@@ -1,10 +1,21 @@
 //! JUnit XML for CI systems.
 
+use agencysh_os::output_file::OutputKind;
 pub use quick_junit::SerializeError;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestRerun, TestSuite};
 
 use super::{RenderError, failure_text, test_text, unsupported_line, valid_xml_chars};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
+
+/// The kind of file that holds this report.
+pub const OUTPUT: OutputKind = OutputKind {
+    noun: "a JUnit report",
+    matches: |start| {
+        let root = start.split_once("?>").filter(|_| start.starts_with("<?xml"));
+        let root = root.map_or(start, |(_, rest)| rest);
+        root.trim_start().starts_with("<testsuite")
+    },
+};
 
 /// The whole document.
 ///

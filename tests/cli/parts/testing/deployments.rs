@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::running_cluster::RunningCluster;
 use crate::server::{MockServer, closed_port, json};
-use crate::support::{Folder, agencysh, assert_contains, embedded, test};
+use crate::support::{Folder, agencysh, assert_contains, embedded, output_of, program, test};
 
 /// A jsunity suite with one test.
 fn suite(body: &str) -> String {
@@ -133,7 +133,7 @@ fn a_server_of_a_topology_restarts_with_arguments() {
 }
 
 #[test]
-fn a_read_only_runner_leaves_running_servers_as_they_are() {
+fn the_runner_reports_the_faults_of_others_and_leaves_them() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "3"]);
     let topology = cluster.file().to_owned();
     // This is what a colleague does while the test runs.
@@ -153,21 +153,101 @@ fn a_read_only_runner_leaves_running_servers_as_they_are() {
     );
     folder.file("a_test.rhai", script);
 
-    let result = test(
-        &folder,
-        &["--topology", cluster.file(), "--read-only", "--marks", "--no-dump"],
-    );
+    let result = test(&folder, &["--topology", cluster.file(), "--no-dump"]);
     assert_contains(
         &result.stdout,
-        "dbserver1 is still stopped: a read-only run cannot restart",
+        "dbserver1 is still stopped: this run has not caused that",
     );
     cluster.eval(
         r#"let cluster = cluster::current();
         assert::equal(cluster.servers("dbserver").map(|server| server.state()), ["stopped", "suspended", "running"]);
         assert::equal(cluster.find("dbserver3").fail_points(), ["ofTheColleague"]);
-        assert(cluster.agency().exists("Supervision/Maintenance"));
-        assert(!cluster.agency().exists("Testing"));"#,
+        assert(cluster.agency().exists("Supervision/Maintenance"));"#,
     );
+
+    folder.file("a_test.rhai", "fn test_a() { assert(false); }");
+    let arguments = ["--topology", cluster.file(), "--read-only", "--marks", "--no-dump"];
+    assert_contains(&test(&folder, &arguments).stdout, "the client is read-only");
+    cluster.eval(r#"assert(!agency::exists("Testing"))"#);
+}
+
+#[test]
+fn the_runner_undoes_only_the_maintenance_that_is_still_its_own() {
+    const OF_OPERATOR: &str = "2999-01-01T00:00:00Z";
+    let cluster = embedded(1, 1, 1);
+    let coordinator = cluster.frontend().unwrap().url;
+    let agency = cluster.agency().unwrap();
+    let server = cluster.find("dbserver1").unwrap().id.unwrap();
+    let keys = [
+        "Supervision/Maintenance".to_owned(),
+        format!("Target/MaintenanceDBServers/{server}"),
+    ];
+
+    let client = agency.clone();
+    let operator = MockServer::start(move |_| {
+        client.set("Supervision/Maintenance", OF_OPERATOR.into()).unwrap();
+        json(200, "{}")
+    });
+    let operator = format!("http::get(`{}`, #{{ timeout: 60 }});", operator.url);
+    let by_manager = r#"servers::set_maintenance(true);"#;
+    let by_write = r#"agency::set("Supervision/Maintenance", "2998-01-01T00:00:00Z");"#;
+    let by_coordinator = r#"arango::put("/_admin/cluster/maintenance/DBServer0001", #{ mode: "maintenance" });
+        arango::put("/_admin/cluster/maintenance", 600);"#;
+
+    for (steps, is_left, note) in [
+        (
+            vec![by_manager],
+            false,
+            "ended the maintenance in Supervision/Maintenance",
+        ),
+        (
+            vec![by_coordinator],
+            false,
+            "ended the maintenance in Target/MaintenanceDBServers",
+        ),
+        (
+            vec![&operator],
+            true,
+            "left another client's change of Supervision/Maintenance alone",
+        ),
+        (vec![by_coordinator, &operator], true, "left another client's change"),
+        (vec![&operator, by_write], true, "restored the maintenance"),
+    ] {
+        let folder = Folder::new();
+        folder.file("a_test.rhai", format!("fn test_a() {{ {} }}", steps.join("\n")));
+        let result = test(&folder, &["--endpoint", &coordinator, "--no-dump"]);
+        assert_contains(&result.stdout, note);
+
+        let expected = if is_left { Some(OF_OPERATOR.into()) } else { None };
+        assert_eq!(
+            keys.each_ref().map(|key| agency.get(key).unwrap()),
+            [expected, None],
+            "{steps:?}"
+        );
+        agency.remove("Supervision/Maintenance").unwrap();
+    }
+}
+
+#[test]
+fn the_programs_of_a_test_do_not_inherit_an_exported_cluster() {
+    let folder = Folder::new();
+    let script = r#"fn test_a() {
+        let child = process::run("sh", ["-c", "echo $AGENCYSH_ENDPOINT$AGENCYSH_TOPOLOGY"], #{ capture: true });
+        assert::equal(child.stdout, "\n");
+    }"#;
+    folder.file("a_test.rhai", script);
+
+    let variables = [
+        ("AGENCYSH_ENDPOINT", "tcp://127.0.0.1:1"),
+        ("AGENCYSH_TOPOLOGY", "t.json"),
+    ];
+    let result = output_of(
+        program()
+            .current_dir(folder.path())
+            .envs(variables)
+            .args(["test", "--embedded"]),
+    );
+    assert_eq!(result.code, Some(0), "{result:?}");
 }
 
 #[test]

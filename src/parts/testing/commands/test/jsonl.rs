@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use agencysh_natives::NativeContext;
-use agencysh_os::{atomic_file, lock};
+use agencysh_os::lock;
 use agencysh_testing::Failure;
 use agencysh_testing::reports::jsonl;
 
@@ -36,7 +36,7 @@ impl JsonLines {
         };
 
         let target = path.clone();
-        let open = move || atomic_file::open_output(&target).map(Arc::new);
+        let open = move || jsonl::OUTPUT.open(&target).map(Arc::new);
         let state = match create_folder_of(&path, restrictions).and_then(|()| with_write_limit(open)) {
             // A timeout is no usage error: the run ends like any stopped run, with its other reports.
             Err(error) if error.kind() != io::ErrorKind::TimedOut => return Err(ReportError::File { path, error }),

@@ -189,6 +189,10 @@ fn begin_reports(
     paths: &TestPaths,
     restrictions: &NativeContext,
 ) -> CommandResult<LiveReports> {
+    for report in &args.report {
+        report.check().map_err(|error| UsageError::option("--report", error))?;
+    }
+
     let argv = secrets::masked_arguments();
     if let Some(folder) = &args.legacy_reports {
         report::write_initial_legacy(folder, &argv.join(" "), restrictions)

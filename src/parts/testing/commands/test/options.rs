@@ -106,7 +106,7 @@ pub(crate) struct TestArgs {
     /// Show the output of passed tests, too
     #[arg(long, help_heading = REPORTS)]
     pub(super) show_output: bool,
-    /// Report as junit, jsonl or github, to stdout or FILE
+    /// Report as junit, jsonl or github, to FILE or stdout (also `-`)
     #[arg(long, value_name = "FORMAT[=FILE]", help_heading = REPORTS)]
     pub(super) report: Vec<ReportOption>,
     /// Write reports like arangosh's test framework to this directory

@@ -9,7 +9,8 @@ use std::str::FromStr;
 
 use agencysh_natives::NativeContext;
 use agencysh_os::atomic_file;
-use agencysh_testing::reports::{github, junit, legacy};
+use agencysh_os::output_file::OutputKind;
+use agencysh_testing::reports::{github, jsonl, junit, legacy};
 use clap::ValueEnum;
 
 use super::write_limit::with_write_limit;
@@ -27,6 +28,16 @@ pub(super) enum ReportFormat {
     Jsonl,
     /// GitHub workflow commands.
     Github,
+}
+
+impl ReportFormat {
+    fn output_kind(self) -> OutputKind {
+        match self {
+            Self::Junit => junit::OUTPUT,
+            Self::Jsonl => jsonl::OUTPUT,
+            Self::Github => github::OUTPUT,
+        }
+    }
 }
 
 /// Value of `--report`: `FORMAT` or `FORMAT=FILE`.
@@ -61,6 +72,7 @@ impl FromStr for ReportOption {
     fn from_str(text: &str) -> Result<Self, ParseReportError> {
         let (format, file) = match text.split_once('=') {
             Some((_, "")) => return Err(ParseReportError::NoFile),
+            Some((format, "-")) => (format, None),
             Some((format, file)) => (format, Some(PathBuf::from(file))),
             None => (text, None),
         };
@@ -72,6 +84,16 @@ impl FromStr for ReportOption {
 }
 
 impl ReportOption {
+    /// Fails if the report would replace a file of another kind.
+    pub(super) fn check(&self) -> Result<(), ReportError> {
+        let Some(file) = &self.file else { return Ok(()) };
+        let checked = self.format.output_kind().check(file);
+        checked.map_err(|error| ReportError::File {
+            path: file.clone(),
+            error,
+        })
+    }
+
     /// Writes the report of a finished run.
     pub(super) fn write(&self, run: &TestRun, restrictions: &NativeContext) -> Result<(), ReportError> {
         let text = match self.format {
@@ -86,7 +108,8 @@ impl ReportOption {
         };
 
         let target = file.clone();
-        let write = move || atomic_file::write_output(&target, text);
+        let kind = self.format.output_kind();
+        let write = move || kind.write(&target, text);
         let written = create_folder_of(file, restrictions).and_then(|()| with_write_limit(write));
         written.map_err(|error| ReportError::File {
             path: file.clone(),
