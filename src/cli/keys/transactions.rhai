@@ -5,6 +5,9 @@
 
 import "<stdlib>/paths" as paths;
 
+const MAX_CONFLICTS = 100;
+// `agency.preview` has steps for this many transactions.
+const MAX_STEPS = 100;
 const MAX_SHOWN_CHARS = 200;
 const MAX_SHOWN_LOSSES = 5;
 
@@ -41,13 +44,13 @@ fn change_lines(changes) {
 ///
 /// `transactions::send(agency: Agency, transactions: array, options?: map) -> map`
 ///
-/// A single transaction is only applied to the values that were examined; if another client changes them, they are
-/// examined again.
+/// Each transaction is only applied to the values that were examined; if another client changes them, they are
+/// examined again. An error after the first transaction says how far the call has got.
 /// Returns `applied`, and without `dry_run` also `results` and `client_ids` as `agency.write` does.
 /// Option `dry_run: boolean = false`: prints the changes and writes nothing.
 /// Option `force: boolean = false`: accepts the losses that `agency.preview` finds.
-/// Option `undo: string`: a new file for the transaction that undoes the changes.
-/// Errors: `usage.path`; `usage.force`; `usage.undo` if the file exists; `agency.operation_failed` if a single
+/// Option `undo: string`: a new file for the transactions that undo the changes.
+/// Errors: `usage.path`; `usage.force`; `usage.undo` if the file exists; `agency.operation_failed` if a
 /// transaction is rejected; those of `agency.write` and `agency.preview`.
 ///
 /// ```rhai
@@ -59,8 +62,6 @@ fn change_lines(changes) {
 /// ```
 fn send(agency, transactions) { send(agency, transactions, #{}) }
 fn send(agency, transactions, options) {
-    const MAX_ATTEMPTS = 100;
-
     let options = errors::check_options(options, #{
         dry_run: #{ type: "boolean", "default": false },
         force: #{ type: "boolean", "default": false },
@@ -76,27 +77,77 @@ fn send(agency, transactions, options) {
     if options.dry_run { return show(agency.preview(transactions)); }
     if options.undo != () && fs::exists(options.undo) { throw undo_file_exists(options.undo); }
 
-    let result = ();
-    for attempt in 0..MAX_ATTEMPTS {
-        let preview = agency.preview(transactions);
-        if !options.force { check_losses(preview.lost); }
+    // The later transactions of a long batch are examined only when it is their turn, so check them beforehand, too.
+    if transactions.len() > global::MAX_STEPS { examine(agency, transactions, options.force); }
 
-        // With several transactions, a failed guard would leave some of them applied, so do not guard them.
-        if transactions.len() > 1 { return write(agency, transactions, preview.undo, options.undo); }
-        if !preview.failed.is_empty() {
-            return #{ applied: false, results: [0], client_ids: [transactions[0].get(2)] };
+    // `undo` has what undoes the applied transactions, in their order, and `unsure` what undoes the one under way.
+    let progress = #{ results: [], client_ids: [], undo: [], unsure: (), file: options.undo, saved: () };
+    try {
+        let conflicts = 0;
+        while progress.results.len() < transactions.len() && conflicts < global::MAX_CONFLICTS {
+            let done = progress.results.len();
+            progress.send_until_conflict(agency, transactions.extract(done, global::MAX_STEPS), options.force);
+            conflicts = if progress.results.len() == done { conflicts + 1 } else { 0 };
         }
+        progress.save_undo(progress.undo);
+    } catch (error) {
+        let may_have_applied = error.kind == "agency.unknown_outcome" || error.kind.starts_with("deadline.");
+        // If this fails, the file stays as it was saved beforehand, which undoes these changes, too.
+        try { progress.save_undo(progress.undo + if may_have_applied { [progress.unsure] } else { [] }); } catch {}
 
-        // `guarded` is the transaction with preconditions for the values that the preview has examined. If another
-        // client has changed one of them, the write fails, and the next attempt examines them again.
-        result = write(agency, [preview.guarded], preview.undo, options.undo);
-        if result.applied { break; }
-        if !preview.rejected.is_empty() {
-            let message = `the agency has rejected the transaction: ${preview.rejected[0]}`;
-            throw errors::of_kind("agency.operation_failed", message, #{});
-        }
+        let applied = progress.results.filter(|index| index > 0).len();
+        if applied == 0 { throw; }
+        error.message += `; ${applied} of the first ${progress.results.len()} transactions were applied`;
+        throw error;
     }
-    result
+
+    progress.results.pad(transactions.len(), 0);
+    progress.client_ids.pad(transactions.len(), ());
+    let applied = progress.results.all(|index| index > 0);
+    if applied && progress.file != () && progress.saved == () {
+        term::note(`nothing has changed, so '${progress.file}' is not written`);
+    }
+    #{ applied: applied, results: progress.results, client_ids: progress.client_ids }
+}
+
+/// Returns the preview of transactions, unless they must not be sent.
+private fn examine(agency, transactions, force) {
+    let preview = agency.preview(transactions);
+    if !force { check_losses(preview.lost); }
+    // A single transaction is left to the agency, whose version may have other operators.
+    if transactions.len() > 1 { check_rejections(preview.rejected); }
+    preview
+}
+
+/// Examines transactions and sends them, until another client has changed what was examined. `this` is the progress.
+///
+/// They go one by one, because an agent would go on with a batch after a transaction whose guard has failed.
+private fn send_until_conflict(agency, transactions, force) {
+    let preview = examine(agency, transactions, force);
+
+    // The file is saved first, so that it also exists if the run is killed.
+    let earlier = this.undo;
+    this.save_undo(earlier + preview.steps.map(|step| step.undo));
+
+    for (step, position) in preview.steps {
+        if step.guarded == () {
+            this.results.push(0);
+            this.client_ids.push(transactions[position].get(2));
+            continue;
+        }
+
+        this.unsure = step.undo;
+        let response = agency.write([step.guarded]);
+        this.unsure = ();
+        if !response.applied { return check_rejections(preview.rejected); }
+
+        this.results += response.results;
+        this.client_ids += response.client_ids;
+        this.undo.push(step.undo);
+    }
+
+    // One transaction undoes either all of them or none.
+    this.undo = earlier + [preview.undo];
 }
 
 /// Prints a preview in the format of `--format`, and returns whether all transactions would be `applied`.
@@ -124,35 +175,37 @@ private fn check_losses(lost) {
     throw errors::of_kind("usage.force", message, #{});
 }
 
+private fn check_rejections(reasons) {
+    if reasons.is_empty() { return; }
+    throw errors::of_kind("agency.operation_failed", `a transaction is rejected: ${reasons[0]}`, #{});
+}
+
 private fn undo_file_exists(file) {
     errors::of_kind("usage.undo", `'${file}' exists already`, #{ path: file })
 }
 
-/// Never replaces a file: another run may have created it meanwhile, and may need it to undo its own change.
-private fn create_undo_file(file, undo) {
-    try {
-        // The former values may be secrets, so they go only into a file that already has its mode.
-        fs::write(file, "", #{ overwrite: false });
-        fs::set_mode(file, 0o600);
-        fs::write(file, json::stringify([undo], 2) + "\n", #{ atomic: true, "sync": true });
-    } catch (error) {
-        if error.kind == "fs.exists" { throw undo_file_exists(file); }
-        throw error;
+/// Makes the undo file hold these transactions, the last one first; `()` stands for no change. Without any, there is no
+/// file. `this` is the progress.
+private fn save_undo(undo) {
+    if this.file == () { return; }
+
+    undo.retain(|transaction| transaction != ());
+    undo.reverse();
+    let text = if !undo.is_empty() { json::stringify(undo, 2) + "\n" };
+    if text == this.saved { return; }
+
+    if text == () {
+        fs::remove_file(this.file);
+    } else {
+        // The former values may be secrets. A file that we have not written may be needed to undo another change.
+        try {
+            fs::write(this.file, text, #{ atomic: true, "sync": true, mode: 0o600, overwrite: this.saved != () });
+        } catch (error) {
+            if error.kind == "fs.exists" { throw undo_file_exists(this.file); }
+            throw;
+        }
     }
-}
-
-/// Sends transactions, and saves `undo` in `file`. `file` is `()` if none is wanted, and `undo` if nothing changes.
-///
-/// The file is saved first, so that it also exists if the outcome is unknown. It is removed if no transaction was
-/// applied, which the agency reports as the index 0 for each.
-private fn write(agency, transactions, undo, file) {
-    let has_file = file != () && undo != ();
-    if has_file { create_undo_file(file, undo); }
-
-    let result = agency.write(transactions);
-    if has_file && result.results.all(|index| index == 0) { fs::remove_file(file); }
-    if file != () && !has_file && result.applied { term::note(`nothing has changed, so '${file}' is not written`); }
-    result
+    this.saved = text;
 }
 
 /// Reads all of stdin, without its last line break.

@@ -1,5 +1,7 @@
 //! The commands for keys: output in each format, exit codes, usage errors.
 
+mod races;
+
 use agencysh_cluster::Cluster;
 use serde_json::{Value, json};
 
@@ -317,6 +319,19 @@ fn large_integers_stay_exact() {
         let result = servers.run(args);
         assert!(result.stdout.contains(&max), "{args:?} {result:?}");
     }
+}
+
+#[test]
+fn only_a_swap_that_succeeds_has_an_undo_file() {
+    let servers = Servers::start(1, 0, 0);
+    let folder = Folder::new();
+    let undo = folder.path_of("undo.json");
+    servers.run(&["set", "T/n", "1"]);
+
+    assert_eq!(servers.run(&["cas", "T/n", "7", "2", "--undo", &undo]).code, Some(6));
+    assert_eq!(servers.run(&["cas", "T/n", "1", "2", "--undo", &undo]).code, Some(0));
+    assert_eq!(servers.run(&["txn", &undo]).code, Some(0));
+    assert_output(&servers.run(&["get", "T/n"]), 0, "1\n", "");
 }
 
 #[test]

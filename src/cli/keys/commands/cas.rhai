@@ -21,6 +21,7 @@ fn command() {
             #{ name: "text", help: "The same as --string" },
             #{ name: "force", short: "f", help: "Write even if this overwrites a value at a parent path" },
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
+            #{ name: "undo", help: "Write a file that undoes the change: `agencysh txn FILE`", value: "FILE" },
         ],
         examples: ["Target/Leader null me", "Target/Leader me null", "Target/NumberOfDBServers 3 4"],
         exit_codes: #{
@@ -46,7 +47,7 @@ fn main(args) {
     };
     let transaction = [[[args.path, operation]].to_map(), [[args.path, condition]].to_map()];
 
-    let options = #{ dry_run: args.dry_run, force: args.force };
+    let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
     let result = transactions::send(agency, [transaction], options);
     if args.dry_run { return if result.applied { 0 } else { 6 }; }
 
