@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 
 use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
+use nix::sys::termios::{FlushArg, tcflush};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::exit::ExitCode;
@@ -144,6 +145,8 @@ fn record_arrival() -> bool {
 pub(crate) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
     on_signal(move |signal| {
         if count_request(signal) == StopRequest::First {
+            // The terminal does this itself for Ctrl-C, but not for a signal from another process.
+            discard_terminal_input();
             handle.interrupt();
         } else if signal == SignalKind::interrupt() {
             handle.abort();
@@ -151,6 +154,12 @@ pub(crate) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
             exit_now(ExitCode::INTERRUPTED);
         }
     });
+}
+
+/// Discards what has been typed or pasted, and not read yet.
+pub(crate) fn discard_terminal_input() {
+    // This fails only if the terminal has gone.
+    let _ = tcflush(std::io::stdin(), FlushArg::TCIFLUSH);
 }
 
 /// Runs the REPL of a paused script with [`on_ctrl_c_in_repl`], and then restores the handler of the script.

@@ -447,6 +447,7 @@ impl HostBuilder {
             ],
             ..self.context
         };
+        context.extensions.extend(self.context.extensions);
         if let Some(folder) = self.temp_dir {
             context = context.extension(Arc::new(TempDirectory::persistent(permissions.pin(&folder))));
         }

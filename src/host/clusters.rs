@@ -7,12 +7,12 @@
 use std::path::Path;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{ClientOptions, ConnectionSettings};
+use agencysh_client::{ClientOptions, ConnectionSettings, CredentialFile};
 use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_natives::cluster::connection_settings::{self, settings_error};
-use agencysh_natives::cluster::target::TargetAccess;
+use agencysh_natives::cluster::target::{TargetAccess, TargetSettings};
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, FoundCluster};
 use agencysh_natives::{
     FinalSymlink, NativeContext, NativeError, NativeResult, Permission, cluster_error, with_causes,
@@ -35,6 +35,12 @@ impl SharedTargetSettings {
         let cluster = backends::prepare(options, on_start, control.clone())?;
         cluster.backend().add_host_log(self.log_queue.clone());
         Ok(cluster.with_operation_timeout(self.operation_timeout))
+    }
+
+    /// The CA file that the user has given. It outranks the one of a topology file or a snapshot.
+    fn given_ca_file(&self, run: &NativeContext) -> Option<CredentialFile> {
+        let of_target = || run.extension::<TargetSettings>().ca_file_of_endpoints();
+        self.tls.ca_file.clone().or_else(of_target)
     }
 
     /// The options for the clients of an adopted cluster, unless the script gives others.
@@ -66,11 +72,18 @@ impl ClusterLauncher for SharedTargetSettings {
 
     #[expect(clippy::disallowed_methods, reason = "the topology and its files are checked")]
     fn adopt(&self, run: &NativeContext, source: &ClusterSource) -> NativeResult<Cluster> {
-        let defaults = self.client_defaults();
+        let mut defaults = self.client_defaults();
         let mut map = match source {
             ClusterSource::File(path) => {
                 run.require_real_time("the servers of a topology file")?;
-                return adopt_topology(run, Attachment::from_topology(path).map_err(cluster_error)?, defaults);
+                let mut attachment = Attachment::from_topology(path).map_err(cluster_error)?;
+                if attachment.settings.ca_file.is_some()
+                    && let Some(given) = self.given_ca_file(run)
+                {
+                    attachment.settings.ca_file = None;
+                    defaults.access.tls.ca_file = Some(given);
+                }
+                return adopt_topology(run, attachment, defaults);
             }
             ClusterSource::Map(map) => map.clone(),
         };
@@ -78,7 +91,13 @@ impl ClusterLauncher for SharedTargetSettings {
         let settings = ConnectionSettings::take_from(&mut map).map_err(settings_error)?;
         let settings = connection_settings::permitted(run, settings)?;
         if map.contains_key("arangods") {
-            let snapshot = ClusterSnapshot::parse(&map).map_err(cluster_error)?;
+            let mut snapshot = ClusterSnapshot::parse(&map).map_err(cluster_error)?;
+            if snapshot.ca_file.is_some()
+                && let Some(given) = self.given_ca_file(run)
+            {
+                snapshot.ca_file = None;
+                defaults.access.tls.ca_file = Some(given);
+            }
             let urls = snapshot.urls();
             return adopt_snapshot(run, snapshot, &urls, &settings, defaults);
         }
@@ -142,7 +161,7 @@ fn adopt_snapshot(
         *path = run.permitted_path(path, FinalSymlink::Follow)?.into();
     }
 
-    defaults.access = snapshot.access().map_err(cluster_error)?;
+    defaults.access = defaults.access.or(snapshot.access().map_err(cluster_error)?);
     let options = connection_settings::client_options(run, urls, settings, defaults)?;
     Ok(snapshot.attach(options, run.control.clone()))
 }
@@ -165,7 +184,8 @@ fn adopt_topology(
 
     defaults.access.auth = attachment.settings.auth().map_err(settings_error)?.unwrap_or_default();
     defaults.access.tls = attachment.settings.tls(defaults.access.tls);
-    let options = connection_settings::client_options(run, &urls, &ConnectionSettings::default(), defaults)?;
+    let mut options = connection_settings::client_options(run, &urls, &ConnectionSettings::default(), defaults)?;
+    options.access.known = attachment.known_servers();
     Ok(attachment.attach(options, run.control.clone()))
 }
 

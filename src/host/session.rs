@@ -10,12 +10,13 @@ use std::sync::{Arc, Mutex};
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::cluster::arango::ArangoTarget;
-use agencysh_natives::cluster::target::TargetSettings;
-use agencysh_natives::handle::is_of_target;
+use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard};
+use agencysh_natives::cluster::target::{TargetAccess, TargetSettings};
+use agencysh_natives::handle::is_left_behind;
 use agencysh_natives::{NativeError, cell_content};
 use agencysh_os::lock;
-use agencysh_runtime::link::{Imports, VisibleNames};
+use agencysh_runtime::library::SOURCE_PREFIX;
+use agencysh_runtime::link::{File, Imports, VisibleNames};
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -28,7 +29,7 @@ use super::run::is_data;
 use super::target::first_connection;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
 use crate::parts::assigned_globals;
-use crate::parts::javascript::{SessionNames, inspection};
+use crate::parts::javascript::{SessionNames, existing_module_object, inspection};
 
 /// Signature of a function that was defined or imported in the session.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,6 +67,14 @@ pub(crate) struct ReloadedModules {
     pub(crate) error: Option<HostError>,
 }
 
+/// The result of [`ReplSession::leave_behind`].
+pub(crate) struct LeftBehind {
+    /// The names of the variables that lead to another cluster.
+    pub(crate) variables: Vec<String>,
+    /// The names of the modules that have been dropped.
+    pub(crate) modules: Vec<String>,
+}
+
 /// The maximum number of values that are inspected to find out what a variable contains.
 const MAX_INSPECTED_VALUES: usize = 100_000;
 
@@ -95,6 +104,8 @@ impl ReplSession {
             host.interpreter.resolver.parser.declare_module(alias);
         }
 
+        guard_target(&host);
+
         let mut scope = names.variables;
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         let scope = Arc::new(Mutex::new(scope));
@@ -114,19 +125,11 @@ impl ReplSession {
         TargetProbe::new(&self.host.context, may_connect)
     }
 
-    /// Switches the target to other running servers. Handles keep their client, so this returns the names of the
-    /// variables that still lead to the former target.
+    /// Switches the target to other running servers. Handles keep their client; see [`Self::leave_behind`].
     ///
     /// # Errors
     /// The options are invalid. The servers are not contacted yet.
-    pub(crate) fn connect(&self, agency: ClientOptions) -> Result<Vec<String>, HostError> {
-        let mut left_behind = Vec::new();
-        for (name, value) in self.variables() {
-            if name != LAST_VALUE_VARIABLE && self.leads_to_target(value) {
-                left_behind.push(name);
-            }
-        }
-
+    pub(crate) fn connect(&self, agency: ClientOptions) -> Result<(), HostError> {
         let context = &self.host.context;
         let connection = first_connection(&agency, super::Frontend::FirstEndpoint);
         let client = AgencyClient::new(agency.clone(), context.control.clone()).map_err(NativeError::from)?;
@@ -137,19 +140,71 @@ impl ReplSession {
         context.extension::<AgencyTarget>().replace(client);
         context.extension::<TargetSettings>().replace(agency);
         context.extension::<Clusters>().leave_current();
-        Ok(left_behind)
+        guard_target(&self.host);
+        Ok(())
     }
 
-    /// Returns whether a value is a handle of the target, or contains one.
-    fn leads_to_target(&self, value: Dynamic) -> bool {
-        let mut pending = VecDeque::from([value]);
+    /// Returns why the target is refused, if an input has connected `arango` to another cluster.
+    pub(crate) fn refusal_of_target(&self) -> Option<String> {
+        if !self.host.context.extension::<ArangoTarget>().has_reconnected() {
+            return None;
+        }
+        self.host.start_run(None, self.host.timeout);
+        let error = TargetGuard::check(&self.host.context).err()?;
+        error.stop().is_none().then(|| error.message().to_owned())
+    }
+
+    /// After a move to another cluster, finds the variables that have not followed, and drops such modules.
+    ///
+    /// These are not loaded again unasked, because their statements may change the new cluster.
+    pub(crate) fn leave_behind(&self, has_left_target: bool) -> LeftBehind {
+        self.host.start_run(None, self.host.timeout);
+        let run = &self.host.context;
+        let is_behind = |value: &Dynamic| match url_of_arangosh_server(value) {
+            Some(url) => TargetAccess::of(run).is_ok_and(|target| target.contains(&[url])) == has_left_target,
+            None => is_left_behind(run, value, has_left_target),
+        };
+
+        let mut variables = self.variables();
+        variables.retain(|(_, value)| self.reaches(vec![value.clone()], Vec::new(), is_behind));
+
+        let resolver = &self.host.interpreter.resolver;
+        resolver.drop_modules(|file| self.reaches(Vec::new(), vec![file], is_behind));
+        let modules = resolver.take_dropped_modules();
+        LeftBehind {
+            variables: variables.into_iter().map(|(name, _)| name).collect(),
+            modules: modules.into_iter().map(|module| module.name).collect(),
+        }
+    }
+
+    /// Returns whether values or files contain a wanted value. A function contains what its file keeps.
+    fn reaches(&self, values: Vec<Dynamic>, mut files: Vec<Arc<File>>, is_wanted: impl Fn(&Dynamic) -> bool) -> bool {
+        let linker = &self.host.interpreter.resolver.linker;
+        let mut pending = VecDeque::from(values);
+        let mut seen_files = BTreeSet::new();
+
         // The limit also ends the search in objects that refer to each other.
         for _ in 0..MAX_INSPECTED_VALUES {
-            let Some(value) = pending.pop_front() else { break };
-            if is_of_target(&self.host.context, &value) {
+            while let Some(file) = files.pop() {
+                if !file.name().starts_with(SOURCE_PREFIX) && seen_files.insert(Arc::as_ptr(&file)) {
+                    pending.extend(file.kept_values());
+                    pending.extend(existing_module_object(&file));
+                    files.extend(linker.imports_of(&file));
+                }
+            }
+
+            let Some(value) = pending.pop_front().map(Dynamic::flatten) else {
+                break;
+            };
+            if is_wanted(&value) {
                 return true;
             }
-            pending.extend(parts_of(value.flatten()));
+            files.extend(
+                value
+                    .read_lock::<FnPtr>()
+                    .and_then(|function| linker.file_of(&function)),
+            );
+            pending.extend(parts_of(value));
             pending.truncate(MAX_INSPECTED_VALUES);
         }
         false
@@ -476,6 +531,34 @@ impl ReplSession {
     pub(crate) fn type_name<'a>(&'a self, value: &'a Dynamic) -> &'a str {
         self.host.interpreter.engine.map_type_name(value.type_name())
     }
+}
+
+/// A paused script resumes with the same context.
+impl Drop for ReplSession {
+    fn drop(&mut self) {
+        TargetGuard::disable(&self.host.context);
+    }
+}
+
+/// Makes a reconnect to another cluster block the present target of a session.
+fn guard_target(host: &Host) {
+    let remedy = if host.is_paused() {
+        "to use commands, agency and cluster, reconnect to the cluster of the script"
+    } else {
+        "to use commands, agency and cluster, switch with `:target URL`, or reconnect to the target"
+    };
+    TargetGuard::enable(&host.context, remedy);
+}
+
+/// A server of arangosh's `instanceManager` stays with its cluster too, but holds no handle.
+fn url_of_arangosh_server(value: &Dynamic) -> Option<String> {
+    if inspection::arangosh_module(value)? != "arangosh/server" {
+        return None;
+    }
+    let (_, url) = inspection::properties(value)
+        .into_iter()
+        .find(|(name, _)| name == "url")?;
+    url.into_string().ok()
 }
 
 /// Returns the values in an array, a map, a cell or an object of JavaScript, or those that a closure has captured.

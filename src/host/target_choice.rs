@@ -93,7 +93,7 @@ impl TargetSetting {
 pub enum RunKind {
     /// `agencysh FILE`, `run`, `eval`, `--javascript.execute` and the REPL.
     Script,
-    /// `agencysh test` and `--javascript.unit-tests`.
+    /// `agencysh test`.
     Test,
     /// Any other command, such as `get` or `doctor`.
     Command,
@@ -151,7 +151,6 @@ pub fn choose_target(
     }
     let (empty, mut named): (Vec<_>, Vec<_>) = settings.into_iter().partition(TargetSetting::is_empty_variable);
 
-    // Both variables may be set, and then the endpoint counts.
     named.sort_by_key(|setting| (setting.origin, !matches!(setting.servers, Servers::Endpoints(_))));
     let Some(first) = named.first() else {
         return Ok(TargetChoice {
@@ -160,13 +159,17 @@ pub fn choose_target(
         });
     };
     let contradicts = |other: &&TargetSetting| other.origin == first.origin && other.servers != first.servers;
-    if first.origin != SettingOrigin::Variable
-        && let Some(other) = named.iter().find(contradicts)
-    {
-        return Err(TargetConflict(format!(
-            "{} cannot be used with {}",
-            first.name, other.name
-        )));
+    if let Some(other) = named.iter().find(contradicts) {
+        let conflict = format!("{} cannot be used with {}", first.name, other.name);
+        if first.origin != SettingOrigin::Variable {
+            return Err(TargetConflict(conflict));
+        }
+
+        // One of them is probably forgotten. That must not stop a run which needs no servers.
+        return Ok(TargetChoice {
+            servers: Servers::Missing(format!("{conflict}: unset one, or name the servers with an option")),
+            setting: None,
+        });
     }
 
     let servers = match &first.servers {

@@ -3,6 +3,7 @@
 //! A `kind` is the type of a handle, such as `Server`, or the module of an arangosh object, such as `arangosh/cursor`.
 
 import "<stdlib>/agency/support/store" as store;
+import "<stdlib>/arangosh/support/servers" as instances;
 
 // Showing a value must not hang on a server that is down, nor take long for a list of thousands.
 const ROW_SECONDS = 2;
@@ -51,7 +52,7 @@ fn states(kind, handles) {
 
     switch kind {
         "Server" => servers(handles),
-        "arangosh/server" => servers(handles.map(|server| cluster::find(server.name))),
+        "arangosh/server" => servers(handles.map(|server| instances::instance_of(server))),
         "Shard" => shards(handles),
         "Log" => logs(handles),
         "arangosh/replicated_log" => logs(handles.map(|of| store::log_handle(cluster::current(), of._dbName, of._id))),

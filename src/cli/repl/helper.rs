@@ -15,7 +15,7 @@ use rustyline::{Context, Helper};
 use super::arguments::{self, ExpectedArgument};
 use super::command::ReplCommand;
 use super::completion::{self, CompletionSources};
-use super::indentation::{Indentation, ends_with_empty_lines};
+use super::indentation::Indentation;
 use super::lookup::ClusterNames;
 use super::pasted::without_prompts;
 use super::{command, language, tokens};
@@ -49,8 +49,11 @@ impl LineHelper {
         }
     }
 
-    fn is_complete(&self, text: &str) -> bool {
-        !language::is_incomplete(&self.session.borrow(), text)
+    /// Returns whether the lines that have been typed form an entry.
+    pub(super) fn is_complete(&self, lines: &str) -> bool {
+        let text = &without_prompts(lines);
+        let code = ReplCommand::parse(text).map_or(Some(text.as_str()), |command| command.code());
+        code.is_none_or(|code| !language::is_incomplete(&self.session.borrow(), code))
     }
 
     /// Completes a file name. `typed` is the part typed so far, at the end of `before`.
@@ -64,16 +67,7 @@ impl Helper for LineHelper {}
 
 impl Validator for LineHelper {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
-        let text = &without_prompts(context.input());
-        if ends_with_empty_lines(text) {
-            return Ok(ValidationResult::Valid(None));
-        }
-
-        let is_complete = match ReplCommand::parse(text) {
-            Some(command) => command.code().is_none_or(|code| self.is_complete(code)),
-            None => self.is_complete(text),
-        };
-        Ok(if is_complete {
+        Ok(if self.is_complete(context.input()) {
             ValidationResult::Valid(None)
         } else {
             ValidationResult::Incomplete

@@ -10,7 +10,7 @@ use super::tokens::{TokenKind, tokenize};
 
 const INDENT: &str = "    ";
 
-/// Handles Enter and the closing brackets.
+/// Handles Enter, Tab and the closing brackets.
 #[derive(Clone, Default)]
 pub(super) struct Indentation {
     /// The new text of the current line. Completion is the only editor command that replaces text and moves the cursor
@@ -21,7 +21,9 @@ pub(super) struct Indentation {
 impl Indentation {
     /// The keys to bind this handler to.
     pub(super) fn keys() -> impl Iterator<Item = KeyEvent> {
-        let codes = [KeyCode::Enter].into_iter().chain(['}', ']', ')'].map(KeyCode::Char));
+        let codes = [KeyCode::Enter, KeyCode::Tab]
+            .into_iter()
+            .chain(['}', ']', ')'].map(KeyCode::Char));
         codes.map(|code| KeyEvent(code, Modifiers::NONE))
     }
 
@@ -39,7 +41,15 @@ impl ConditionalEventHandler for Indentation {
             return None;
         }
 
-        if let KeyCode::Char(bracket) = event.get(0)?.0 {
+        let key = event.get(0)?.0;
+        if key == KeyCode::Tab {
+            // Pasted code may be laid out with tabs. A long list of completions would read the next lines as answers.
+            let line = text.rsplit('\n').next()?.trim_end();
+            let is_layout = line.is_empty() || line.ends_with(';');
+            return is_layout.then(|| Cmd::Insert(1, "\t".to_owned()));
+        }
+
+        if let KeyCode::Char(bracket) = key {
             // Outdent a closing bracket only if it is the first character of a continuation line.
             let (_, line) = text.rsplit_once('\n')?;
             if !line.trim().is_empty() {
@@ -51,16 +61,8 @@ impl ConditionalEventHandler for Indentation {
             return Some(Cmd::Complete);
         }
 
-        if ends_with_empty_lines(text) {
-            return None;
-        }
         Some(Cmd::Insert(1, format!("\n{}", INDENT.repeat(depth(text)?))))
     }
-}
-
-/// Returns whether the last two lines are empty, which ends an entry in any case.
-pub(super) fn ends_with_empty_lines(text: &str) -> bool {
-    text[text.trim_end().len()..].matches('\n').count() >= 2
 }
 
 /// Counts the lines that contain a still unclosed bracket. `None` if there are none, or inside a string.

@@ -100,6 +100,13 @@ fn words_of(text: &str) -> Vec<&str> {
     tokens.map(|token| token.text(text)).collect()
 }
 
+/// Returns the brackets that are outside of strings and comments.
+fn brackets_of(text: &str) -> String {
+    let tokens = tokenize(text).into_iter();
+    let brackets = tokens.filter(|token| matches!(token.kind, TokenKind::Open | TokenKind::Close));
+    brackets.map(|token| token.text(text)).collect()
+}
+
 /// Returns whether a variable is the `agencyMgr` of the JavaScript prompt, and so not one of the user's.
 pub(super) fn is_agency_manager(name: &str, value: &Dynamic) -> bool {
     name == "agencyMgr" && inspection::arangosh_module(value).as_deref() == Some("arangosh/agency_mgr")
@@ -118,6 +125,11 @@ pub(super) fn translate(session: &ReplSession, text: &str) -> Result<TranslatedE
 
 /// Returns whether an entry continues on the next line.
 pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
+    // If its `if` has run as an entry of its own, an `else` is an error. The lines of its branch are part of that.
+    if words_of(text).first() == Some(&"else") {
+        return is_incomplete(session, &format!("if (true) {{}} {text}"));
+    }
+
     let may_be_rhai = !session.uses_javascript;
     if may_be_rhai && session.is_incomplete(text) {
         return true;
@@ -126,14 +138,20 @@ pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
     // Rhai stops at the first JavaScript keyword, before it can notice what is missing at the end. So an entry that
     // Rhai rejects may still be unfinished JavaScript.
     if may_be_rhai && session.parse_error(text).is_none() {
-        return false;
+        // Rhai lets the end of the text close a comment. Only an open one hides a mistake on the next line.
+        return text.contains("/*") && session.parse_error(&format!("{text}\n)")).is_none();
     }
 
     let is_valid_with = |next_line: &str| javascript::is_valid(&format!("{text}\n{next_line}"));
     if is_valid_with("") {
         return false;
     }
-    javascript::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
+
+    // A mistake such as a missing quote hides the structure from both parsers. If the entry ended there, the rest of
+    // its block would run without the condition.
+    let has_open_brace = |code: &str| code.matches('{').count() > code.matches('}').count();
+    let has_open_block = has_open_brace(text) || has_open_brace(&brackets_of(text));
+    has_open_block || javascript::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
 }
 
 /// Returns the first reason not to read an entry as Rhai, or `None` if there is none.
@@ -244,10 +262,22 @@ mod tests {
             "if (false) { var a; /* it's }\n",
             "if (false) { var s = 'a\\\n",
             "if (false) { var s = `it's ${1} }\n",
+            "if count == 2 {\n\n\n",
+            "if count == \"a {",
+            "if (false) {\nprint('a);\nhalf(1);",
+            "else",
+            "else if (count)",
         ] {
             assert!(is_incomplete(&session, open), "{open}");
         }
-        for complete in ["half(1)", "function f() {}", "var open = /\\(/", "half(\"a", "1 + )"] {
+        for complete in [
+            "half(1)",
+            "function f() {}",
+            "var open = /\\(/",
+            "half(\"a",
+            "1 + )",
+            "else\n{ 1 }",
+        ] {
             assert!(!is_incomplete(&session, complete), "{complete}");
         }
     }

@@ -40,6 +40,7 @@ use std::ops::ControlFlow;
 use std::os::fd::AsFd;
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::time::Duration;
 
 use clap::Args;
 use command::ReplCommand;
@@ -66,6 +67,9 @@ pub(crate) static LIBRARY: Library = Library {
     internal: &["display"],
     ..Library::EMPTY
 };
+
+/// Interval at which a dumb terminal is checked for Ctrl-C, and the silence that ends a paste.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 type LineEditor = Editor<LineHelper, FileHistory>;
 
@@ -162,7 +166,8 @@ impl<'a> TerminalRepl<'a> {
         };
         let session = Rc::new(RefCell::new(session));
 
-        let mut editor = new_editor(options, &session, &background_probe)?;
+        let no_entries = FileHistory::with_config(&editor_config(options)?);
+        let mut editor = new_editor(options, &session, &background_probe, no_entries)?;
         let history_file = if args.no_history {
             None
         } else {
@@ -195,11 +200,17 @@ impl<'a> TerminalRepl<'a> {
                     if self.run_entry(&entry).is_break() {
                         break;
                     }
+                    if interrupt::is_pressed() {
+                        self.discard_read_ahead();
+                    } else if self.runner.has_failed_to_move {
+                        self.discard_waiting_input();
+                    }
                 }
-                // Ctrl-C discards the line, and Ctrl-D leaves the REPL.
+                // Ctrl-C discards the entry, and Ctrl-D leaves the REPL.
                 Err(ReadlineError::Interrupted) => {}
                 Err(ReadlineError::Eof) => break,
                 Err(ReadlineError::Io(error)) if error.kind() == ErrorKind::InvalidData => {
+                    interrupt::discard_terminal_input();
                     reporter.message("the input is not UTF-8 and is ignored", None);
                 }
                 Err(error) => {
@@ -219,6 +230,7 @@ impl<'a> TerminalRepl<'a> {
     /// Shows the prompt, and waits for the user to submit an entry.
     fn read_entry(&mut self) -> rustyline::Result<String> {
         self.prompt.request_status();
+        self.prompt.has_left_target = self.runner.target_refusal.is_some();
 
         // A dumb terminal has already echoed a line that was typed ahead, so its output would follow a prompt directly.
         let prompt = if output::is_dumb_terminal() && has_typed_ahead() {
@@ -232,8 +244,31 @@ impl<'a> TerminalRepl<'a> {
         if let Some(helper) = self.editor.helper_mut() {
             helper.suggestion = self.runner.suggestion.take();
         }
-        let entry = output::status::hidden(|| self.editor.readline(&prompt))?;
+        let entry = output::status::hidden(|| match self.editor.helper() {
+            Some(helper) if output::is_dumb_terminal() => read_unedited(&prompt.0, helper),
+            _ => self.editor.readline(&prompt),
+        })?;
         Ok(pasted::without_prompts(&entry))
+    }
+
+    /// Discards all that has been pasted or typed ahead.
+    fn discard_waiting_input(&mut self) {
+        // A long paste arrives in pieces.
+        interrupt::discard_terminal_input();
+        while has_input_within(POLL_INTERVAL) && !interrupt::is_pressed() {
+            interrupt::discard_terminal_input();
+        }
+        self.discard_read_ahead();
+        output::note("note: any lines that were pasted or typed ahead are discarded");
+    }
+
+    /// Discards the lines that the editor has read ahead, since they may rely on an entry that has not finished.
+    fn discard_read_ahead(&mut self) {
+        // The editor has no method for that. A new one has the options that have worked before.
+        let history = std::mem::take(self.editor.history_mut());
+        if let Ok(editor) = new_editor(self.options, &self.session, &self.background_probe, history) {
+            self.editor = editor;
+        }
     }
 
     /// Records an entry in the history and runs it. Returns `Break` if it leaves the REPL.
@@ -256,12 +291,7 @@ fn new_prompt(options: &GlobalOptions, args: &ReplArgs, target: &TargetSummary, 
     Prompt::new(template, target.clone(), probe.clone(), options.colors_stdout())
 }
 
-/// Creates the line editor, with completion and automatic indentation.
-fn new_editor(
-    options: &GlobalOptions,
-    session: &Rc<RefCell<ReplSession>>,
-    probe: &TargetProbe,
-) -> rustyline::Result<LineEditor> {
+fn editor_config(options: &GlobalOptions) -> rustyline::Result<Config> {
     let color_mode = if options.colors_stdout() {
         ColorMode::Forced
     } else {
@@ -272,9 +302,18 @@ fn new_editor(
         .completion_show_all_if_ambiguous(true)
         .color_mode(color_mode)
         .max_history_size(history::MAX_ENTRIES)?
-        .history_ignore_dups(true)?
-        .build();
-    let mut editor = LineEditor::with_config(config)?;
+        .history_ignore_dups(true)?;
+    Ok(config.build())
+}
+
+/// Creates the line editor, with completion and automatic indentation.
+fn new_editor(
+    options: &GlobalOptions,
+    session: &Rc<RefCell<ReplSession>>,
+    probe: &TargetProbe,
+    history: FileHistory,
+) -> rustyline::Result<LineEditor> {
+    let mut editor = LineEditor::with_history(editor_config(options)?, history)?;
 
     let indentation = Indentation::default();
     for key in Indentation::keys() {
@@ -284,9 +323,35 @@ fn new_editor(
     Ok(editor)
 }
 
+/// Reads an entry from a dumb terminal. The editor could do that too, but would not let Ctrl-C discard its lines.
+fn read_unedited(prompt: &str, helper: &LineHelper) -> rustyline::Result<String> {
+    output::write(prompt);
+
+    let mut entry = String::new();
+    loop {
+        if std::io::stdin().read_line(&mut entry)? == 0 {
+            return Err(ReadlineError::Eof);
+        }
+        interrupt::reset();
+        let lines = entry.strip_suffix('\n').unwrap_or(&entry);
+        if helper.is_complete(lines) {
+            return Ok(lines.to_owned());
+        }
+
+        if !has_typed_ahead() {
+            output::write("...> ");
+        }
+        while !has_input_within(POLL_INTERVAL) && !interrupt::is_pressed() {}
+        if interrupt::is_pressed() {
+            output::write("\n");
+            return Err(ReadlineError::Interrupted);
+        }
+    }
+}
+
 /// Runs each statement of JavaScript on stdin as soon as it is complete, as arangosh does with a pipe.
 ///
-/// An entry that fails does not stop the later ones, but the exit code then is a failure.
+/// An entry that fails does not stop the later ones, unless it is `:target`, but the exit code then is a failure.
 pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(options.script_host()?);
@@ -311,6 +376,7 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         }
 
         match next {
+            ControlFlow::Continue(()) if runner.has_failed_to_move => break,
             ControlFlow::Continue(()) => {}
             // The command `exit` only ends the input, so earlier failures count.
             ControlFlow::Break(()) if ReplCommand::parse(&entry).is_some_and(|command| command.is_exit()) => break,
@@ -375,9 +441,14 @@ fn read_piped_entry(session: &RefCell<ReplSession>) -> Option<String> {
 
 /// Returns whether the next line has been typed or pasted already.
 fn has_typed_ahead() -> bool {
+    has_input_within(Duration::ZERO)
+}
+
+fn has_input_within(timeout: Duration) -> bool {
+    let timeout = PollTimeout::try_from(timeout).unwrap_or(PollTimeout::MAX);
     let stdin = std::io::stdin();
     let mut watched = [PollFd::new(stdin.as_fd(), PollFlags::POLLIN)];
-    poll(&mut watched, PollTimeout::ZERO).is_ok_and(|ready| ready > 0)
+    poll(&mut watched, timeout).is_ok_and(|ready| ready > 0)
 }
 
 /// Returns the path of a file in the home directory; `None` if `HOME` is not set.

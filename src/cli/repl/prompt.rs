@@ -4,6 +4,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use agencysh_client::connection::Connection;
 use agencysh_client::{AgencyClient, Agent, ClientError};
 use agencysh_natives::escape_control_characters;
 use agencysh_os::detached::spawn_detached;
@@ -36,6 +37,8 @@ pub(super) struct Prompt {
     refresh: Sender<()>,
     start: Instant,
     color: bool,
+    /// Set while `arango` is connected to another cluster, which the leader and term of the target do not describe.
+    pub(super) has_left_target: bool,
 }
 
 impl Prompt {
@@ -59,6 +62,7 @@ impl Prompt {
             refresh,
             start: Instant::now(),
             color,
+            has_left_target: false,
         }
     }
 
@@ -85,6 +89,9 @@ impl Prompt {
     }
 
     fn status(&self) -> AgencyStatus {
+        if self.has_left_target {
+            return AgencyStatus::NotConnected;
+        }
         lock(&self.status).clone()
     }
 
@@ -95,18 +102,32 @@ impl Prompt {
         escape_control_characters(database.as_deref().unwrap_or("_system"))
     }
 
-    /// Returns the name of the target, or the server that a script has connected `db` and `arango` to instead.
-    fn target_name(&self) -> Option<String> {
-        if let Some(connection) = self.probe.connection()
-            && self.probe.has_reconnected()
-        {
-            return Some(without_scheme(&connection.endpoint().url()).to_owned());
+    /// Returns the connection of `db` and `arango` if an entry has chosen it. It takes the place of the target.
+    fn reconnected(&self) -> Option<Arc<Connection>> {
+        self.probe.connection().filter(|_| self.probe.has_reconnected())
+    }
+
+    fn endpoint(&self) -> Option<String> {
+        match self.reconnected() {
+            Some(connection) => Some(connection.endpoint().to_string()),
+            None => self.target.endpoint.clone(),
         }
-        if let Some(name) = &self.target.name {
+    }
+
+    fn user(&self) -> String {
+        match self.reconnected() {
+            Some(connection) => escape_control_characters(connection.user()),
+            None => self.target.user.clone().unwrap_or_default(),
+        }
+    }
+
+    fn target_name(&self) -> Option<String> {
+        if let Some(name) = &self.target.name
+            && self.reconnected().is_none()
+        {
             return Some(name.clone());
         }
-        let endpoint = self.target.endpoint.as_deref()?;
-        Some(without_scheme(endpoint).to_owned())
+        Some(without_scheme(&self.endpoint()?).to_owned())
     }
 
     /// The prompt without `--prompt`, such as `agencysh(rhai) localhost:8531@_system agent2 t3> `. The leader is left
@@ -149,9 +170,9 @@ impl Prompt {
                 ('t', _) => text.push_str(&time_of_day()),
                 ('a', _) => text.push_str(&format!("{:.0}", self.start.elapsed().as_secs_f64())),
                 ('p', _) => text.push_str(&format!("{:.3}", last.as_secs_f64())),
-                ('e', _) => text.push_str(self.target.endpoint.as_deref().unwrap_or_default()),
-                ('E', _) => text.push_str(self.target.endpoint.as_deref().map(without_scheme).unwrap_or_default()),
-                ('u', _) => text.push_str(self.target.user.as_deref().unwrap_or_default()),
+                ('e', _) => text.push_str(&self.endpoint().unwrap_or_default()),
+                ('E', _) => text.push_str(without_scheme(&self.endpoint().unwrap_or_default())),
+                ('u', _) => text.push_str(&self.user()),
                 ('d', _) => text.push_str(&self.database()),
                 ('l', AgencyStatus::Leader { name, .. }) => text.push_str(&name),
                 ('l', AgencyStatus::NoLeader) => text.push_str("no leader"),

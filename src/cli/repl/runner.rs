@@ -67,6 +67,10 @@ pub(super) struct EntryRunner<'o> {
     reporter: Reporter,
     probe: TargetProbe,
     pub(super) target: TargetSummary,
+    /// Why the target is refused, while `arango` is connected to another cluster.
+    pub(super) target_refusal: Option<String>,
+    /// Whether the last entry has failed to move to another cluster. The following ones were meant for that.
+    pub(super) has_failed_to_move: bool,
     /// Set while pasted entries are waiting to run. A pager would block them.
     has_more_entries: bool,
     /// The Rhai for JavaScript that has just been refused, which the next prompt suggests.
@@ -93,6 +97,8 @@ impl<'o> EntryRunner<'o> {
             reporter: options.reporter(),
             probe,
             target,
+            target_refusal: None,
+            has_failed_to_move: false,
             has_more_entries: false,
             suggestion: None,
             transcript: Transcript::default(),
@@ -111,6 +117,7 @@ impl<'o> EntryRunner<'o> {
         let next = self.run_file(file, |_, _| {});
         if next.is_continue() {
             self.code = ExitCode::OK;
+            self.note_left_target();
         }
         next
     }
@@ -120,6 +127,7 @@ impl<'o> EntryRunner<'o> {
         // Ctrl-C at the prompt arrives as a signal if the terminal is not in raw mode.
         interrupt::reset();
         interrupt::set_deadline(self.options.deadline);
+        self.has_failed_to_move = false;
 
         if text.trim().is_empty() {
             return ControlFlow::Continue(());
@@ -129,7 +137,47 @@ impl<'o> EntryRunner<'o> {
         let next = self.dispatch(text);
         self.last_duration = begin.elapsed();
         run::note_unsupported(self.options, self.session.borrow().host());
+        if next.is_continue() {
+            self.note_left_target();
+        }
         next
+    }
+
+    /// Tells the user at once if a reconnect has led to another cluster. A pipe has no prompt that would mislead.
+    fn note_left_target(&mut self) {
+        if !output::is_interactive() {
+            return;
+        }
+
+        let refusal = self.session.borrow().refusal_of_target();
+        if refusal == self.target_refusal {
+            return;
+        }
+
+        if let Some(text) = &refusal
+            && self.target.name.as_ref().or(self.target.endpoint.as_ref()).is_some()
+        {
+            output::note(&format!("note: {text}"));
+        }
+        self.target_refusal = refusal;
+        self.note_left_behind();
+    }
+
+    /// Names the variables and modules that have not followed to another cluster.
+    fn note_left_behind(&self) {
+        let left_behind = self.session.borrow().leave_behind(self.target_refusal.is_some());
+        for (text, names) in [
+            ("these variables still use the former cluster", left_behind.variables),
+            (
+                "these modules used the former cluster, and need a new `import` or `require`",
+                left_behind.modules,
+            ),
+        ] {
+            if !names.is_empty() {
+                let names = natives::escape_control_characters(&names.join(", "));
+                output::note(&format!("note: {text}: {names}"));
+            }
+        }
     }
 
     /// Runs an entry as a command or as code. A command of another debugger or shell only gets a suggestion.
@@ -190,8 +238,15 @@ impl<'o> EntryRunner<'o> {
             (ReplAction::Help | ReplAction::ListCommands, "functions") => self.show_reference(None, ""),
             (ReplAction::Help | ReplAction::ListCommands, name) => self.show_help(name),
             (ReplAction::Save, file) => self.save(file),
-            (ReplAction::Target, "") => self.show_target(),
-            (ReplAction::Target, url) => self.switch_target(url),
+            (ReplAction::Target, "") => {
+                self.show_target();
+                // The note about a reconnect is repeated.
+                self.target_refusal = None;
+            }
+            (ReplAction::Target, url) => {
+                self.switch_target(url);
+                self.has_failed_to_move = self.code != ExitCode::OK;
+            }
             (ReplAction::Vars, "") => output::write(&self.variables()),
             (ReplAction::Vars | ReplAction::Continue, _) => {
                 self.fail(&format!("{} takes no argument", command.name), None)
@@ -295,13 +350,11 @@ impl<'o> EntryRunner<'o> {
             return;
         }
         match self.connect(url) {
-            Ok(left_behind) => {
+            Ok(()) => {
                 self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));
                 self.show_target();
-                if !left_behind.is_empty() {
-                    let names = natives::escape_control_characters(&left_behind.join(", "));
-                    output::note(&format!("note: these variables still use the former target: {names}"));
-                }
+                self.target_refusal = None;
+                self.note_left_behind();
             }
             Err(error) => self.fail(&error.to_string(), None),
         }
@@ -398,7 +451,9 @@ impl<'o> EntryRunner<'o> {
             return;
         }
 
-        let hint = match command::nearest_command(name) {
+        let nearest = command::nearest_command(name);
+        self.has_failed_to_move = nearest.as_deref() == Some(":target") && !arguments.is_empty();
+        let hint = match nearest {
             Some(near) => format!("did you mean `{near}`?"),
             None => "`:help` lists all commands".to_owned(),
         };
@@ -414,6 +469,7 @@ impl<'o> EntryRunner<'o> {
     fn run_code(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         let is_rhai = !self.session.borrow().uses_javascript;
         if is_rhai && !self.accepts_as_rhai(code) {
+            self.record_failed_reconnect(code);
             return ControlFlow::Continue(());
         }
 
@@ -422,7 +478,9 @@ impl<'o> EntryRunner<'o> {
         let entries = javascript::split_entries(code);
         let is_independent = |entry: &&str| entry.ends_with(';') && !entry.contains("return");
         if is_rhai && !entries.iter().rev().skip(1).all(is_independent) {
-            return self.run_rhai(code, &show);
+            self.run_rhai(code, &show)?;
+            self.record_failed_reconnect(code);
+            return ControlFlow::Continue(());
         }
 
         let mut entries = entries.into_iter().peekable();
@@ -435,13 +493,19 @@ impl<'o> EntryRunner<'o> {
             } else {
                 self.run_javascript(entry, &show)?;
             }
-            // Only JavaScript continues after an error, as it does in arangosh.
-            if is_rhai && self.code != ExitCode::OK {
+            self.record_failed_reconnect(if is_rhai { code } else { entry });
+            // The rest of a paste may rely on the line that has failed.
+            if self.code != ExitCode::OK {
                 break;
             }
         }
         self.has_more_entries = false;
         ControlFlow::Continue(())
+    }
+
+    /// Goes by the text of the code, which may fail before its call. A pipe continues, as it does in arangosh.
+    fn record_failed_reconnect(&mut self, code: &str) {
+        self.has_failed_to_move = self.code != ExitCode::OK && code.contains("reconnect") && output::is_interactive();
     }
 
     /// Returns whether code can be meant as Rhai, and reports an error if not.
@@ -735,21 +799,20 @@ impl<'o> EntryRunner<'o> {
         lines
     }
 
-    /// Connects the session to the agents at an endpoint. Returns the variables that keep the former target.
-    fn connect(&mut self, url: &str) -> Result<Vec<String>, UsageError> {
+    /// Connects the session to the agents at an endpoint.
+    fn connect(&mut self, url: &str) -> Result<(), UsageError> {
         let Target::Running { agency, .. } = self.options.connection.target_from_url(url)? else {
             return Err(UsageError::Needs("`:target`", "the endpoint of an agent"));
         };
 
-        let connected = self.session.borrow().connect(*agency);
-        let left_behind = connected.map_err(UsageError::of)?;
+        self.session.borrow().connect(*agency).map_err(UsageError::of)?;
         self.target = TargetSummary {
             endpoint: Some(mask_endpoint(url)),
             user: self.target.user.take(),
             exists: true,
             ..TargetSummary::default()
         };
-        Ok(left_behind)
+        Ok(())
     }
 
     /// Runs an agencysh command. `arguments` are separated and quoted as in a shell.

@@ -87,13 +87,17 @@ fn reject_test_file(options: &GlobalOptions, file: &Path, error: &HostError) -> 
 /// A target that the user has selected takes precedence. Without one, a script gets the cluster of a test if it was
 /// written for arangosh, or if its project has a `[cluster]` table.
 pub(crate) fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
+    // A missing port is reported by the run.
+    let is_suite =
+        follow_forwarder(CATALOGUE.language(), file).is_ok_and(|(_, classification)| classification.uses_framework);
+    if is_suite {
+        options.connection.refuse_variable_for_tests()?;
+    }
+
     let builder = options.script_builder()?;
     let project = ProjectSettings::of_script(file, &builder)?;
     let builder = project.modules.apply(builder);
 
-    // A missing port is reported by the run.
-    let is_suite =
-        follow_forwarder(CATALOGUE.language(), file).is_ok_and(|(_, classification)| classification.uses_framework);
     let is_for_arangosh = is_suite || options.is_javascript(file);
     let choice = options.connection.choose(RunKind::Script, &[])?;
     if choice.setting.is_some() || !matches!(choice.servers, Servers::Started(_)) {
@@ -138,7 +142,7 @@ fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
         let places = words::count(count, "place");
         output::note(&format!(
             "note: {places} without translation; see `agencysh port --stdout {}`",
-            file.display()
+            words::path_word(file)
         ));
     }
     Ok(text)

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{ClientOptions, ConnectionSettings};
+use agencysh_client::{ClientAuth, ClientOptions, ConnectionSettings, JwtSecret};
 use agencysh_cluster::{LaunchOptions, Topology, TopologyEndpoint};
 use agencysh_control::Backoff;
 use agencysh_natives::system::log::LogLevels;
@@ -204,14 +204,30 @@ impl HostSettings {
             path: file.to_owned(),
             source,
         })?;
+        let known = topology.known_servers();
         let servers = topology.agents.into_iter().chain(topology.single);
         let endpoints = servers.map(|server| server.endpoint).collect();
         let connection = self
             .connection
             .clone()
-            .or_files(topology.jwt_secret_file, topology.ca_file);
+            .or_files(topology.jwt_secret_file.clone(), topology.ca_file);
+        let mut agency = client_options(endpoints, &connection)?;
+        agency.access.known = known;
+
+        // A user may not be allowed to ask a server for its id, so that question uses the secret of the file.
+        let may_be_user = connection.username.is_some() || connection.jwt_token.is_some();
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "the host names the topology, and so its secret"
+        )]
+        if may_be_user && let Some(Ok(secret)) = topology.jwt_secret_file.as_deref().map(JwtSecret::from_file) {
+            let mut access = agency.access.clone();
+            access.auth = ClientAuth::secret(secret);
+            access.record_given(&[]);
+        }
+
         Ok(Target::Running {
-            agency: Box::new(client_options(endpoints, &connection)?),
+            agency: Box::new(agency),
             frontend: match topology.coordinators.first() {
                 Some(first) => Frontend::Coordinator(first.endpoint.clone()),
                 None => Frontend::FirstEndpoint,
@@ -257,6 +273,7 @@ fn read_topology(file: &Path) -> Result<Topology<TopologyEndpoint>, Box<dyn std:
     if topology.agents.is_empty() && topology.single.is_none() {
         return Err("it lists no agents".into());
     }
+    topology.check_single_server(file)?;
     Ok(topology)
 }
 

@@ -94,14 +94,17 @@ fn the_suggested_translation_uses_the_variables_of_the_session() {
 }
 
 #[test]
-fn pasted_lines_each_show_their_value_and_go_on_after_an_error() {
+fn pasted_lines_each_show_their_value_until_one_fails() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run(":language js");
-    repl.enter("\u{1b}[200~arangosh> 7 / 2\narangosh> null.x;\narangosh> [1,\n........> 2].join('-')\u{1b}[201~");
+    repl.run("var count = 4000");
+    let paste = "arangosh> [1,\n........> 2].join('-')\narangosh> 7 / 2\narangosh> null.x;\narangosh> count += 1;";
+    repl.enter(&format!("\u{1b}[200~{paste}\u{1b}[201~"));
 
-    for output in ["3.5\r\n", "of null (reading 'x')", "\"1-2\"\r\n", READY] {
+    for output in ["\"1-2\"\r\n", "3.5\r\n", "of null (reading 'x')", READY] {
         repl.expect(output);
     }
+    check(&mut repl, &[("count + 2", "4002\n")]);
 
     repl.run(":language rhai");
     repl.enter("\u{1b}[200~4000 + 1;\n4000 + 2;\u{1b}[201~");

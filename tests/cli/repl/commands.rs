@@ -68,7 +68,7 @@ fn names_follow_the_target_and_variables_keep_their_client() {
     let shown = repl.run(&format!(":target {url}"));
     assert_contains(
         &shown,
-        "still use the former target: kept, method, nested, old, read, set\r\n",
+        "still use the former cluster: kept, method, nested, old, read, set\r\n",
     );
     repl.run("agencyMgr.set('Probe', 20)");
     assert_contains(&repl.run("arango.getEndpoint()"), url.trim_start_matches("http://"));
@@ -557,7 +557,6 @@ fn lines_are_indented_by_their_open_brackets() {
     let mut repl = Repl::start();
 
     repl.run("fn f(x) {\rif x {\r1\r}\r}");
-    assert!(repl.run("f(\r\r").contains("error"), "two empty lines end an entry");
     repl.run(&format!(":save {}", saved.display()));
     repl.leave();
 

@@ -159,6 +159,25 @@ fn a_breakpoint_has_copies_and_survives_ctrl_c() {
 }
 
 #[test]
+fn ctrl_c_at_a_pause_discards_the_waiting_lines() {
+    let mut repl = start(
+        "run a.rhai",
+        &[(
+            "a.rhai",
+            "let ran = cell::create(1000); breakpoint(); print(ran.get() + 1);",
+        )],
+    );
+    repl.enter("print(`begin ${1}`); time::sleep(600)\rran.set(2000)");
+    repl.expect("begin 1");
+    repl.press_control('c');
+    repl.expect(READY);
+
+    repl.enter(":continue");
+    repl.expect("1001");
+    assert_eq!(repl.ended().0, 0);
+}
+
+#[test]
 fn the_debugger_statement_is_a_breakpoint() {
     let script = "function triple(n) {
             const result = n * 3;

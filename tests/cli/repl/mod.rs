@@ -4,6 +4,8 @@ pub(crate) mod arangosh;
 mod commands;
 mod debugging;
 mod editing;
+mod pasting;
+mod targets;
 
 use std::process::Command;
 

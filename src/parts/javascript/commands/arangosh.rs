@@ -142,6 +142,8 @@ fn run_unit_tests(options: &GlobalOptions, files: &[&str], filters: &[String], a
         return Ok(ExitCode::OK);
     }
 
+    options.connection.refuse_variable_for_tests()?;
+
     let files = serde_json::json!(files);
     let filters = serde_json::json!(filters);
     let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
