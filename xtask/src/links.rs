@@ -1,8 +1,8 @@
 //! `cargo xtask links`: checks the relative links of all Markdown files, and that the book has every page of `docs/`.
 //!
 //! Pages are read in two places, on a forge and in the book. The book has only the files of `docs/`, so a link from
-//! there to a source file would work in just one of them. The exception is the generated pages of `js` and
-//! `arangosh/*`, which exist only in the book. Links with a scheme are not checked, because that needs a network.
+//! there to a source file would work in just one of them. Links with a scheme are not checked, because that needs a
+//! network.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -75,11 +75,6 @@ impl Checkout {
             sibling(from, relative).context("not a relative path inside the repository")?
         };
 
-        // Only the book has these pages, and mdBook fails if one that the summary lists is missing.
-        if from.starts_with(BOOK_FOLDER) && is_generated_with_book(&path) {
-            return Ok(path);
-        }
-
         // Check Git's list, not the file system, which also has ignored files and may be case-insensitive.
         if !self.files.iter().any(|file| file.starts_with(&path)) {
             bail!("no such file");
@@ -97,12 +92,6 @@ impl Checkout {
             _ => Ok(path),
         }
     }
-}
-
-/// Returns whether `cargo xtask book` generates this page. Git ignores such pages, so a checkout may lack them.
-fn is_generated_with_book(path: &Path) -> bool {
-    path == Path::new("docs/reference/js.md")
-        || path.to_string_lossy().starts_with("docs/reference/functions/arangosh-")
 }
 
 /// Resolves a path against the directory of a file. `None` if it is absolute or leads above the root.
@@ -247,16 +236,6 @@ mod tests {
                 "README.md:4: ../x: not a relative path inside the repository",
                 "README.md:4: b.svg: no such file",
             ]
-        );
-    }
-
-    #[test]
-    fn only_the_book_may_link_to_pages_that_are_not_committed() {
-        let summary = "[A](reference/js.md) [B](reference/functions/arangosh-db.md)";
-
-        assert_eq!(
-            problems(&[("README.md", "[a](docs/reference/js.md)"), (SUMMARY, summary)]),
-            ["README.md:1: docs/reference/js.md: no such file"]
         );
     }
 

@@ -85,7 +85,7 @@ enum Task {
     Width,
     /// Check the relative links of all Markdown files, and that the book has every page of docs/
     Links,
-    /// Generate the reference pages, and build the book from docs/ into target/book
+    /// Build the book from docs/ into target/book
     ///
     /// Needs mdBook 0.5.
     Book,

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use agencysh_os::atomic_file;
+use agencysh_os::output_file::OutputKind;
 use clap_complete::{Shell, generate};
 use rhai::Engine;
 
@@ -22,6 +22,11 @@ pub(crate) fn print(shell: Option<Shell>) -> ExitCode {
     output::write(&String::from_utf8_lossy(&text));
     ExitCode::OK
 }
+
+const DEFINITIONS: OutputKind = OutputKind {
+    noun: "a file of Rhai definitions",
+    matches: |start| start.starts_with("module "),
+};
 
 /// Writes a `.d.rhai` file for Rhai's own functions, and one for each namespace.
 pub(crate) fn write_definitions(options: &GlobalOptions, folder: &Path) -> ExitCode {
@@ -51,7 +56,8 @@ fn write_files(folder: &Path) -> std::io::Result<usize> {
         {
             text = with_short_forms(&text, namespace);
         }
-        atomic_file::replace(&folder.join(name), text)?;
+        let written = DEFINITIONS.write(&folder.join(&name), text);
+        written.map_err(|error| std::io::Error::new(error.kind(), format!("{name}: {error}")))?;
         count += 1;
     }
     Ok(count)

@@ -30,11 +30,6 @@ fn read_pages(folder: &Path) -> BTreeMap<String, String> {
     pages
 }
 
-/// Git ignores the other pages: `cargo xtask book` generates them, so they may be missing or out of date.
-fn is_committed(page: &str) -> bool {
-    page != "js.md" && !page.starts_with("functions/arangosh-")
-}
-
 fn generate(folder: &Path) {
     let mut command = program();
     // Neither value may show in the pages.
@@ -60,7 +55,7 @@ fn the_book_has_the_pages_that_the_program_writes() {
 
     let committed = read_pages(&reference);
     let mut stale: Vec<&String> = generated.keys().chain(committed.keys()).collect();
-    stale.retain(|page| is_committed(page) && generated.get(*page) != committed.get(*page));
+    stale.retain(|page| generated.get(*page) != committed.get(*page));
     stale.sort();
     stale.dedup();
     assert!(

@@ -61,7 +61,9 @@ fn write_pages(folder: &Path) -> io::Result<usize> {
     let mut pages = vec![commands::page(), names::page(), arangosh::page(), errors()];
     pages.extend(functions::pages());
     for page in &pages {
-        atomic_file::replace(&atomic_file::path_below(folder, page.path.as_ref())?, &page.text)?;
+        let path = atomic_file::path_below(folder, page.path.as_ref())?;
+        let written = page::GENERATED_PAGE.write(&path, &page.text);
+        written.map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", page.path)))?;
     }
     Ok(pages.len())
 }
