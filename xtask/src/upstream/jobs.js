@@ -1,4 +1,4 @@
-// Renews the table of ArangoDB's CI jobs: the result with both shells, or else what `agencysh check` finds in the
+// Updates the table of ArangoDB's CI jobs: the results with both shells, and what `agencysh check` finds in the
 // tests. Run it in a checkout. Its argument has the settings of `update_jobs_table` in mod.rs.
 'use strict';
 
@@ -9,6 +9,8 @@ const { compareJob } = require('./both_shells');
 
 const settings = JSON.parse(ARGUMENTS[0]);
 const program = settings.program;
+
+const HEADER = '| State | Jobs |';
 
 /** Findings in code that a test sends to the server, which has these names. */
 const OF_THE_SERVER =
@@ -64,18 +66,40 @@ function shortName(obstacle) {
   return obstacle === 'arango.fuzzRequests' ? 'fuzzer' : obstacle.replace(/^the (name|module) /, '');
 }
 
+/** Returns the row of a job that has run with both shells. The recorded result has the size of its sample. */
+function outcome({ state, differences }) {
+  if (differences > 0) {
+    return 'different results';
+  }
+  return state.startsWith('same results in') ? 'same results in a sample' : 'same results';
+}
+
+/** Returns a table with one row for each outcome, and one for each set of missing features. */
+function table(jobs) {
+  const compared = jobs.filter((job) => job.result);
+  const blocked = jobs.filter((job) => job.lacks);
+  const outcomes = _.groupBy(compared, (job) => outcome(job.result));
+  const gaps = _.groupBy(blocked, (job) => `lacks ${job.lacks}`);
+
+  const rows = [outcomes, gaps].flatMap((groups) => Object.keys(groups).sort().map((state) => {
+    const names = groups[state].map((job) => `${job.title.replace(' | ', ' (')})`);
+    return `| ${state} | ${names.join(', ')} |\n`;
+  }));
+  return `${HEADER}\n|---|---|\n${rows.join('')}`;
+}
+
 const paths = suitePaths();
 const known = {};
 const obstaclesOf = (folder) => known[folder] ??= testFiles(folder).length > 0 ? findObstacles(testFiles(folder)) : [];
 
 const results = JSON.parse(fs.read(settings.results));
-const rows = new Map();
+const missingFeatures = new Map();
 let hasDifferences = false;
 for (const [name, job] of yaml.load(fs.read(settings.definitions)).flatMap(Object.entries)) {
   const type = job?.options?.type ?? 'both';
   const title = `\`${name}\` | ${type}${job?.options?.suffix ? `, ${job.options.suffix}` : ''}`;
   // The tests of the C++ code need no shell, and a nightly job may repeat another.
-  if (name.startsWith('gtest') || rows.has(title)) {
+  if (name.startsWith('gtest') || missingFeatures.has(title)) {
     continue;
   }
 
@@ -98,18 +122,17 @@ for (const [name, job] of yaml.load(fs.read(settings.definitions)).flatMap(Objec
     }
     fs.write(settings.results, `${JSON.stringify(results, null, 2)}\n`);
   }
-  rows.set(title, () => {
+  missingFeatures.set(title, () => {
     const found = suites.flatMap((suite) => suite.sources).flatMap((folder) => obstaclesOf(folder));
     const names = _.uniq(found.filter(([file]) => isOfJob(file)).map(([, obstacle]) => shortName(obstacle)));
-    const listed = names.sort().slice(0, 3).join(', ') + (names.length > 3 ? ', …' : '');
-    return _.compact([results[title]?.state, listed && `lacks ${listed}`]).join('; ') || 'not run';
+    return names.sort().slice(0, 3).join(', ') + (names.length > 3 ? ', …' : '');
   });
 }
 
 // The check of all tests takes minutes, so a run of some jobs leaves the table for later.
 if (!settings.filter) {
-  const table = [...rows].map(([title, state]) => `| ${title} | ${state()} |\n`).join('');
-  const before = fs.read(settings.guide).split('| Job |')[0];
-  fs.write(settings.guide, `${before}| Job | Deployment | State |\n|---|---|---|\n${table}`);
+  const jobs = [...missingFeatures].map(([title, find]) => ({ title, result: results[title], lacks: find() }));
+  const before = fs.read(settings.guide).split(HEADER)[0];
+  fs.write(settings.guide, before + table(jobs));
 }
 internal.exit(hasDifferences ? 1 : 0);
