@@ -49,9 +49,9 @@ pub enum SettingOrigin {
     Parent,
     /// On the command line, or in a call.
     Argument,
-    /// In a configuration file of arangosh.
+    /// In a configuration file of arangosh that the command line names.
     ArangoshFile,
-    /// In the environment.
+    /// In the environment, or in a configuration file that arangosh finds by itself. Both are easily forgotten.
     Variable,
     /// In the configuration file of pytest.
     PytestFile,

@@ -229,6 +229,8 @@ pub(crate) struct RewrittenArgs {
     settings: BTreeMap<&'static str, Vec<String>>,
     /// The subset of `args` that comes from configuration files.
     configured: Vec<ArgToken>,
+    /// The configuration file that is read although the command line names none.
+    pub(crate) default_config_file: Option<PathBuf>,
 }
 
 impl RewrittenArgs {
@@ -562,12 +564,20 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
     let program = rest.pop_front().unwrap_or_else(|| ArgToken::new("agencysh"));
     let profile = Profile::of(&program.words);
 
-    let mut config = initial_config(profile, &program, &rest);
+    let mut config = ConfigFiles::default();
+    config.reads_local = profile.is_arangosh();
     let mut result = RewrittenArgs {
         profile,
         args: vec![program.clone()],
         ..RewrittenArgs::default()
     };
+    if !rest.iter().any(|token| CONFIG_OPTIONS.contains(&token.option.as_str()))
+        && let Some(file) = profile.default_config_file(program.words[0].as_ref())
+    {
+        config.add(file.clone());
+        result.default_config_file = Some(file);
+    }
+
     while let Some(token) = rest.pop_front() {
         if token.is("--version") && profile.is_arangosh() {
             return rewrite(&[&[program], &VERSION_OPTIONS.map(ArgToken::new)[..]].concat(), command);
@@ -605,18 +615,6 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
     }
     result.replace_zero_timeouts();
     Ok(result)
-}
-
-/// Starts with the profile's default configuration file, unless the `rest` of the command line names a file.
-fn initial_config(profile: Profile, program: &ArgToken, rest: &VecDeque<ArgToken>) -> ConfigFiles {
-    let mut config = ConfigFiles::default();
-    config.reads_local = profile.is_arangosh();
-    if !rest.iter().any(|token| CONFIG_OPTIONS.contains(&token.option.as_str()))
-        && let Some(file) = profile.default_config_file(program.words[0].as_ref())
-    {
-        config.add(file);
-    }
-    config
 }
 
 /// Looks up a name, with or without its dashes, in [`ARANGOSH_OPTIONS`].

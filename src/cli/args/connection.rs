@@ -171,12 +171,15 @@ impl ConnectionArgs {
             add("--inherit-target", SettingOrigin::Parent, Servers::Shared);
         }
         if !self.endpoint.is_empty() {
-            let origin = if rewritten.has_configured_endpoint() {
-                SettingOrigin::ArangoshFile
+            let servers = Servers::Endpoints(self.endpoint.clone());
+            if !rewritten.has_configured_endpoint() {
+                add("--endpoint", SettingOrigin::Argument, servers);
+            } else if let Some(file) = &rewritten.default_config_file {
+                let name = format!("server.endpoint in '{}'", file.display());
+                add(&name, SettingOrigin::Variable, servers);
             } else {
-                SettingOrigin::Argument
-            };
-            add("--endpoint", origin, Servers::Endpoints(self.endpoint.clone()));
+                add("--endpoint", SettingOrigin::ArangoshFile, servers);
+            }
         }
         if let Some(file) = &self.topology {
             add("--topology", SettingOrigin::Argument, Servers::Topology(file.clone()));

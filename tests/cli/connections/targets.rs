@@ -3,7 +3,7 @@
 use agencysh::HostBuilder;
 use serde_json::Value;
 
-use crate::support::{Folder, agencysh_in, assert_exit, assert_prints, output_of, program};
+use crate::support::{Folder, agencysh_in, assert_contains, assert_exit, assert_prints, output_of, program};
 
 #[test]
 fn explicit_settings_give_the_same_target_in_each_front_end() {
@@ -106,4 +106,23 @@ fn a_suite_does_not_run_on_the_servers_of_a_variable() {
         assert_eq!(result.stdout, "");
     }
     assert!(run(&["--simulated=1", "run", &suite]).stdout.contains("has run"));
+}
+
+#[test]
+fn the_default_configuration_of_arangosh_does_not_outrank_a_variable() {
+    let folder = Folder::new();
+    let arangosh = folder.install_program("arangosh");
+    folder.file("arangosh.conf", "[server]\nendpoint = tcp://127.0.0.1:1\n");
+    folder.file("a_test.rhai", "fn test_it() { agency::set(`Mark`, 1) }");
+    let run = |args: &[&str]| {
+        let mut command = assert_cmd::Command::new(&arangosh);
+        command.current_dir(folder.path()).env("HOME", folder.path());
+        output_of(command.env("AGENCYSH_ENDPOINT", "tcp://127.0.0.1:2").args(args))
+    };
+
+    let result = run(&["eval", "agency::set(`Mark`, 1)"]);
+    assert_exit(&result, 1, "'arangosh.conf' cannot be used with AGENCYSH_ENDPOINT");
+    assert_contains(&run(&["test", "a_test.rhai"]).stdout, "1 passed");
+    let result = run(&["-c", "arangosh.conf", "eval", "arango::endpoint()"]);
+    assert_contains(&result.stdout, "127.0.0.1:1");
 }
