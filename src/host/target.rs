@@ -283,7 +283,13 @@ fn register_running(
         Some(connection) => {
             let connection = settings.with_database(connection);
             let database = connection.database.clone();
-            let connector = Arc::new(move |_: &_| Ok(connection.clone()));
+            let options = options.clone();
+            let connector = Arc::new(move |control: &RunControl| {
+                if options.endpoints.len() > 1 {
+                    checked_client(&options, control)?;
+                }
+                Ok(connection.clone())
+            });
             ArangoTarget::lazy(connector, Some(database), shared)
         }
         None => ArangoTarget::none(shared),
@@ -294,11 +300,18 @@ fn register_running(
         if let Some(on_start) = &on_start {
             on_start();
         }
-        Ok(AgencyClient::new(options.clone(), control.clone())?)
+        checked_client(&options, control)
     };
     context
         .extension(Arc::new(AgencyTarget::lazy(Arc::new(connector))))
         .extension(Arc::new(arango))
+}
+
+/// A client of running servers, unless their endpoints belong to different clusters.
+fn checked_client(options: &ClientOptions, control: &RunControl) -> Result<AgencyClient, NativeError> {
+    let client = AgencyClient::new(options.clone(), control.clone())?;
+    client.check_endpoints()?;
+    Ok(client)
 }
 
 /// Registers a cluster as the target. It shares the `RunControl` of the run.

@@ -1,9 +1,10 @@
 //! Which servers a run uses. Python and pytest have tests for the same table of settings.
 
 use agencysh::HostBuilder;
+use agencysh_cluster::Cluster;
 use serde_json::Value;
 
-use crate::support::{Folder, agencysh_in, assert_contains, assert_exit, assert_prints, output_of, program};
+use crate::support::{Folder, agencysh_in, assert_contains, assert_exit, assert_prints, embedded, output_of, program};
 
 #[test]
 fn explicit_settings_give_the_same_target_in_each_front_end() {
@@ -125,4 +126,32 @@ fn the_default_configuration_of_arangosh_does_not_outrank_a_variable() {
     assert_contains(&run(&["test", "a_test.rhai"]).stdout, "1 passed");
     let result = run(&["-c", "arangosh.conf", "eval", "arango::endpoint()"]);
     assert_contains(&result.stdout, "127.0.0.1:1");
+}
+
+#[test]
+fn endpoints_of_two_clusters_are_refused() {
+    let folder = Folder::new();
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let run = |servers: [(&Cluster, &str); 2], code: &str| {
+        let [a, b] = servers.map(|(cluster, name)| cluster.find(name).unwrap().url);
+        let endpoints = ["http://127.0.0.1:1", &a, &b].map(|url| format!("--endpoint={url}"));
+        let args = [&endpoints[1], &endpoints[0], &endpoints[2], "eval", code];
+        agencysh_in(&folder, &args)
+    };
+
+    for [a, b] in [
+        ["agent1", "agent1"],
+        ["agent1", "coordinator1"],
+        ["coordinator1", "coordinator1"],
+    ] {
+        for code in ["cluster::agency().set(`Mark`, 1)", "arango::version()"] {
+            assert_contains(
+                &run([(&first, a), (&second, b)], code).stderr,
+                "belong to different clusters",
+            );
+        }
+    }
+    assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
+    let result = run([(&first, "agent1"), (&first, "coordinator1")], "agency::exists(`Plan`)");
+    assert_prints(&result, "true\n");
 }

@@ -244,7 +244,7 @@ fn planned_members(tree: &Tree) -> Vec<Member> {
     members
 }
 
-fn reported_servers(report: &Json) -> ServerList {
+pub(super) fn reported_servers(report: &Json) -> ServerList {
     let mut list = ServerList::default();
     for (id, health) in report["Health"].as_object().into_iter().flatten() {
         let text = |key: &str| health[key].as_str().map(str::to_owned);

@@ -40,6 +40,7 @@ mod liveness;
 mod members;
 mod mirror;
 mod once;
+mod one_cluster;
 mod operations;
 mod options;
 mod preview;

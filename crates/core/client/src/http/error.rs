@@ -77,6 +77,9 @@ pub enum HttpError {
     /// A given endpoint leads to another agency than the client knows; the request was not sent.
     #[error("'{endpoint}' leads to a different agency from the one this client first reached, or has in its topology")]
     OtherAgency { endpoint: String },
+    /// Two given endpoints lead to different agencies; the request was not sent.
+    #[error("the endpoints '{first}' and '{second}' belong to different clusters")]
+    TwoClusters { first: String, second: String },
     /// The check of the server's id got no response; the request was not sent.
     #[error(transparent)]
     Unanswered(Box<HttpError>),
@@ -177,7 +180,7 @@ impl HttpError {
             Self::Proxy { .. } => "http.proxy",
             Self::WrongServer { .. } => "http.wrong_server",
             Self::Unidentified { .. } => "http.unidentified",
-            Self::OtherAgency { .. } => "agency.other_agency",
+            Self::OtherAgency { .. } | Self::TwoClusters { .. } => "agency.other_agency",
             Self::Unanswered(cause) => cause.kind(),
             Self::CaFile { .. } => "http.ca_file",
             Self::ClientCert(_) => "http.client_cert",
@@ -210,6 +213,7 @@ impl HttpError {
                 | Self::OutsideSimulation { .. }
                 | Self::Proxy { .. }
                 | Self::OtherAgency { .. }
+                | Self::TwoClusters { .. }
                 | Self::ClientCert(_)
                 | Self::ClientCertRejected { .. }
                 | Self::Tls { .. }

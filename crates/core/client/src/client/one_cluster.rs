@@ -1,0 +1,91 @@
+//! Checks that the endpoints of a client belong to one cluster.
+//!
+//! A client stays with the agency that it first reaches. But somebody who appends an endpoint to an old command line
+//! means the last one, and the first one must not get the requests.
+
+use std::time::Duration;
+
+use super::members::{REPORT_PATH, ServerList, reported_servers};
+use super::retry::ApiCall;
+use super::{AgencyClient, ClientError, ClientOptions, Result, finish};
+use crate::agent_config::{CONFIG_PATH, has_complete_pool, parse_agents};
+use crate::http::{Endpoint, HttpError};
+
+/// How long an endpoint gets to show its cluster. Several are given so that a run outlasts one that hangs.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
+
+impl AgencyClient {
+    /// Fails if two endpoints lead to different agencies. One that does not show its agency is passed over.
+    ///
+    /// # Errors
+    /// [`HttpError::TwoClusters`], or the run is stopped.
+    pub fn check_endpoints(&self) -> Result<()> {
+        let endpoints = &self.options().endpoints;
+        // Once the agency is known, each connection is checked against it.
+        if endpoints.len() < 2 || self.known_servers().has_pool() {
+            return Ok(());
+        }
+
+        let mut first: Option<(&Endpoint, ServerList)> = None;
+        for endpoint in endpoints {
+            if first
+                .as_ref()
+                .is_some_and(|(_, servers)| has_address(servers, endpoint))
+            {
+                continue;
+            }
+            let servers = self.servers_shown_at(endpoint).unwrap_or_default();
+            self.control().check()?;
+            if servers.agents.is_empty() {
+                continue;
+            }
+
+            match &first {
+                None => first = Some((endpoint, servers)),
+                Some((_, known)) if share_an_agent(known, &servers) => {}
+                Some((first, _)) => {
+                    let error = HttpError::TwoClusters {
+                        first: first.url(),
+                        second: endpoint.url(),
+                    };
+                    return Err(error.into());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The pool of an agent, or the servers in the report of a coordinator. This client learns nothing from them.
+    fn servers_shown_at(&self, endpoint: &Endpoint) -> Result<ServerList> {
+        let mut options = ClientOptions {
+            endpoints: vec![endpoint.clone()],
+            ..self.options().clone()
+        };
+        options.access.known = options.access.known.fork();
+        let client = Self::new(options, self.control().clone())?;
+        let get = |path| finish(client.request_agent(endpoint, &ApiCall::get_within(path, PROBE_TIMEOUT)))?.json();
+
+        match get(CONFIG_PATH) {
+            Ok(config) if has_complete_pool(&config) => Ok(ServerList {
+                agents: parse_agents(&config),
+                members: Vec::new(),
+            }),
+            Ok(_) => Ok(ServerList::default()),
+            Err(ClientError::NotAnAgent { .. }) => Ok(reported_servers(&get(REPORT_PATH)?)),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+fn has_address(servers: &ServerList, endpoint: &Endpoint) -> bool {
+    let agents = servers.agents.iter().map(|agent| &agent.endpoint);
+    let members = servers.members.iter().flat_map(|member| &member.endpoint);
+    agents
+        .chain(members)
+        .any(|address| Endpoint::parse(address).is_ok_and(|address| address == *endpoint))
+}
+
+fn share_an_agent(first: &ServerList, second: &ServerList) -> bool {
+    let mut ids = first.agents.iter().map(|agent| &agent.id);
+    ids.any(|id| second.agents.iter().any(|agent| agent.id == *id))
+}
