@@ -13,6 +13,7 @@ use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard};
 use agencysh_natives::cluster::target::{TargetAccess, TargetSettings};
 use agencysh_natives::handle::is_left_behind;
+use agencysh_natives::system::env::EnvironmentVariables;
 use agencysh_natives::{NativeError, cell_content};
 use agencysh_os::lock;
 use agencysh_runtime::library::SOURCE_PREFIX;
@@ -27,6 +28,7 @@ use rhai::{AST, Array, Dynamic, Expr, FnPtr, LexError, Map, ParseError, ParseErr
 
 use super::run::is_data;
 use super::target::first_connection;
+use super::target_choice::TARGET_VARIABLES;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
 use crate::parts::assigned_globals;
 use crate::parts::javascript::{SessionNames, existing_module_object, inspection};
@@ -140,6 +142,7 @@ impl ReplSession {
         context.extension::<AgencyTarget>().replace(client);
         context.extension::<TargetSettings>().replace(agency);
         context.extension::<Clusters>().leave_current();
+        context.extension::<EnvironmentVariables>().withhold(&TARGET_VARIABLES);
         guard_target(&self.host);
         Ok(())
     }

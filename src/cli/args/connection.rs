@@ -29,12 +29,10 @@ use super::secrets::without_credentials;
 use crate::cli::parent;
 use crate::cli::{CommandResult, UsageError, output};
 use crate::host::target_choice::{
-    ArangoshUsage, RunKind, Servers, SettingOrigin, TargetChoice, TargetSetting, choose_target,
+    ArangoshUsage, ENDPOINT_VARIABLE, RunKind, Servers, SettingOrigin, TOPOLOGY_VARIABLE, TargetChoice, TargetSetting,
+    choose_target,
 };
 use crate::host::{Frontend, HostSettings, SettingsError, Target};
-
-const ENDPOINT_VARIABLE: &str = "AGENCYSH_ENDPOINT";
-const TOPOLOGY_VARIABLE: &str = "AGENCYSH_TOPOLOGY";
 
 /// Heading of these options in the help.
 pub(crate) const HELP_HEADING: &str = "Connection";

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use agencysh_control::Waits;
 use agencysh_natives::AdvisedOptions;
+use agencysh_natives::system::env::EnvironmentVariables;
 use agencysh_runtime::FinalSymlink;
 use agencysh_runtime::script::paths::is_javascript;
 use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
@@ -29,7 +30,7 @@ use crate::cli::output::report::Reporter;
 use crate::cli::output::{self, LogOutput, OutputFormat};
 use crate::cli::{CommandResult, UsageError};
 use crate::host::debugging::Debugging;
-use crate::host::target_choice::RunKind;
+use crate::host::target_choice::{RunKind, TARGET_VARIABLES};
 use crate::host::{Host, HostBuilder, Permissions, Target};
 
 #[derive(Debug, Args)]
@@ -288,6 +289,12 @@ impl GlobalOptions {
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
         builder.context = builder.context.extension(Arc::clone(&self.advised));
+        // A variable that an option has outranked would lead the programs of a script to another cluster.
+        if self.connection.target_variable().is_none() {
+            let variables = EnvironmentVariables::default();
+            variables.withhold(&TARGET_VARIABLES);
+            builder.context = builder.context.extension(Arc::new(variables));
+        }
         builder.context.is_arangosh = self.profile.is_arangosh();
         builder.context.has_startup_directory = self.arangosh_settings.contains_key(argv::STARTUP_DIRECTORY);
         builder.debugging.clone_from(&self.debugging);

@@ -24,9 +24,10 @@ use serde_json::{Map, Value};
 
 use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
-#[cfg(feature = "cli")]
 use crate::host::debugging::PausedFailures;
 use crate::host::run::{Callee, explainer};
+#[cfg(feature = "cli")]
+use crate::host::target_choice::TARGET_VARIABLES;
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 use crate::parts::CATALOGUE;
 
@@ -163,7 +164,7 @@ impl RecordingHost {
         host.context.extension::<TestRegistry>().set_pause(script_stack::pause);
         host.interpreter.resolver.linker.prepare_for_tests();
         // A forgotten `export` must not lead the programs that a test starts to running servers, either.
-        for name in ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"] {
+        for name in TARGET_VARIABLES {
             host.context.extension::<EnvironmentVariables>().set(name, None);
         }
         Ok(Self {

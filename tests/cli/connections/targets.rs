@@ -155,3 +155,14 @@ fn endpoints_of_two_clusters_are_refused() {
     let result = run([(&first, "agent1"), (&first, "coordinator1")], "agency::exists(`Plan`)");
     assert_prints(&result, "true\n");
 }
+
+#[test]
+fn a_child_inherits_a_variable_only_if_that_selects_the_target() {
+    let child = "process::run(`sh`, [`-c`, `echo \"[$AGENCYSH_ENDPOINT]\"`]).stdout";
+    let passed_on = format!("env::set(`AGENCYSH_ENDPOINT`, env::get(`AGENCYSH_ENDPOINT`)); {child}");
+    let run = |args: &[&str]| output_of(program().env("AGENCYSH_ENDPOINT", "127.0.0.1:1").args(args)).stdout;
+
+    assert_contains(&run(&["eval", child]), "[127.0.0.1:1]");
+    assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", child]), "[]");
+    assert_contains(&run(&["--embedded=1", "eval", &passed_on]), "[127.0.0.1:1]");
+}

@@ -16,6 +16,8 @@ use agencysh_runtime::prelude::*;
 pub struct EnvironmentVariables {
     /// The variables that the script has set, or removed (`None`).
     changes: Mutex<BTreeMap<String, Option<String>>>,
+    /// The variables of this process that child processes do not inherit.
+    withheld: Mutex<Vec<&'static str>>,
 }
 
 impl EnvironmentVariables {
@@ -31,6 +33,11 @@ impl EnvironmentVariables {
     pub fn set(&self, name: &str, value: Option<String>) {
         lock(&self.changes).insert(name.to_owned(), value);
     }
+
+    /// Keeps variables from child processes, unless the script sets them. It can still read them.
+    pub fn withhold(&self, names: &[&'static str]) {
+        lock(&self.withheld).extend(names);
+    }
 }
 
 fn lossy(text: &OsStr) -> String {
@@ -41,7 +48,11 @@ fn lossy(text: &OsStr) -> String {
 /// reveal to it.
 pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    for (name, change) in lock(&run.extension::<EnvironmentVariables>().changes).iter() {
+    let variables = run.extension::<EnvironmentVariables>();
+    for name in lock(&variables.withheld).iter() {
+        environment.remove(OsStr::new(name));
+    }
+    for (name, change) in lock(&variables.changes).iter() {
         match change {
             Some(value) => environment.insert(name.into(), value.into()),
             None => environment.remove(OsStr::new(name)),
