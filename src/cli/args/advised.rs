@@ -8,9 +8,6 @@ use agencysh_natives::{AdvisedOptions, input_word};
 use clap::ArgMatches;
 use clap::parser::ValueSource;
 
-use crate::host::target_choice::Servers;
-use crate::host::{HostSettings, Target};
-
 /// The files of credentials and trust settings. Their paths are no secrets, unlike a token or a password.
 const FILES: [&str; 5] = [
     "jwt-secret-file",
@@ -22,9 +19,8 @@ const FILES: [&str; 5] = [
 
 const FLAGS: [&str; 2] = ["insecure", "no-discovery"];
 
-/// Collects them from the command line and its configuration files. The environment reaches the next command anyway,
-/// where it selects the servers `by_default`.
-pub(super) fn advised_options(matches: &ArgMatches, by_default: Servers) -> AdvisedOptions {
+/// Collects them from the command line and its configuration files. The environment reaches the next command anyway.
+pub(super) fn advised_options(matches: &ArgMatches) -> AdvisedOptions {
     let mut options = AdvisedOptions::default();
     for proxy in given_values(matches, "proxy") {
         options.route.push(format!("--proxy {}", word(&mask_endpoint(&proxy))));
@@ -47,16 +43,6 @@ pub(super) fn advised_options(matches: &ArgMatches, by_default: Servers) -> Advi
         if given_values(matches, flag) == ["true"] {
             options.access.push(format!("--{flag}"));
         }
-    }
-
-    match by_default {
-        Servers::Topology(file) => options.default_topology = Some(file),
-        Servers::Endpoints(endpoints) => {
-            if let Ok(Target::Running { agency, .. }) = HostSettings::default().target_of_endpoints(&endpoints) {
-                options.default_endpoints = agency.endpoints;
-            }
-        }
-        _ => {}
     }
     options
 }

@@ -225,14 +225,6 @@ impl ConnectionArgs {
             .map_or(Servers::None, |choice| choice.servers)
     }
 
-    /// The servers that the environment selects for a command line that names none.
-    pub(super) fn servers_of_environment(&self) -> Servers {
-        let mut settings = self.settings.clone();
-        settings.retain(|setting| setting.origin == SettingOrigin::Variable);
-        choose_target(RunKind::Command, &settings, &ArangoshUsage::default())
-            .map_or(Servers::None, |choice| choice.servers)
-    }
-
     /// Drops the values of environment variables that contradict an option on the command line.
     pub(crate) fn prefer_command_line(&mut self, matches: &ArgMatches) {
         let is_given = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);

@@ -129,7 +129,7 @@ impl GlobalOptions {
         self.connection.collect_settings(rewritten);
         self.connection.register_secrets();
         self.connection.prefer_command_line(matches);
-        self.advised = Arc::new(advised_options(matches, self.connection.servers_of_environment()));
+        self.advised = Arc::new(advised_options(matches));
 
         self.profile = rewritten.profile;
         let is_arangosh = self.profile.is_arangosh();

@@ -57,12 +57,15 @@ fn a_fix_and_its_undo_leave_the_exported_cluster_alone() {
 }
 
 #[test]
-fn json_and_the_target_of_the_environment_need_no_options() {
+fn the_target_of_a_variable_is_named_in_text_but_not_in_json() {
     let (servers, url) = locked_cluster();
     let folder = Folder::new();
 
     for args in [&["doctor"][..], &["doctor", "--endpoint", &url]] {
-        assert_contains(&run_with_exported(&folder, &url, args).stdout, &format!("{FIX}\n"));
+        assert_contains(
+            &run_with_exported(&folder, &url, args).stdout,
+            &format!("{FIX} --endpoint {url}\n"),
+        );
     }
     assert_eq!(servers.json(&["doctor", "--only", "lock-stale"])[0]["next_step"], FIX);
 }

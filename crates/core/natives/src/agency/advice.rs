@@ -1,9 +1,8 @@
 //! The target of the commands that a message recommends.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use agencysh_client::AgencyClient;
-use agencysh_client::http::Endpoint;
 use agencysh_dump::source::Moment;
 use agencysh_model::AdviceTarget;
 use agencysh_model::words::{path_word, word};
@@ -18,10 +17,6 @@ pub struct AdvisedOptions {
     pub route: Vec<String>,
     /// The options for the credentials and trust settings of the target, quoted and without secrets.
     pub access: Vec<String>,
-    /// The endpoints that the environment selects for a command without a target.
-    pub default_endpoints: Vec<Endpoint>,
-    /// The topology file that it selects.
-    pub default_topology: Option<PathBuf>,
 }
 
 /// Directs advice to the cluster of a client, which need not be the target of the run.
@@ -41,14 +36,10 @@ pub fn advice_target(run: &Run, client: &AgencyClient) -> AdviceTarget {
         words.extend_from_slice(&options.access);
     }
 
+    // A variable may have been set for this command alone, so its target is named too.
     let endpoints = if is_named { &named } else { own };
     match settings.topology() {
-        Some(file) if is_named => {
-            if options.default_topology.as_ref() != Some(&file) {
-                words.push(format!("--topology {}", input_word(&file)));
-            }
-        }
-        _ if *endpoints == options.default_endpoints => {}
+        Some(file) if is_named => words.push(format!("--topology {}", input_word(&file))),
         _ => words.extend(
             endpoints
                 .iter()
