@@ -176,6 +176,11 @@ impl Serialize for Advice {
 }
 
 impl AdviceTarget {
+    /// The options that select the running servers.
+    pub fn server_options(&self) -> &str {
+        &self.servers
+    }
+
     /// Servers whose address the user has to fill in.
     pub fn placeholder() -> Self {
         Self::of_servers("--endpoint URL".to_owned())

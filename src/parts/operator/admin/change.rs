@@ -10,7 +10,7 @@ use agencysh_client::{AgencyClient, ClientError, CommitResult, Mirror};
 use agencysh_control::Stop;
 use agencysh_model::repair::Decision;
 use agencysh_model::words::{path_word, shown};
-use agencysh_model::{Advice, Change, Edit, Refusal, Scope, Snapshot, Step, Transaction, advice, paths};
+use agencysh_model::{Advice, AdviceTarget, Change, Edit, Refusal, Scope, Snapshot, Step, Transaction, advice, paths};
 use agencysh_natives::{self as natives, NativeError, NativeResult, Permission};
 use agencysh_os::atomic_file;
 use clap::Args;
@@ -322,6 +322,10 @@ impl CommandContext<'_> {
             return Ok(None);
         }
 
+        let target = self.advice_target();
+        if target != AdviceTarget::placeholder() {
+            self.note(format!("target: {}", target.server_options()));
+        }
         self.note("Apply this? [y/N]");
         let answer = natives::next_line(self.run)?.unwrap_or_default();
         if matches!(&*answer.trim().to_lowercase(), "y" | "yes") {

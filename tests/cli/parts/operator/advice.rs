@@ -139,3 +139,11 @@ fn the_prompt_advises_for_its_present_target() {
     );
     repl.leave();
 }
+
+#[test]
+fn the_question_before_a_change_names_its_target() {
+    let (servers, url) = locked_cluster();
+    let output = run_with_exported(&Folder::new(), &url, &["doctor", "--fix", "lock-stale"]);
+    assert_contains(&output.stderr, &format!("target: --endpoint {url}\nApply this?"));
+    assert!(is_locked(&servers));
+}
