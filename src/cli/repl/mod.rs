@@ -43,7 +43,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use clap::Args;
-use command::ReplCommand;
+use command::{ReplAction, ReplCommand};
 use helper::LineHelper;
 use history::ReplHistory;
 use indentation::Indentation;
@@ -202,7 +202,7 @@ impl<'a> TerminalRepl<'a> {
                     }
                     if interrupt::is_pressed() {
                         self.discard_read_ahead();
-                    } else if self.runner.has_failed_to_move {
+                    } else if self.runner.code != ExitCode::OK && !entry.trim().is_empty() {
                         self.discard_waiting_input();
                     }
                 }
@@ -251,15 +251,18 @@ impl<'a> TerminalRepl<'a> {
         Ok(pasted::without_prompts(&entry))
     }
 
-    /// Discards all that has been pasted or typed ahead.
+    /// Discards all that has been pasted or typed ahead, since it may rely on the entry that has failed.
     fn discard_waiting_input(&mut self) {
+        self.discard_read_ahead();
+        if !has_typed_ahead() {
+            return;
+        }
+
         // A long paste arrives in pieces.
-        interrupt::discard_terminal_input();
         while has_input_within(POLL_INTERVAL) && !interrupt::is_pressed() {
             interrupt::discard_terminal_input();
         }
-        self.discard_read_ahead();
-        output::note("note: any lines that were pasted or typed ahead are discarded");
+        output::note("note: the lines that were pasted or typed ahead are discarded");
     }
 
     /// Discards the lines that the editor has read ahead, since they may rely on an entry that has not finished.
@@ -376,7 +379,7 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         }
 
         match next {
-            ControlFlow::Continue(()) if runner.has_failed_to_move => break,
+            ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_meant_as_target(&entry) => break,
             ControlFlow::Continue(()) => {}
             // The command `exit` only ends the input, so earlier failures count.
             ControlFlow::Break(()) if ReplCommand::parse(&entry).is_some_and(|command| command.is_exit()) => break,
@@ -385,6 +388,14 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         }
     }
     Ok(exit_code)
+}
+
+/// Returns whether an entry is `:target`, perhaps misspelt. The entries after it are meant for another cluster.
+fn is_meant_as_target(entry: &str) -> bool {
+    ReplCommand::parse(entry).is_some_and(|command| match command.action {
+        ReplAction::Other => command::nearest_command(command.name).as_deref() == Some(":target"),
+        action => action == ReplAction::Target,
+    })
 }
 
 /// Whether the lines that have been read from a pipe form an entry.

@@ -69,8 +69,6 @@ pub(super) struct EntryRunner<'o> {
     pub(super) target: TargetSummary,
     /// Why the target is refused, while `arango` is connected to another cluster.
     pub(super) target_refusal: Option<String>,
-    /// Whether the last entry has failed to move to another cluster. The following ones were meant for that.
-    pub(super) has_failed_to_move: bool,
     /// Set while pasted entries are waiting to run. A pager would block them.
     has_more_entries: bool,
     /// The Rhai for JavaScript that has just been refused, which the next prompt suggests.
@@ -98,7 +96,6 @@ impl<'o> EntryRunner<'o> {
             probe,
             target,
             target_refusal: None,
-            has_failed_to_move: false,
             has_more_entries: false,
             suggestion: None,
             transcript: Transcript::default(),
@@ -127,7 +124,6 @@ impl<'o> EntryRunner<'o> {
         // Ctrl-C at the prompt arrives as a signal if the terminal is not in raw mode.
         interrupt::reset();
         interrupt::set_deadline(self.options.deadline);
-        self.has_failed_to_move = false;
 
         if text.trim().is_empty() {
             return ControlFlow::Continue(());
@@ -243,10 +239,7 @@ impl<'o> EntryRunner<'o> {
                 // The note about a reconnect is repeated.
                 self.target_refusal = None;
             }
-            (ReplAction::Target, url) => {
-                self.switch_target(url);
-                self.has_failed_to_move = self.code != ExitCode::OK;
-            }
+            (ReplAction::Target, url) => self.switch_target(url),
             (ReplAction::Vars, "") => output::write(&self.variables()),
             (ReplAction::Vars | ReplAction::Continue, _) => {
                 self.fail(&format!("{} takes no argument", command.name), None)
@@ -451,9 +444,7 @@ impl<'o> EntryRunner<'o> {
             return;
         }
 
-        let nearest = command::nearest_command(name);
-        self.has_failed_to_move = nearest.as_deref() == Some(":target") && !arguments.is_empty();
-        let hint = match nearest {
+        let hint = match command::nearest_command(name) {
             Some(near) => format!("did you mean `{near}`?"),
             None => "`:help` lists all commands".to_owned(),
         };
@@ -469,7 +460,6 @@ impl<'o> EntryRunner<'o> {
     fn run_code(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         let is_rhai = !self.session.borrow().uses_javascript;
         if is_rhai && !self.accepts_as_rhai(code) {
-            self.record_failed_reconnect(code);
             return ControlFlow::Continue(());
         }
 
@@ -478,9 +468,7 @@ impl<'o> EntryRunner<'o> {
         let entries = javascript::split_entries(code);
         let is_independent = |entry: &&str| entry.ends_with(';') && !entry.contains("return");
         if is_rhai && !entries.iter().rev().skip(1).all(is_independent) {
-            self.run_rhai(code, &show)?;
-            self.record_failed_reconnect(code);
-            return ControlFlow::Continue(());
+            return self.run_rhai(code, &show);
         }
 
         let mut entries = entries.into_iter().peekable();
@@ -493,7 +481,6 @@ impl<'o> EntryRunner<'o> {
             } else {
                 self.run_javascript(entry, &show)?;
             }
-            self.record_failed_reconnect(if is_rhai { code } else { entry });
             // The rest of a paste may rely on the line that has failed.
             if self.code != ExitCode::OK {
                 break;
@@ -501,11 +488,6 @@ impl<'o> EntryRunner<'o> {
         }
         self.has_more_entries = false;
         ControlFlow::Continue(())
-    }
-
-    /// Goes by the text of the code, which may fail before its call. A pipe continues, as it does in arangosh.
-    fn record_failed_reconnect(&mut self, code: &str) {
-        self.has_failed_to_move = self.code != ExitCode::OK && code.contains("reconnect") && output::is_interactive();
     }
 
     /// Returns whether code can be meant as Rhai, and reports an error if not.

@@ -180,7 +180,7 @@ fn modules_that_keep_a_handle_are_unloaded() {
 }
 
 #[test]
-fn a_failed_move_discards_the_waiting_lines() {
+fn a_failed_entry_discards_the_waiting_lines() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("let ran = 1000;");
     for (language, entry) in [
@@ -188,6 +188,7 @@ fn a_failed_move_discards_the_waiting_lines() {
         ("rhai", ":traget ftp://x"),
         ("rhai", "arango::reconnect(`ftp://x`);"),
         ("rhai", "arango.reconnect('ftp://x');"),
+        ("javascript", "db._useDatabase('shpo');"),
         ("javascript", "arango.reconnect(STAGING, '_system');"),
         (
             "javascript",
