@@ -555,3 +555,23 @@ fn the_paths_in_a_snapshot_obey_the_file_system_root() {
         assert_contains(&result.stderr, "permission.files");
     }
 }
+
+#[test]
+fn a_reconnect_of_arangosh_shows_the_credentials_to_no_other_host() {
+    let server = MockServer::start(|_| json(200, r#"{"server": "arango", "version": "3.12.0"}"#));
+    let address = server.url.trim_start_matches("http://");
+    let mappings = format!("--connect-to=one.example:1:{address},one.example:2:{address},two.example:1:{address}");
+
+    for (host, has_token) in [("one.example:2", true), ("two.example:1", false)] {
+        let code = format!("import `arangosh/arango` as shell; shell::reconnect(`tcp://{host}`)");
+        let result = agencysh(&["--endpoint=one.example:1", "--jwt-token=t", &mappings, "eval", &code]);
+        assert_eq!(result.code, Some(0), "{result:?}");
+
+        let mut requests = server.requests();
+        requests.retain(|request| request.header("host") == Some(host));
+        assert!(!requests.is_empty());
+        for request in requests {
+            assert_eq!(request.header("authorization") == Some("bearer t"), has_token);
+        }
+    }
+}

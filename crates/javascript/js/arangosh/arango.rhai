@@ -131,7 +131,7 @@ fn setJwtSecret(secret) {
     true
 }
 
-/// Makes another server the current one; if neither a user nor a JWT secret is given, the credentials stay the same.
+/// Makes another server the current one. Without a user or secret, the same host or cluster gets the same credentials.
 ///
 /// `arango::reconnect(endpoint, database?, user?, password?, warn?: boolean, secret?: string) -> boolean`
 ///

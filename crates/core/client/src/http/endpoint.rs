@@ -240,7 +240,7 @@ impl Endpoint {
     }
 
     /// Returns whether the host is `localhost` or a loopback address.
-    pub(crate) fn is_loopback(&self) -> bool {
+    pub fn is_loopback(&self) -> bool {
         matches!(self, Self::Tcp { host, .. } if is_loopback_host(host))
     }
 

@@ -171,6 +171,13 @@ impl TargetAccess {
         Ok(target)
     }
 
+    /// Returns whether an address belongs to the target, which is asked for its servers if necessary.
+    pub(crate) fn lists(run: &Run, address: &Endpoint) -> Result<bool> {
+        let mut target = Self::of(run)?;
+        let urls = [address.url()];
+        Ok(target.contains(&urls) || (target.add_all_servers() && target.contains(&urls)))
+    }
+
     /// Returns whether a handshake with this server may succeed only if it belongs to the target.
     fn has_own_tls_for(&self, address: &Endpoint) -> bool {
         let own = &self.own.tls;

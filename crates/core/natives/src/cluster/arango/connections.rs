@@ -55,12 +55,16 @@ fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Resul
     let urls = [server.endpoint.url()];
     server.access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
     let settings = connection_settings::of_requests(run, options)?;
-    if options.is_set("keep_credentials")? && target(run).has_server() {
+    let keeps_credentials = keeps_credentials(run, &server.endpoint, options)?;
+    if keeps_credentials {
         server.access.auth = connection(run)?.auth().clone();
     } else if let Some(auth) = settings.auth().map_err(settings_error)? {
         server.access.auth = auth;
     }
-    server.access.tls = settings.tls(default_tls(run, &server.endpoint, server.access.tls, options)?);
+    if keeps_credentials {
+        server.access.tls = kept_tls(run, &server.endpoint, server.access.tls, options)?;
+    }
+    server.access.tls = settings.tls(server.access.tls);
 
     if let Some(name) = options.string("database")? {
         server.database = check_database_name(&name)?.to_owned();
@@ -68,14 +72,25 @@ fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Resul
     Ok(server)
 }
 
-/// The trust settings and the client certificate that `arango::reconnect` has unless its options name others.
-///
-/// `keep_credentials` carries over the certificates of the current connection. Credentials that are kept must not
-/// silently lose protection: if the current server was verified, so is the new one.
-fn default_tls(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &CallOptions) -> Result<TlsOptions> {
+/// Returns whether `arango::reconnect` logs in at `endpoint` with the credentials of the current connection.
+fn keeps_credentials(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<bool> {
     if !options.is_set("keep_credentials")? || !target(run).has_server() {
-        return Ok(defaults);
+        return Ok(false);
     }
+    let current = connection(run)?;
+    if !options.is_set("arangosh_defaults")? || matches!(current.auth(), ClientAuth::None) {
+        return Ok(true);
+    }
+
+    // A script for arangosh has merely left out the user, which is no wish to show a password to a stranger.
+    let is_local = current.endpoint().is_loopback() && endpoint.is_loopback();
+    Ok(is_local || current.endpoint().has_same_host(endpoint) || TargetAccess::lists(run, endpoint)?)
+}
+
+/// The trust settings and the client certificate for credentials that are kept, unless options name others.
+///
+/// The credentials must not silently lose protection: if the current server was verified, so is the new one.
+fn kept_tls(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &CallOptions) -> Result<TlsOptions> {
     let current = connection(run)?;
     if current.endpoint() == endpoint {
         return Ok(current.tls().clone());
@@ -380,7 +395,8 @@ pub mod natives {
     /// Option `keep_credentials: boolean = false`: the credentials of the current connection, if there is one, have
     ///   priority over all others.
     /// Options of `agency::connect` only `jwt_secret_file`, `ca_file`, `insecure`, `client_cert` and `client_key`.
-    /// Option `arangosh_defaults: boolean = false`: `keep_credentials` passes no client certificate to another server.
+    /// Option `arangosh_defaults: boolean = false`: `keep_credentials` applies only to the same host and to servers of
+    ///   the target, and passes on no client certificate.
     /// Option `force: boolean = false`: the server becomes the current one even if the call fails.
     /// Option `warn: boolean = true`: logs a failure.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
