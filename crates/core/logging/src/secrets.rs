@@ -60,7 +60,7 @@ const ARGUMENT: &str = r#"(?:"[^"\n]*"|'[^'\n]*'|[^,()\[\n]|\([^()\n]*\)|\[[^\]\
 const KEYED_FUNCTIONS: &str = "server_token|jwt(?:::)?(?i:encode|decode)|hmac|[ht]otp(?:Generate)?";
 
 /// The start of a call that may convert a literal, such as `crypto::hex_decode(`.
-const CONVERSION: &str = r"(?:[[:word:]:.]*(?:_decode|Decode|Buffer|Buffer\.from)\()?";
+const CONVERSION: &str = r"\(*(?:[[:word:]:.]*(?:_decode|Decode|Buffer|Buffer\.from)\()?";
 
 /// The forms of secrets in any text. In each pattern, the last group that matches is the secret. A pattern with the
 /// group `name` counts only for a secret name.
@@ -69,7 +69,7 @@ static VALUE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         // A password in a URL may contain `/` and `@`, but digits and a slash after the colon are a port and a path.
         r#"://([^\s"'`/:@\[]*:(?:[0-9]*[^\s"`0-9/][^\s"`]*|[0-9]+))@"#,
         // The same without a scheme: `root:pw@host:8529`.
-        r#"(?:^|[\s"'`=])([[:word:].-]+:[^\s"'`/:][^\s"'`]*)@[[:word:].-]+:[0-9]"#,
+        r#"(?:^|[\s"'`=])([[:word:].-]+:[^\s"'`/:][^\s"'`]*)@[[:word:].-]+:[0-9]{1,5}(?-u:\b)"#,
         // A query parameter: `?token=…`.
         r#"[?&](?<name>[[:word:].-]+)=([^\s"'`&=?]+)"#,
         // The three parts of a JWT.
@@ -328,6 +328,7 @@ mod tests {
             r#"jwt::encode("HIDE", #{ a: "b" }, "HS256"); jwt::decode(`HIDE`, text); jwt::decode_unverified("a")"#,
             "crypto::hmac(\n    \"HIDE\",\n    \"message\",\n)",
             r#"crypto::hmac(crypto::hex_decode("HIDE"), "a"); crypto::hmac(fs::read_text("key"), "a")"#,
+            "jwt::encode((`HIDE`), claims); let image = `arangodb:3.12@sha256:4f2a`",
             "crypto.jwtEncode('HIDE', {}); crypto.jwtDecode('HIDE', text)",
             "crypto.totpGenerate('HIDE'); internal.pbkdf2('salt', 'HIDE', 1, 8)",
             r#"["password", "user"]; token = "HIDE\"#,
