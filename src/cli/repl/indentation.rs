@@ -46,7 +46,11 @@ impl ConditionalEventHandler for Indentation {
             // Pasted code may be laid out with tabs. A long list of completions would read the next lines as answers.
             let line = text.rsplit('\n').next()?.trim_end();
             let is_layout = line.is_empty() || line.ends_with(';');
-            return is_layout.then(|| Cmd::Insert(1, "\t".to_owned()));
+            return if is_layout {
+                Some(Cmd::Insert(1, "\t".to_owned()))
+            } else {
+                None
+            };
         }
 
         if let KeyCode::Char(bracket) = key {

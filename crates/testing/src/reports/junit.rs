@@ -11,8 +11,10 @@ use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 pub const OUTPUT: OutputKind = OutputKind {
     noun: "a JUnit report",
     matches: |start| {
-        let root = start.split_once("?>").filter(|_| start.starts_with("<?xml"));
-        let root = root.map_or(start, |(_, rest)| rest);
+        let root = match start.split_once("?>") {
+            Some((_, rest)) if start.starts_with("<?xml") => rest,
+            _ => start,
+        };
         root.trim_start().starts_with("<testsuite")
     },
 };

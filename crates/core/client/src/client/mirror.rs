@@ -131,9 +131,11 @@ impl Mirror {
         let has_expiring_keys = before.map_or(self.valid_until.is_some(), |position| position.has_expiring_keys);
         *self = Self {
             scope: scope.clone(),
-            valid_until: has_expiring_keys.then(|| client.runtime().now() + EXPIRY_CHECK_INTERVAL),
             ..Self::default()
         };
+        if has_expiring_keys {
+            self.valid_until = Some(client.runtime().now() + EXPIRY_CHECK_INTERVAL);
+        }
 
         if let Some(before) = before
             && scope.covers(paths::ROOT)
