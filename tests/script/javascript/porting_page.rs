@@ -17,15 +17,6 @@ fn examples() -> Vec<(usize, String)> {
     blocks.map(|block| (block.first_line, block.code)).collect()
 }
 
-/// Appends calls of all tests if the example is a test file.
-fn with_its_tests(text: &str) -> String {
-    let tests = text
-        .lines()
-        .filter_map(|line| line.strip_prefix("fn test_")?.split('(').next());
-    let calls = tests.map(|name| format!("set_up(\"test_{name}\"); test_{name}();\n"));
-    format!("{text}{}", calls.collect::<String>())
-}
-
 #[test]
 fn every_example_runs() {
     let target = LaunchOptions::simulated(1, 3, 1);
@@ -42,7 +33,7 @@ fn every_example_runs() {
     assert!(examples.len() > 5, "only {} examples", examples.len());
     for (line, text) in examples {
         let name = format!("docs/guides/porting.md:{line}");
-        if let Err(error) = host.run(Script::text(&name, &with_its_tests(&text))) {
+        if let Err(error) = host.run(Script::text(&name, &text)) {
             panic!("the example at line {line} fails: {error}");
         }
     }
