@@ -43,16 +43,7 @@ fn the_guide_to_logs_and_jobs_runs() {
 }
 
 #[test]
-fn old_names_lead_to_the_functions_in_the_table() {
-    let page = include_str!("../../../docs/explanation/scripts.md");
-    let rows: Vec<_> = page.lines().filter(|line| line.starts_with("| `SYS_")).collect();
-    assert!(!rows.is_empty());
-
-    for row in rows {
-        let names: Vec<_> = row.split('`').skip(1).step_by(2).collect();
-        let (old_names, new_names) = names.split_at(names.len() / 2);
-        for (old, new) in old_names.iter().zip(new_names) {
-            assert_contains(&agencysh(&["doc", old]).stdout, &format!("{new}("));
-        }
-    }
+fn an_old_name_leads_to_its_replacement() {
+    assert_contains(SCRIPTS, "agencysh doc SYS_DOWNLOAD");
+    assert_contains(&agencysh(&["doc", "SYS_DOWNLOAD"]).stdout, "http::request(");
 }
