@@ -102,6 +102,13 @@ impl Cluster {
     /// down now. `start_timeout` limits that wait, and the wait after each restart. `examples/own_servers.rs` is a
     /// complete harness.
     ///
+    /// Scripts need the network permission for a server that registers later. The check for crashes asks every
+    /// registered server, so an address that drops requests adds a few seconds to each test. A server that scripts may
+    /// not reach gets no credentials, and is left out if discovery is off.
+    ///
+    /// To see that an action has ended a process, the cluster reads its pid and uptime from `/_admin/status` and
+    /// `/_admin/statistics`. Without them, it believes the harness.
+    ///
     /// # Errors
     /// `listed` has another shape, a file cannot be read, or a server is not ready in time.
     pub fn attach(

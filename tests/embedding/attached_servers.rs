@@ -80,7 +80,8 @@ fn the_example_of_the_guide_works() {
     example::run(&[env!("CARGO_BIN_EXE_agencysh").to_owned(), "arangod".to_owned()]).unwrap();
 
     let example = include_str!("../../examples/own_servers.rs");
-    let code = &example[example.find("use std").unwrap()..];
+    let code = &example[example.find("impl ServerControl").unwrap()..];
+    let (code, _) = code.split_once("\n}\n").unwrap();
     assert!(include_str!("../../docs/guides/embedding.md").contains(code));
 }
 
