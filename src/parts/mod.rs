@@ -3,6 +3,15 @@
 //!
 //! This file has the switches: which feature adds what, and what a build without it does instead. Code of the program
 //! needs no switches, because the feature `cli` includes every part.
+//!
+//! A part consists of:
+//!
+//! * crates in `crates/NAME/`, each with a link `LICENSE`. One that offers functions to scripts has a static `LIBRARY`,
+//!   and a link to the `clippy.toml` of `runtime`. For Rhai modules, it has `rhai_modules!` and a `build.rs`;
+//! * those crates and a feature in the root's `Cargo.toml`, and the description of the feature in `src/lib.rs`;
+//! * a module here, with its library and its `MissingLibrary` in this file, and its commands in `commands.rs`;
+//! * its name and namespaces in `xtask/src/layout.rs`, and its feature in `COMBINATIONS` in `features.rs` there;
+//! * tests in `tests/cli/parts`, and its library in the `CATALOGUE` of `test-support` if the tests of crates need it.
 
 #[cfg(feature = "cli")]
 pub(crate) mod commands;

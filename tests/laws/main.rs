@@ -3,6 +3,9 @@
 //! Each law is one test over the table in `table`, so a new operation gets all of them by adding a row. A law runs an
 //! operation in a simulated cluster (`world`), and can intercept any of its requests (`gate`). `runner` chooses between
 //! a fixed sample and all combinations; `docs/CONTRIBUTING.md` has the commands.
+//!
+//! Each write of an operation is disturbed in turn. A read that it repeats is disturbed only twice: the first time, and
+//! the first time after a write.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests read their environment")]

@@ -7,6 +7,10 @@
 //! * acknowledged writes are in the agents' raft logs exactly once, and failed ones are not (`audit`);
 //! * terms never decrease, nor do commit indexes while a process runs (`raft_monitor`).
 //!
+//! The checks allow for two limits of the protocol: agents do not detect a repeated transaction, and a restarted agent
+//! does not know the client ids from before its latest snapshot. In these cases the client reports an unknown outcome.
+//! With processes, a seed determines the faults, but not the scheduler.
+//!
 //! ```text
 //! tests -> scenario -> clients, raft_monitor, linearizability, audit -> history
 //!                   -> cluster -> agent;  disk

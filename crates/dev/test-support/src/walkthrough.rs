@@ -1,6 +1,21 @@
 //! Executes a documentation page from top to bottom: saves its files, runs its commands, and checks their results.
 //!
-//! "Pages whose commands are run" in `docs/CONTRIBUTING.md` has the conventions.
+//! There is no hidden markup, so the test does exactly what a reader would do:
+//!
+//! * **Commands.** In a `sh` block each line is a command. In a `console` block a command begins with `$ `, and the
+//!   lines below it are its whole output, stdout and stderr together; `…` stands for any text. A `\` continues a line.
+//! * **Exit codes.** A command must exit with 0, unless its comment has `exit code N`: `agencysh status # exit code 5`.
+//! * **Files.** A block is written to a file if the paragraph before it has the word "save" and ends with the path and
+//!   a colon: ``Save this as `tests/a_test.rhai`:``. A `diff` block changes the file that ends its paragraph in this
+//!   way. In it, a removed line with `…` stands for any lines.
+//! * **State.** `export NAME=VALUE`, `unset NAME` and `cd DIR`, each as a command of its own, last until the page ends.
+//!   The notes that say which target is used are not compared.
+//! * **Background.** After a command that ends in `&`, the test waits for the output that the page shows. In a `sh`
+//!   block it waits for a line `ready: …`. Anything still running at the end of the page is stopped.
+//! * **Commands that cannot run** say why in a comment that starts with `# needs`, such as `# needs a real arangod`.
+//!   After a command, the comment skips that command. On a line of its own, it skips the rest of the block.
+//!
+//! All other blocks, such as `text`, are ignored.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
