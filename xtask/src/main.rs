@@ -47,7 +47,7 @@ enum Task {
     ///
     /// With SNAPSHOTS=overwrite, it updates that file.
     Api,
-    /// Lint, build and test the Python package in a virtual environment
+    /// Build and test the Python package in a virtual environment
     ///
     /// Needs Python 3.9 or newer and PyPI.
     Python(python::Options),

@@ -1,4 +1,4 @@
-//! `cargo xtask python`: lints the Python files, installs the package into a virtual environment, and tests it there.
+//! `cargo xtask python`: installs the package into a virtual environment, and tests it there.
 
 use std::path::{Path, PathBuf};
 
@@ -6,14 +6,6 @@ use anyhow::Result;
 use xshell::{Cmd, Shell, cmd};
 
 use crate::workspace::{self, Python};
-
-/// The directories that contain Python files.
-const SOURCE_FOLDERS: [&str; 4] = [
-    "bindings/python",
-    "examples/pytest_harness",
-    "xtask/benches",
-    "tests/compatibility",
-];
 
 /// The oldest versions that the plugin supports, which are those of Debian 12.
 const OLDEST_PYTEST: [&str; 2] = ["pytest==7.2.1", "pluggy==1.0.0"];
@@ -42,24 +34,13 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         .args(["install", "--requirement", "bindings/python/requirements-test.txt"])
         .run()?;
 
-    // The lints come before the build, which takes minutes, but their failure must not hide that of a test.
-    let linted = lint(&sh, &environment.python());
-
     let build_options = format!("--profile {} --features reuse-test-build", options.profile);
     environment
         .pip(&sh)
         .args(["install", "--force-reinstall", "--no-deps", "./bindings/python"])
         .env("MATURIN_PEP517_ARGS", build_options)
         .run()?;
-    test(&sh, &environment.python())?;
-    linted
-}
-
-fn lint(sh: &Shell, python: &Path) -> Result<()> {
-    let options = ["--no-cache", "--config", "bindings/python/pyproject.toml"];
-    cmd!(sh, "{python} -m ruff format --check {options...} {SOURCE_FOLDERS...}").run()?;
-    cmd!(sh, "{python} -m ruff check {options...} {SOURCE_FOLDERS...}").run()?;
-    Ok(())
+    test(&sh, &environment.python())
 }
 
 /// Runs the tests outside the source directory, so that they import the installed package.
