@@ -238,7 +238,4 @@ fn a_switch_refuses_a_handle_unless_it_only_tests_for_its_absence() {
     let error = switch(r#""agent1" => 1, _ => 2"#).unwrap_err().to_string();
     assert!(error.contains("a server matches no case of a switch"), "{error}");
     assert_eq!(switch("() => 1, _ => 2").unwrap(), 2);
-
-    let nested = r#"switch [#{ a: cluster::leader() }] { [#{ a: "agent1" }] => 1, _ => 2 }"#;
-    assert!(host.eval_as::<i64>(nested).is_err());
 }

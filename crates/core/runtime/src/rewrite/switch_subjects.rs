@@ -33,7 +33,7 @@ pub(super) fn apply(part: Part<'_>) {
 
     node::wrap(subject, |context, subject| {
         let value = evaluate(context, subject)?.flatten();
-        if let Some(handle) = named_handle_in(&value)
+        if let Some(handle) = HandleType::of(&value)
             && let Some(key) = handle.key_property
         {
             let receiver = handle.name.to_lowercase();
@@ -43,21 +43,6 @@ pub(super) fn apply(part: Part<'_>) {
         }
         Ok(expand_trees(value))
     });
-}
-
-/// The type of the first handle in a value that equals a name.
-fn named_handle_in(value: &Dynamic) -> Option<&'static HandleType> {
-    // A shared value may contain itself.
-    if value.is_shared() {
-        return None;
-    }
-    if let Ok(items) = value.as_array_ref() {
-        return items.iter().find_map(named_handle_in);
-    }
-    if let Ok(map) = value.as_map_ref() {
-        return map.values().find_map(named_handle_in);
-    }
-    HandleType::of(value).filter(|handle| handle.key_property.is_some())
 }
 
 fn only_tests_for_unit(cases: &SwitchCasesCollection) -> bool {
