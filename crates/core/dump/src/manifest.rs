@@ -8,7 +8,6 @@ pub(super) const MANIFEST_FILE: &str = "manifest.json";
 
 /// `manifest.json`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct Manifest {
     /// Version of the format.
     pub version: u32,
@@ -36,7 +35,6 @@ pub struct Manifest {
 
 /// One agent of a dump.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct AgentRecord {
     /// Name in the dump.
     pub name: String,
@@ -73,8 +71,7 @@ impl AgentRecord {
 }
 
 /// One file of the dump.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FileRecord {
     /// File name.
     pub name: String,
@@ -83,8 +80,7 @@ pub struct FileRecord {
 }
 
 /// A failed request.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ErrorRecord {
     /// Name of the missing file without extension.
     pub file: String,

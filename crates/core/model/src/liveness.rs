@@ -8,7 +8,6 @@ use crate::{Gap, Snapshot};
 
 /// The servers whose health records were not confirmed by asking them and by reading their heartbeats.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(default)]
 pub struct LivenessReport {
     /// The evidence that a server is down although it has not `FAILED`, by server id.
     pub silent: BTreeMap<String, String>,
