@@ -68,7 +68,6 @@ pub struct CommittedState {
     snapshots: VecDeque<AgencySnapshot>,
     next_compaction_after: u64,
     /// Set in a stored or sent state if its tree is also the newest snapshot. `snapshots` then omits that snapshot.
-    #[serde(default)]
     tree_is_snapshot: bool,
     /// Entries before this index are still shown, but count as dropped.
     #[serde(skip)]
