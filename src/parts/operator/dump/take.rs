@@ -84,6 +84,7 @@ fn take(
     control: &RunControl,
 ) -> Result<TakenDump, DumpError> {
     let client = AgencyClient::new(client, control.clone())?;
+    client.check_endpoints()?;
     let is_discovered = known.is_empty();
     let mut agents = if is_discovered {
         discover_agents(&client, dump_options.total_timeout)

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::members::{REPORT_PATH, ServerList, reported_servers};
 use super::retry::ApiCall;
-use super::{AgencyClient, ClientError, ClientOptions, Result, finish};
+use super::{AgencyClient, Agent, ClientError, ClientOptions, Result, finish};
 use crate::agent_config::{CONFIG_PATH, has_complete_pool, parse_agents};
 use crate::http::{Endpoint, HttpError};
 
@@ -34,22 +34,19 @@ impl AgencyClient {
             {
                 continue;
             }
-            let servers = self.servers_shown_at(endpoint).unwrap_or_default();
+            let shown = self.servers_shown_at(endpoint);
             self.control().check()?;
-            if servers.agents.is_empty() {
-                continue;
-            }
 
-            match &first {
-                None => first = Some((endpoint, servers)),
-                Some((_, known)) if share_an_agent(known, &servers) => {}
-                Some((first, _)) => {
+            match (&first, shown) {
+                (None, Ok(servers)) if !servers.agents.is_empty() => first = Some((endpoint, servers)),
+                (Some((first, known)), shown) if is_other_cluster(known, &shown) => {
                     let error = HttpError::TwoClusters {
                         first: first.url(),
                         second: endpoint.url(),
                     };
                     return Err(error.into());
                 }
+                _ => {}
             }
         }
         Ok(())
@@ -85,7 +82,11 @@ fn has_address(servers: &ServerList, endpoint: &Endpoint) -> bool {
         .any(|address| Endpoint::parse(address).is_ok_and(|address| address == *endpoint))
 }
 
-fn share_an_agent(first: &ServerList, second: &ServerList) -> bool {
-    let mut ids = first.agents.iter().map(|agent| &agent.id);
-    ids.any(|id| second.agents.iter().any(|agent| agent.id == *id))
+/// Returns whether an endpoint has none of the `known` agents, or rejects the credentials that their cluster accepts.
+fn is_other_cluster(known: &ServerList, shown: &Result<ServerList>) -> bool {
+    let is_known = |agent: &Agent| known.agents.iter().any(|other| other.id == agent.id);
+    match shown {
+        Ok(servers) => !servers.agents.is_empty() && !servers.agents.iter().any(is_known),
+        Err(error) => error.status() == Some(401),
+    }
 }
