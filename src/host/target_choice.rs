@@ -17,6 +17,7 @@
 
 use std::path::PathBuf;
 
+use agencysh_client::http::Endpoint;
 use agencysh_cluster::BackendKind;
 use serde::{Deserialize, Serialize};
 
@@ -45,6 +46,17 @@ pub enum Servers {
     None,
     /// No servers, although some seem to be meant. The first use of one is an error with this message.
     Missing(String),
+}
+
+impl Servers {
+    /// Like `==`, but `tcp://HOST:8529` and `http://HOST` are the same.
+    pub(crate) fn is_same_as(&self, other: &Self) -> bool {
+        let url = |text: &String| Endpoint::parse(text.trim()).map_or(text.clone(), |endpoint| endpoint.url());
+        match (self, other) {
+            (Self::Endpoints(own), Self::Endpoints(other)) => own.iter().map(url).eq(other.iter().map(url)),
+            _ => self == other,
+        }
+    }
 }
 
 /// Where a setting was made. An earlier origin overrides a later one.
@@ -164,7 +176,8 @@ pub fn choose_target(
             setting: None,
         });
     };
-    let contradicts = |other: &&TargetSetting| other.origin == first.origin && other.servers != first.servers;
+    let contradicts =
+        |other: &&TargetSetting| other.origin == first.origin && !other.servers.is_same_as(&first.servers);
     if let Some(other) = named.iter().find(contradicts) {
         let conflict = format!("{} cannot be used with {}", first.name, other.name);
         if first.origin != SettingOrigin::Variable {

@@ -29,8 +29,8 @@ use super::secrets::without_credentials;
 use crate::cli::parent;
 use crate::cli::{CommandResult, UsageError, output};
 use crate::host::target_choice::{
-    ArangoshUsage, ENDPOINT_VARIABLE, RunKind, Servers, SettingOrigin, TOPOLOGY_VARIABLE, TargetChoice, TargetSetting,
-    choose_target,
+    ArangoshUsage, ENDPOINT_VARIABLE, RunKind, Servers, SettingOrigin, TARGET_VARIABLES, TOPOLOGY_VARIABLE,
+    TargetChoice, TargetSetting, choose_target,
 };
 use crate::host::{Frontend, HostSettings, SettingsError, Target};
 
@@ -302,6 +302,14 @@ impl ConnectionArgs {
     /// The variable that selects the servers, as `NAME=VALUE`.
     pub(crate) fn target_variable(&self) -> Option<String> {
         variable_of(&self.choose(RunKind::Command, &[]).ok()?)
+    }
+
+    /// Returns whether a variable names other servers than those of the run.
+    pub(crate) fn has_outranked_variable(&self) -> bool {
+        let chosen = self.named_servers();
+        let mut settings = self.settings.iter();
+        settings
+            .any(|setting| TARGET_VARIABLES.contains(&setting.name.as_str()) && !setting.servers.is_same_as(&chosen))
     }
 
     /// Fails if a variable selects the servers. Tests remove data, so a forgotten `export` must not choose for them.

@@ -59,10 +59,10 @@ pub(crate) struct GlobalOptions {
     /// Log destination: + for stderr, - for stdout, or file://PATH; TOPIC=DEST for one topic; repeatable
     #[arg(long, value_name = "DEST", env = "AGENCYSH_LOG_OUTPUT", value_delimiter = ',')]
     #[arg(allow_hyphen_values = true, alias = "log.output", default_value = "+")]
-    log_output: Vec<String>,
+    pub(crate) log_output: Vec<String>,
     /// Write log lines as JSON
     #[arg(long, env = "AGENCYSH_LOG_JSON", alias = "log.use-json-format")]
-    log_json: bool,
+    pub(crate) log_json: bool,
     /// Do not show warnings for scripts that are run
     #[arg(long, env = "AGENCYSH_NO_WARNINGS")]
     no_warnings: bool,
@@ -290,7 +290,7 @@ impl GlobalOptions {
         builder.javascript_files.clone_from(&self.javascript_files);
         builder.context = builder.context.extension(Arc::clone(&self.advised));
         // A variable that an option has outranked would lead the programs of a script to another cluster.
-        if self.connection.target_variable().is_none() {
+        if self.connection.has_outranked_variable() && self.connection.has_target() {
             let variables = EnvironmentVariables::default();
             variables.withhold(&TARGET_VARIABLES);
             builder.context = builder.context.extension(Arc::new(variables));

@@ -4,6 +4,7 @@ use agencysh::HostBuilder;
 use agencysh_cluster::Cluster;
 use serde_json::Value;
 
+use crate::server::{MockServer, json};
 use crate::support::{Folder, agencysh_in, assert_contains, assert_exit, assert_prints, embedded, output_of, program};
 
 #[test]
@@ -151,6 +152,10 @@ fn endpoints_of_two_clusters_are_refused() {
             );
         }
     }
+    let locked = MockServer::start(|_| json(401, "{}"));
+    let open = first.find("agent1").unwrap().url;
+    let args = ["--endpoint", &open, "--endpoint", &locked.url, "set", "Mark", "1"];
+    assert_contains(&agencysh_in(&folder, &args).stderr, "belong to different clusters");
     assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
     let result = run([(&first, "agent1"), (&first, "coordinator1")], "agency::exists(`Plan`)");
     assert_prints(&result, "true\n");
@@ -158,11 +163,12 @@ fn endpoints_of_two_clusters_are_refused() {
 
 #[test]
 fn a_child_inherits_a_variable_only_if_that_selects_the_target() {
-    let child = "process::run(`sh`, [`-c`, `echo \"[$AGENCYSH_ENDPOINT]\"`]).stdout";
+    let child = "process::run(`sh`, [`-c`, `echo \"[$AGENCYSH_ENDPOINT]\"`])";
     let passed_on = format!("env::set(`AGENCYSH_ENDPOINT`, env::get(`AGENCYSH_ENDPOINT`)); {child}");
     let run = |args: &[&str]| output_of(program().env("AGENCYSH_ENDPOINT", "127.0.0.1:1").args(args)).stdout;
 
     assert_contains(&run(&["eval", child]), "[127.0.0.1:1]");
+    assert_contains(&run(&["--endpoint=tcp://127.0.0.1:1", "eval", child]), "[127.0.0.1:1]");
     assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", child]), "[]");
     assert_contains(&run(&["--embedded=1", "eval", &passed_on]), "[127.0.0.1:1]");
 }

@@ -44,15 +44,19 @@ fn lossy(text: &OsStr) -> String {
     text.to_string_lossy().into_owned()
 }
 
-/// The run's environment without the variables that the script may not read, which a child process could otherwise
-/// reveal to it.
+/// The environment for a child process, which could otherwise reveal variables that the script may not read.
 pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
+    let withheld = lock(&run.extension::<EnvironmentVariables>().withheld).clone();
+    visible_environment(run, &withheld)
+}
+
+/// The variables that the script may read. Those in `omitted` are left out unless it has set them.
+fn visible_environment(run: &Run, omitted: &[&str]) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    let variables = run.extension::<EnvironmentVariables>();
-    for name in lock(&variables.withheld).iter() {
+    for name in omitted {
         environment.remove(OsStr::new(name));
     }
-    for (name, change) in lock(&variables.changes).iter() {
+    for (name, change) in lock(&run.extension::<EnvironmentVariables>().changes).iter() {
         match change {
             Some(value) => environment.insert(name.into(), value.into()),
             None => environment.remove(OsStr::new(name)),
@@ -173,7 +177,7 @@ pub(crate) mod natives {
     /// ```
     fn all(run: &Run) -> Result<Map> {
         run.require(Permission::Environment)?;
-        let visible = inherited_environment(run).into_iter();
+        let visible = visible_environment(run, &[]).into_iter();
         let members = visible.map(|(name, value)| (lossy(&name).into(), lossy(&value).into()));
         Ok(members.collect())
     }
