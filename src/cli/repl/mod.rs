@@ -254,11 +254,11 @@ impl<'a> TerminalRepl<'a> {
     /// Discards all that has been pasted or typed ahead, since it may rely on the entry that has failed.
     fn discard_waiting_input(&mut self) {
         self.discard_read_ahead();
-        if !has_typed_ahead() {
+
+        // A paste may arrive in pieces.
+        if !has_input_within(POLL_INTERVAL) {
             return;
         }
-
-        // A long paste arrives in pieces.
         while has_input_within(POLL_INTERVAL) && !interrupt::is_pressed() {
             interrupt::discard_terminal_input();
         }
