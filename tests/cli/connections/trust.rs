@@ -562,12 +562,14 @@ fn a_reconnect_of_arangosh_shows_the_credentials_to_no_other_host() {
     let address = server.url.trim_start_matches("http://");
     let mappings = format!("--connect-to=one.example:1:{address},one.example:2:{address},two.example:1:{address}");
 
+    let back = "shell::reconnect(`tcp://one.example:1`)";
     for (host, has_token) in [("one.example:2", true), ("two.example:1", false)] {
-        let code = format!("import `arangosh/arango` as shell; shell::reconnect(`tcp://{host}`)");
+        let code = format!("import `arangosh/arango` as shell; shell::reconnect(`tcp://{host}`); {back}");
         let result = agencysh(&["--endpoint=one.example:1", "--jwt-token=t", &mappings, "eval", &code]);
         assert_eq!(result.code, Some(0), "{result:?}");
 
         let mut requests = server.requests();
+        assert_eq!(requests.last().unwrap().header("authorization"), Some("bearer t"));
         requests.retain(|request| request.header("host") == Some(host));
         assert!(!requests.is_empty());
         for request in requests {

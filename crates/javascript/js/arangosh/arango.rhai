@@ -131,7 +131,7 @@ fn setJwtSecret(secret) {
     true
 }
 
-/// Makes another server the current one. Without a user or secret, the same host or cluster gets the same credentials.
+/// Makes another server the current one. Without a user or secret, it keeps the credentials on one host or target.
 ///
 /// `arango::reconnect(endpoint, database?, user?, password?, warn?: boolean, secret?: string) -> boolean`
 ///

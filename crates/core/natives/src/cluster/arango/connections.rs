@@ -52,10 +52,11 @@ fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Resul
             .with_context("endpoint", endpoint.to_owned())
     })?;
 
+    // This comes first, since it may learn that the server belongs to the target.
+    let keeps_credentials = keeps_credentials(run, &server.endpoint, options)?;
     let urls = [server.endpoint.url()];
     server.access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
     let settings = connection_settings::of_requests(run, options)?;
-    let keeps_credentials = keeps_credentials(run, &server.endpoint, options)?;
     if keeps_credentials {
         server.access.auth = connection(run)?.auth().clone();
     } else if let Some(auth) = settings.auth().map_err(settings_error)? {
@@ -78,13 +79,14 @@ fn keeps_credentials(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> R
         return Ok(false);
     }
     let current = connection(run)?;
-    if !options.is_set("arangosh_defaults")? || matches!(current.auth(), ClientAuth::None) {
+    let is_local = current.endpoint().is_loopback() && endpoint.is_loopback();
+    if !options.is_set("arangosh_defaults")? || is_local || current.endpoint().has_same_host(endpoint) {
         return Ok(true);
     }
 
-    // A script for arangosh has merely left out the user, which is no wish to show a password to a stranger.
-    let is_local = current.endpoint().is_loopback() && endpoint.is_loopback();
-    Ok(is_local || current.endpoint().has_same_host(endpoint) || TargetAccess::lists(run, endpoint)?)
+    // A script for arangosh has merely left out the user, which is no wish to show a password to a stranger. On the way
+    // back from one, the target gets its own credentials.
+    Ok(TargetAccess::lists(run, endpoint)? && TargetAccess::lists(run, current.endpoint())?)
 }
 
 /// The trust settings and the client certificate for credentials that are kept, unless options name others.
