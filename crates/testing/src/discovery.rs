@@ -3,38 +3,27 @@
 //! This is the only search for tests: the command line, pytest and `cargo test` all use it. It only reads files.
 //!
 //! The [kind of a file](FileKind) decides whether it is a test. A file of uncertain kind must neither be executed nor
-//! overlooked, and nor must a forwarder whose port is missing. So these are found, and then fail in
-//! [`check_found_file`].
+//! overlooked, and nor must one that cannot be read, or a forwarder whose port is missing. So these are found, and then
+//! fail in [`check_found_file`].
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::path::{Path, PathBuf};
 
-use agencysh_js::loader::PortHeader;
 use agencysh_js::loader::tokens::{required_name, tokens};
-use agencysh_runtime::NativeResult;
+use agencysh_js::loader::{PortHeader, own_manager};
+use agencysh_os::atomic_file::parent_folder;
 use agencysh_runtime::script::file_kind::{
     Classification, FileKind, Uncertainty, classify_file, follow_forwarder, text_of,
 };
-use agencysh_runtime::script::paths::has_extension;
-use agencysh_runtime::script::{ScriptError, read_script_bytes};
+use agencysh_runtime::script::paths::{has_extension, shortest_path};
+pub use agencysh_runtime::script::walk::WalkError as DiscoveryError;
+use agencysh_runtime::script::walk::{Found, LinkedFolders, Walk};
+use agencysh_runtime::script::{ScriptError, ScriptFileError, read_script, read_script_bytes, read_script_lossy};
+use agencysh_runtime::{NativeResult, with_causes};
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::test_file::has_test_name;
 
 use crate::Glob;
-
-/// Directories of built and installed files.
-const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
-
-/// A file or directory of tests does not exist or cannot be read.
-#[derive(Debug, thiserror::Error)]
-#[error("cannot read '{}'", .path.display())]
-pub struct DiscoveryError {
-    /// The path.
-    pub path: PathBuf,
-    /// Cause.
-    pub source: io::Error,
-}
 
 /// An entry of `exclude` in a project file.
 #[derive(Debug, Clone)]
@@ -69,15 +58,15 @@ type SettingsOf<'a> = &'a dyn Fn(&Path) -> SearchSettings;
 pub struct FoundFiles {
     /// The test files, each once.
     pub files: Vec<PathBuf>,
-    /// A line for each file that has tests but is left out. A run has to show these.
+    /// A line for each file that has tests or an agency manager, but is not used. A run has to show these.
     pub notes: Vec<String>,
 }
 
 /// Finds test files. Files are taken as named, and those in a directory are sorted.
 ///
 /// If a JavaScript suite has its translation next to it, only the translation is taken. If the JavaScript has changed
-/// since, both are taken, as either may have tests that the other lacks. Hidden directories, `target`, `node_modules`
-/// and exclusions are skipped. So is a file that another test imports, unless it has the name of a test.
+/// since, both are taken, as either may have tests that the other lacks. Exclusions are skipped, and what a
+/// [`Walk`] skips. So is a file that another test imports, unless it has the name of a test.
 ///
 /// # Errors
 /// A path does not exist, or a directory cannot be read.
@@ -87,9 +76,7 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
     for path in paths {
         match std::fs::metadata(path) {
             Ok(data) if data.is_dir() => {
-                let mut below = Vec::new();
-                collect(path, settings_of, &mut below)?;
-                below.sort();
+                let below = files_below(path, settings_of)?;
                 let modules = modules_among(&below, settings_of);
                 files.extend(below.into_iter().filter(|file| !modules.contains_key(file)));
                 left_out.extend(modules);
@@ -115,17 +102,44 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
             importer.display()
         )
     });
-    Ok(FoundFiles {
-        files,
-        notes: notes.collect(),
-    })
+    let notes = notes.chain(unused_managers(&files, settings_of)).collect();
+    Ok(FoundFiles { files, notes })
+}
+
+/// Returns a note for each `agency.js` that suites do not get, although it is on their module path.
+fn unused_managers(files: &[PathBuf], settings_of: SettingsOf<'_>) -> BTreeSet<String> {
+    let mut of_folder = BTreeMap::new();
+    let mut notes = BTreeSet::new();
+    for file in files {
+        let manager = of_folder.entry(file.parent()).or_insert_with(|| {
+            let module_path = settings_of(parent_folder(file)).module_path;
+            let mut candidates = module_path
+                .iter()
+                .map(|folder| folder.join(format!("{}.js", own_manager::MODULE)));
+            candidates
+                .find(|file| file.is_file())
+                .filter(|file| own_manager::needs_framework(file))
+        });
+        let Some(manager) = manager else { continue };
+
+        let note = format!(
+            "note: suites get the bundled agencyMgr, because {} needs ArangoDB's framework",
+            shortest_path(manager).display()
+        );
+        if !notes.contains(&note) && classify(file).is_ok_and(|file| file.uses_framework) {
+            notes.insert(note);
+        }
+    }
+    notes
 }
 
 /// Checks that a file which a search has found may be executed.
 ///
 /// # Errors
 /// `test.uncertain_file` if it may be a maintenance script; `script.missing_port` if it forwards to a missing port.
+/// Also fails if it cannot be read.
 pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
+    check_readable(path).map_err(|error| ScriptError::new(error.kind(), with_causes(&error)))?;
     let FileKind::Uncertain(uncertainty) = classify(path).map_err(ScriptError::from)?.kind else {
         return Ok(());
     };
@@ -137,6 +151,17 @@ pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
                 "rename it to {}_test.rhai",
                 path.file_stem().unwrap_or_default().display()
             ),
+        ),
+        Uncertainty::NoSpecName => (
+            "seems to declare tests for mocha, but does not have the name of a spec",
+            format!(
+                "rename it to {}-spec.js",
+                path.file_stem().unwrap_or_default().display()
+            ),
+        ),
+        Uncertainty::IndirectRun => (
+            "may run a suite of jsunity, but does not certainly do so",
+            "name it on the command line".to_owned(),
         ),
         Uncertainty::NoDeclaration => (
             "seems to be a spec for mocha, but declares no test",
@@ -226,43 +251,54 @@ fn imported_files(script: &Path, settings_of: SettingsOf<'_>) -> Vec<PathBuf> {
     files
 }
 
-/// Appends the test files in a folder and its subfolders, in no particular order.
-#[expect(clippy::disallowed_methods, reason = "the user names the tests")]
-fn collect(folder: &Path, settings_of: SettingsOf<'_>, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
-    let exclusions = settings_of(folder).exclusions;
-    let real_folder = canonical(folder);
-    let unreadable = |source| DiscoveryError {
-        path: folder.to_owned(),
-        source,
+/// Returns the test files in a folder and below, sorted.
+fn files_below(root: &Path, settings_of: SettingsOf<'_>) -> Result<Vec<PathBuf>, DiscoveryError> {
+    let real_root = canonical(root);
+    let of_root = settings_of(root).exclusions;
+    let mut folder = root.to_owned();
+    let mut of_folder = Vec::new();
+    let is_excluded = |path: &Path| {
+        if parent_folder(path) != folder {
+            folder = parent_folder(path).to_owned();
+            of_folder = settings_of(&folder).exclusions;
+        }
+        // Behind a link, a file has two paths, and a project may know it by either.
+        let as_found = real_root.join(path.strip_prefix(root).unwrap_or(path));
+        let real = canonical(&folder).join(path.file_name().unwrap_or_default());
+        let mut exclusions = of_root.iter().chain(&of_folder);
+        exclusions.any(|exclusion| exclusion.matches(&as_found) || exclusion.matches(&real))
     };
 
-    for entry in std::fs::read_dir(folder).map_err(unreadable)? {
-        let entry = entry.map_err(unreadable)?;
-        let name = entry.file_name().to_string_lossy().into_owned();
-        if exclusions
-            .iter()
-            .any(|exclusion| exclusion.matches(&real_folder.join(&name)))
+    let mut files = Vec::new();
+    for found in Walk::new(root, LinkedFolders::Follow).without(is_excluded) {
+        if let Found::File(path) = found?
+            && is_to_be_found(&path)
         {
-            continue;
-        }
-        // Leave out `./`, as the path becomes the name of the file in reports and filters.
-        let path = if folder == Path::new(".") {
-            PathBuf::from(&name)
-        } else {
-            entry.path()
-        };
-
-        // Links to directories are not followed, because they may form a cycle.
-        if entry.file_type().map_err(unreadable)?.is_dir() {
-            if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
-                collect(&path, settings_of, files)?;
-            }
-        } else if path.is_file() && is_to_be_found(&path) {
-            files.push(path);
+            // Leave out `./`, as the path becomes the name of the file in reports and filters.
+            let is_in_working_dir = root == Path::new(".");
+            files.push(if is_in_working_dir {
+                path.components().skip(1).collect()
+            } else {
+                path
+            });
         }
     }
+    files.sort();
+    Ok(files)
+}
 
-    Ok(())
+/// Reads a file as a run would. A pipe, which only the user can have named, can be read only once.
+#[expect(clippy::disallowed_methods, reason = "the user names the tests")]
+fn check_readable(path: &Path) -> Result<(), ScriptFileError> {
+    if path.exists() && !path.is_file() {
+        return Ok(());
+    }
+    let text = if has_extension(path, "rhai") {
+        read_script(path)
+    } else {
+        read_script_lossy(path)
+    };
+    text.map(drop)
 }
 
 /// Returns whether a search takes a file, in order to run it or to report why it does not.
@@ -271,6 +307,10 @@ fn is_to_be_found(path: &Path) -> bool {
     let is_javascript = cfg!(feature = "javascript") && has_extension(path, "js");
     if !is_javascript && !has_extension(path, "rhai") {
         return false;
+    }
+
+    if check_readable(path).is_err() {
+        return true;
     }
 
     match classify(path).map(|file| file.kind) {
@@ -342,6 +382,7 @@ mod tests {
             "b/other.rhai",
             ".git/x_test.rhai",
             "target/y_test.rhai",
+            "target/CACHEDIR.TAG",
         ] {
             std::fs::create_dir_all(at(name).parent().unwrap()).unwrap();
             std::fs::write(at(name), "").unwrap();
@@ -355,7 +396,7 @@ mod tests {
         let missing = find(&[at("c")]).unwrap_err();
         assert_eq!(
             (missing.path, missing.source.kind()),
-            (at("c"), io::ErrorKind::NotFound)
+            (at("c"), std::io::ErrorKind::NotFound)
         );
     }
 

@@ -7,10 +7,11 @@ use agencysh_natives::{escape_within_lines, with_causes};
 use agencysh_os::atomic_file;
 use agencysh_runtime::script::paths::is_javascript;
 use agencysh_runtime::script::read_script_bytes;
+use agencysh_runtime::script::walk::LinkedFolders;
 use clap::Args;
 use similar::TextDiff;
 
-use super::script_files::scripts_below;
+use super::script_files::files_below;
 use crate::cli::output::ansi;
 use crate::cli::{ExitCode, GlobalOptions, output};
 
@@ -72,7 +73,7 @@ pub(crate) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
 /// of the user's files.
 fn scripts_to_format(path: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
-    for script in scripts_below(path)? {
+    for script in files_below(path, "rhai", LinkedFolders::Name)? {
         if script.as_path() != path && script.is_symlink() {
             output::note(&format!("note: skipped the symbolic link '{}'", script.display()));
         } else {

@@ -43,6 +43,10 @@ pub enum Uncertainty {
     NoTestName,
     /// It has the name of a spec or runs mocha, but declares no test.
     NoDeclaration,
+    /// It declares tests for mocha, but does not have the name of a spec.
+    NoSpecName,
+    /// It calls jsunity in code that may or may not run when it is loaded.
+    IndirectRun,
 }
 
 impl FileKind {
@@ -57,7 +61,10 @@ impl FileKind {
     }
 
     fn uses_framework(&self) -> bool {
-        *self == Self::Suite || self.runs_as_spec()
+        matches!(
+            self,
+            Self::Suite | Self::Uncertain(Uncertainty::NoSpecName | Uncertainty::IndirectRun)
+        ) || self.runs_as_spec()
     }
 }
 

@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use agencysh_runtime::library;
+use agencysh_runtime::script::paths::has_extension;
 use agencysh_runtime::script::read_script_bytes;
+use agencysh_runtime::script::walk::{Found, LinkedFolders, Walk};
 use agencysh_syntax::index::{DeclarationKind, NameTarget, ScriptIndex};
 use lsp_types::Location;
 use url::Url;
@@ -229,25 +231,13 @@ fn read_if_contains(path: PathBuf, text: &str) -> Option<Document> {
     })
 }
 
-/// Collects the scripts below a directory, skipping hidden directories and build output. Devices and pipes are skipped
-/// too, since reading them might never end.
+/// Collects the scripts below a directory, as far as it can be read. A rename must not edit files behind a link.
 fn collect_scripts(folder: &Path, files: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
-        let name = entry.file_name();
-        let is_skipped = name.as_encoded_bytes().starts_with(b".")
-            || ["target", "node_modules"].iter().any(|skipped| name == *skipped);
-        if is_skipped || files.len() >= MAX_SCRIPTS {
-            continue;
-        }
-
-        let path = entry.path();
-        // Links to directories may form a cycle.
-        if entry.file_type().is_ok_and(|file_type| file_type.is_dir()) {
-            collect_scripts(&path, files);
-        } else if path.extension().is_some_and(|extension| extension == "rhai") && path.is_file() {
-            files.push(canonical(&path));
-        }
-    }
+    let scripts = Walk::new(folder, LinkedFolders::Name).filter_map(|found| match found {
+        Ok(Found::File(file)) if has_extension(&file, "rhai") => Some(canonical(&file)),
+        _ => None,
+    });
+    files.extend(scripts.take(MAX_SCRIPTS.saturating_sub(files.len())));
 }
 
 fn canonical(path: &Path) -> PathBuf {

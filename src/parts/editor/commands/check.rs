@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 
 use agencysh_natives::from_json;
 use agencysh_runtime::script::paths::is_javascript;
+use agencysh_runtime::script::walk::LinkedFolders;
 
 use crate::cli::args::project::ProjectHosts;
 use crate::cli::output::option_hints;
-use crate::cli::scripting::script_files::scripts_below;
+use crate::cli::scripting::script_files::files_below;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError};
 use crate::host::ScriptError;
 use crate::parts::testing::find_tests;
@@ -75,8 +76,8 @@ fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<V
         }
 
         let name = path.display();
-        let mut scripts =
-            scripts_below(path).map_err(|error| UsageError::Other(format!("cannot read '{name}': {error}")))?;
+        let mut scripts = files_below(path, "rhai", LinkedFolders::Follow)
+            .map_err(|error| UsageError::Other(format!("cannot read '{name}': {error}")))?;
         // Definition files for editors are not scripts.
         scripts.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
         let suites = find_tests(std::slice::from_ref(path), &options.offline_builder()?).map_err(UsageError::of)?;

@@ -23,12 +23,13 @@ pub mod resolver;
 mod runtime_checks;
 mod script_text;
 mod timeout_trace;
+pub mod walk;
 
 pub use crate::script_error::{Cause, FoldedFrame, Frame, Location, ScriptError, masked_within, split_causes};
 pub use call_state::CallState;
 pub use exit::{ExitRequest, abort, exit};
 pub use script_text::{
     ScriptFileError, read as read_script, read_bytes as read_script_bytes, read_from as read_script_from,
-    strip_bom_and_shebang,
+    read_lossy as read_script_lossy, strip_bom_and_shebang,
 };
 pub use timeout_trace::{TimeoutTrace, WaitingCall};

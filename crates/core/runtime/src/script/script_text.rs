@@ -20,6 +20,8 @@ pub enum ScriptFileError {
     /// The offset counts bytes from 0.
     #[error("the script '{}' is not UTF-8: invalid byte at offset {offset}", .path.display())]
     NotUtf8 { path: PathBuf, offset: usize },
+    #[error("the script '{}' is in UTF-16; save it as UTF-8", .path.display())]
+    Utf16 { path: PathBuf },
 }
 
 impl ScriptFileError {
@@ -32,7 +34,7 @@ impl ScriptFileError {
             Self::Missing { .. } => Self::MISSING_KIND,
             Self::Unreadable { .. } => "script.unreadable",
             Self::TooLong { .. } => "script.too_long",
-            Self::NotUtf8 { .. } => "script.not_utf8",
+            Self::NotUtf8 { .. } | Self::Utf16 { .. } => "script.not_utf8",
         }
     }
 }
@@ -88,7 +90,27 @@ fn read_limited(source: impl Read, path: &Path) -> Result<Vec<u8>, ScriptFileErr
     Ok(bytes)
 }
 
+/// Reads JavaScript, in which invalid bytes are replaced. V8 also runs a file that has a comment in Latin-1.
+///
+/// # Errors
+/// [`ScriptFileError`].
+#[expect(clippy::disallowed_methods, reason = "the caller has checked the path")]
+pub fn read_lossy(path: &Path) -> Result<String, ScriptFileError> {
+    let bytes = read_bytes(path)?;
+    refuse_utf16(&bytes, path)?;
+    Ok(strip_bom_and_shebang(String::from_utf8_lossy(&bytes).into_owned()))
+}
+
+/// Without a byte order mark, such a file would even be valid UTF-8.
+fn refuse_utf16(bytes: &[u8], path: &Path) -> Result<(), ScriptFileError> {
+    if let [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [1..=127, 0, 1..=127, 0, ..] | [0, 1..=127, 0, 1..=127, ..] = bytes {
+        return Err(ScriptFileError::Utf16 { path: path.to_owned() });
+    }
+    Ok(())
+}
+
 fn decode(bytes: Vec<u8>, path: &Path) -> Result<String, ScriptFileError> {
+    refuse_utf16(&bytes, path)?;
     let text = String::from_utf8(bytes).map_err(|error| ScriptFileError::NotUtf8 {
         path: path.to_owned(),
         offset: error.utf8_error().valid_up_to(),

@@ -20,6 +20,7 @@ use agencysh_syntax::file_kind::{FileKind, Origin, Uncertainty};
 
 use super::lookup::script_path;
 use super::port_header::PortHeader;
+use super::timing::{Timing, timings};
 use super::tokens::{after_closing_bracket, required_name, string_value, tokens};
 
 /// The kind of the error for a forwarder whose port does not exist.
@@ -44,12 +45,18 @@ pub fn kind_of(file: &Path, text: &str) -> Result<FileKind, NativeError> {
         return Ok(FileKind::Forwarder(port));
     }
 
+    let declarations = test_declarations(&tokens);
+    let jsunity = jsunity_kind(text, &tokens);
     let kind = if has_extension(file, "inc") {
         FileKind::Module
-    } else if has_spec_name(file) && declares_test(&tokens) {
+    } else if has_spec_name(file) && !declarations.is_empty() {
         FileKind::Spec
-    } else if is_test_module(file) || runs_jsunity(text, &tokens) {
+    } else if is_test_module(file) {
         FileKind::Suite
+    } else if let Some(kind) = jsunity {
+        kind
+    } else if first_timing(&tokens, &declarations) != Timing::Later {
+        FileKind::Uncertain(Uncertainty::NoSpecName)
     } else if has_exports(&tokens) {
         FileKind::Module
     } else if has_spec_name(file) {
@@ -86,9 +93,13 @@ pub fn is_test_module(file: &Path) -> bool {
     name.starts_with(TEST_MODULE_PREFIX)
 }
 
-/// Returns whether a file has the name of a spec, such as `shards-spec.js`, `shards-spec-cluster.js` or `a.spec.js`.
+/// Returns whether a file has the name of a spec, such as `a-spec-cluster.js`, `a.spec.js`, `a_spec.js` or `a.test.js`.
 fn has_spec_name(file: &Path) -> bool {
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
+    if stem.ends_with(".test") || stem.ends_with("_spec") {
+        return true;
+    }
+
     let mut words = stem.split(['-', '.']).skip(1);
     words.any(|word| {
         matches!(
@@ -136,13 +147,26 @@ fn has_exports(tokens: &[&str]) -> bool {
     is_used && !is_declared("exports", tokens)
 }
 
-/// Returns whether code calls a function of mocha that declares a test, and does not declare that name itself.
-fn declares_test(tokens: &[&str]) -> bool {
+/// Returns where code calls a function of mocha that declares a test, unless it declares that name itself.
+fn test_declarations(tokens: &[&str]) -> Vec<usize> {
     let from_mocha = names_from("mocha", tokens);
-    DECLARING_FUNCTIONS.into_iter().any(|name| {
-        let is_called = uses_of(tokens, name).any(|at| is_call(&tokens[at + 1..]));
-        is_called && (from_mocha.contains(name) || !is_declared(name, tokens))
-    })
+    let mut declarations = Vec::new();
+    for name in DECLARING_FUNCTIONS {
+        let calls: Vec<usize> = uses_of(tokens, name).filter(|at| is_call(&tokens[at + 1..])).collect();
+        if !calls.is_empty() && (from_mocha.contains(name) || !is_declared(name, tokens)) {
+            declarations.extend(calls);
+        }
+    }
+    declarations
+}
+
+/// Returns the most certain timing of the tokens at these positions.
+fn first_timing(tokens: &[&str], positions: &[usize]) -> Timing {
+    if positions.is_empty() {
+        return Timing::Later;
+    }
+    let timings = timings(tokens);
+    positions.iter().map(|at| timings[*at]).min().unwrap_or(Timing::Later)
 }
 
 /// Returns whether the tokens after a name call it, or a variant such as `it.skip`.
@@ -185,39 +209,45 @@ fn is_declaration(tokens: &[&str], at: usize) -> bool {
     false
 }
 
-/// Returns whether code calls jsunity's `run` or `done`. The functions of a helper may do so for others, and do not
-/// count.
-fn runs_jsunity(text: &str, tokens: &[&str]) -> bool {
+/// Returns the kind of a file that calls jsunity's `run` or `done`. The functions of a helper may do so for others, and
+/// do not count.
+fn jsunity_kind(text: &str, tokens: &[&str]) -> Option<FileKind> {
     let names = names_from("jsunity", tokens);
     let has_global = !is_declared("jsunity", tokens);
+
+    let mut of_import = Vec::new();
+    let mut of_global = Vec::new();
+    for at in 0..tokens.len() {
+        let is_member = tokens[..at].last() == Some(&".");
+        match tokens[at..] {
+            [name, ".", "run" | "done", "(", ..] | [name @ ("run" | "done"), "(", ..] if !is_member => {
+                if names.contains(name) {
+                    of_import.push(at);
+                } else if name == "jsunity" && has_global {
+                    of_global.push(at);
+                }
+            }
+            [_, _, _, _, ".", "run" | "done", "(", ..] if required_name(&tokens[at..]) == Some("jsunity") => {
+                of_import.push(at);
+            }
+            _ => {}
+        }
+    }
+
     // A suite may also export something in passing, as in `if (isShared) module.exports = suite`. If it were taken for
     // a helper, it would vanish from the run. So here, only an export at the beginning of a line counts.
     let mut lines = text.lines().map(str::trim_start);
     let is_helper = lines.any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
-
-    let mut depth = 0;
-    for at in 0..tokens.len() {
-        let previous = tokens[..at].last().copied();
-        let is_at_top_level = depth == 0 && previous != Some("=>");
-        // The shell has jsunity as a global variable, which any maintenance script may use in some function.
-        let is_global = tokens[at] == "jsunity" && has_global && is_at_top_level;
-        let is_ours = (names.contains(tokens[at]) || is_global) && previous != Some(".");
-        let is_call = match tokens[at..] {
-            [_, ".", "run" | "done", "(", ..] | ["run" | "done", "(", ..] => is_ours,
-            [_, _, _, _, ".", "run" | "done", "(", ..] => required_name(&tokens[at..]) == Some("jsunity"),
-            _ => false,
-        };
-        if is_call && (is_at_top_level || !is_helper) {
-            return true;
-        }
-
-        match tokens[at] {
-            "{" => depth += 1,
-            "}" => depth -= 1,
-            _ => {}
-        }
+    if !is_helper && !of_import.is_empty() {
+        return Some(FileKind::Suite);
     }
-    false
+
+    // The shell has jsunity as a global variable, which any maintenance script may use on request.
+    match (first_timing(tokens, &of_import), first_timing(tokens, &of_global)) {
+        (Timing::AtLoad | Timing::InBlock, _) | (_, Timing::AtLoad) => Some(FileKind::Suite),
+        (Timing::Later, Timing::Later) => None,
+        _ => Some(FileKind::Uncertain(Uncertainty::IndirectRun)),
+    }
 }
 
 /// Returns the variables that get a module or its members: `unit = require("jsunity")` or `{ run } = …`.
@@ -297,7 +327,45 @@ mod tests {
             "let = ; describe('a', function () { it('b",
         ] {
             assert_eq!(kind("a-spec.js", text), FileKind::Spec, "{text}");
-            assert_eq!(kind("a-special.js", text), FileKind::Script, "{text}");
+            assert_eq!(kind("a.test.js", text), FileKind::Spec, "{text}");
+            assert_eq!(kind("a_spec.js", text), FileKind::Spec, "{text}");
+            assert_eq!(
+                kind("a-special.js", text),
+                FileKind::Uncertain(Uncertainty::NoSpecName),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_file_with_exports_is_a_helper_only_if_loading_it_runs_no_tests() {
+        let indirect = FileKind::Uncertain(Uncertainty::IndirectRun);
+        for (code, expected) in [
+            ("if (!only) { unit.run(suite); }", FileKind::Suite),
+            (
+                "for (const a of all) { try { unit.run(a); } catch (e) {} }",
+                FileKind::Suite,
+            ),
+            ("all.forEach((a) => { unit.run(a); });", indirect.clone()),
+            ("all.forEach(a => unit.run(a));", indirect.clone()),
+            ("(function () { unit.run(suite); })();", indirect.clone()),
+            (
+                "if (a) main(); function main() { go(); } const go = () => { unit.run(suite); };",
+                indirect,
+            ),
+            (
+                "function go() { if (a) { unit.run(suite); } } exports.go = go;",
+                FileKind::Module,
+            ),
+            (
+                "Object.assign(exports, { go() { all.forEach(a => unit.run(a)); } });",
+                FileKind::Module,
+            ),
+            ("exports.add = function () { describe('a', body); };", FileKind::Module),
+            ("describe('a', body);", FileKind::Uncertain(Uncertainty::NoSpecName)),
+        ] {
+            let source = format!("const unit = require(\"jsunity\");\nexports.suite = suite;\n{code}");
+            assert_eq!(kind("a.js", &source), expected, "{code}");
         }
     }
 

@@ -13,7 +13,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use agencysh_runtime::script::paths::{Search, has_extension, is_file_path, normalized, suffixed};
-use agencysh_runtime::script::{ScriptFileError, read_script_bytes, strip_bom_and_shebang};
+use agencysh_runtime::script::{ScriptFileError, read_script_lossy};
 use agencysh_runtime::{NativeError, lock, with_causes};
 use agencysh_syntax::file_kind::FileKind;
 
@@ -119,14 +119,10 @@ pub struct CheckedFiles<F>(pub F);
 impl<F: Fn(&Path) -> Result<(), NativeError> + Sync> SourceFiles for CheckedFiles<F> {
     fn read(&self, file: &Path) -> io::Result<String> {
         self.0(file).map_err(|error| io::Error::other(error.message().to_owned()))?;
-        #[expect(clippy::disallowed_methods, reason = "the check comes first")]
-        let bytes = read_script_bytes(file).map_err(|error| match error {
+        read_script_lossy(file).map_err(|error| match error {
             ScriptFileError::Missing { .. } => io::ErrorKind::NotFound.into(),
             other => io::Error::other(with_causes(&other)),
-        })?;
-
-        // V8 also runs a file that has a comment in Latin-1.
-        Ok(strip_bom_and_shebang(String::from_utf8_lossy(&bytes).into_owned()))
+        })
     }
 
     fn is_file(&self, path: &Path) -> bool {

@@ -24,6 +24,7 @@ use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
 use agencysh_runtime::script::file_kind::{FileKind, classify};
 use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
+use agencysh_runtime::script::walk::LinkedFolders;
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
@@ -131,7 +132,7 @@ fn sources_by_settings(
     // All files of a directory have the same settings.
     let mut of_folder: HashMap<Option<PathBuf>, ModuleSettings> = HashMap::new();
     for path in paths {
-        let sources = files_below(path, "js").map_err(|error| {
+        let sources = files_below(path, "js", LinkedFolders::Name).map_err(|error| {
             let path = path.clone();
             UsageError::option("FILE", PortError::Io { path, error })
         })?;
