@@ -438,6 +438,13 @@ impl Host {
             None => self.read_code(&script.name)?,
         };
 
+        if let Some(file) = file {
+            self.interpreter
+                .resolver
+                .check_port(file, text)
+                .map_err(|error| *error)?;
+        }
+
         let ast = match self.compile(name, text)? {
             Ok(ast) => ast,
             Err(error) => return self.to_outcome(name, Err(error)),

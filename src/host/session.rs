@@ -358,6 +358,8 @@ impl ReplSession {
     /// Fails if the code does. Definitions that it made before the error are kept.
     pub(crate) fn run_file(&mut self, path: &Path, text: &str) -> RunResult {
         self.host.start_run(Some(path), self.host.timeout);
+        let resolver = &self.host.interpreter.resolver;
+        resolver.check_port(path, text).map_err(|error| *error)?;
         self.host.report_warnings(&path.to_string_lossy(), text)?;
         let result = self.run(&path.to_string_lossy(), text, Some(path));
         result.inspect(|outcome| self.set_last_value(outcome))

@@ -564,7 +564,7 @@ impl<'o> EntryRunner<'o> {
 
         // A file has no `agencyMgr`, so it is defined by an entry of its own, which `:save` includes.
         if code.contains("agencyMgr") && self.session.borrow().variable("agencyMgr").is_none() {
-            let declaration = r#"js::set_member(js::globals(), "agencyMgr", js::require("arangosh/agency_mgr"));"#;
+            let declaration = r#"js::set_member(js::globals(), "agencyMgr", js::globals().instanceManager.agencyMgr);"#;
             let result = self.session.borrow_mut().eval_aside(declaration);
             if result.is_err() {
                 return self.finish(result, show);

@@ -40,6 +40,9 @@ pub trait Language: Send + Sync {
     /// Returns the file in this language that a Rhai module with this text stands for, if that still exists.
     fn original_of(&self, script: &Path, text: &str) -> Option<Original>;
 
+    /// Returns an error if a Rhai file with this text is a port whose source has changed since.
+    fn outdated_error(&self, script: &Path, text: &str) -> Option<ScriptError>;
+
     /// Returns the Rhai code for a module that the run is permitted to read.
     ///
     /// # Errors

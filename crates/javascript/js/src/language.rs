@@ -6,6 +6,7 @@ use agencysh_runtime::language::{Language, Original};
 use agencysh_runtime::link::File;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::SyntaxTree;
+use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::file_kind::text_of;
 use agencysh_runtime::script::paths::{is_javascript, suffixed};
 use agencysh_runtime::script::resolver::Resolver;
@@ -63,6 +64,10 @@ impl Language for JavaScript {
             path: source.canonicalize().ok()?,
             is_equivalent,
         })
+    }
+
+    fn outdated_error(&self, script: &Path, text: &str) -> Option<ScriptError> {
+        PortHeader::read(script, text)?.outdated_error(script)
     }
 
     fn translate_module(&self, resolver: &Resolver, file: &Path) -> Result<String> {

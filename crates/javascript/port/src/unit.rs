@@ -47,12 +47,16 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
         scopes.known_globals.extend(session.globals.iter().cloned());
     }
 
+    // In a file, a missing module is reported where it is used. A later entry at the prompt would not know of it.
+    let is_file = !text.name.starts_with('<') || text.session.is_some();
     let requests = requires::requests(lookup, &scopes);
     for request in &requests {
         let required = match &request.target {
             RequireTarget::Library(module) => Required::Module(module.clone()),
             // The script may yet write a file that it requires by its path.
-            RequireTarget::Missing(name) if !request.is_load && !is_file_path(name) => Required::Missing(name.clone()),
+            RequireTarget::Missing(name) if is_file && !request.is_load && !is_file_path(name) => {
+                Required::Missing(name.clone())
+            }
             _ => continue,
         };
         scopes.requires.insert(request.call.span, required);

@@ -22,14 +22,14 @@ pub struct ExitRequest {
 }
 
 #[derive(Debug)]
-enum ExitReason {
+pub(super) enum ExitReason {
     Code(i64),
     Error(Box<ScriptError>),
 }
 
 impl ExitRequest {
     /// Asks the run to end. The first reason wins, unless it is a success.
-    fn request(&self, exit: ExitReason) {
+    pub(super) fn request(&self, exit: ExitReason) {
         // A cleanup may still fail after `exit(0)`.
         let mut requested = lock(&self.exit);
         if matches!(*requested, None | Some(ExitReason::Code(0))) {

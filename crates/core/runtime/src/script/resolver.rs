@@ -15,7 +15,9 @@ use std::sync::{Arc, Mutex};
 use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
 
+use super::ScriptError;
 use super::engine::ReplInput;
+use super::exit::{ExitReason, ExitRequest};
 use super::parser::Parser;
 use super::paths::{Search, has_extension, is_file_path, normalized, shortest_path, suffixed};
 use super::{breakpoints, script_text};
@@ -499,6 +501,36 @@ impl Resolver {
         }
     }
 
+    /// Fails if a Rhai file that is about to run is a port whose source has changed since. The test runner lets such a
+    /// file run, and fails it afterwards.
+    ///
+    /// # Errors
+    /// `test.outdated_translation`
+    pub fn check_port(&self, file: &Path, text: &str) -> Result<(), Box<ScriptError>> {
+        if self.linker.runs_tests() || !has_extension(file, "rhai") {
+            return Ok(());
+        }
+        let language = self.context.catalogue.language();
+        match language.and_then(|language| language.outdated_error(file, text)) {
+            Some(error) => Err(error.into()),
+            None => Ok(()),
+        }
+    }
+
+    /// As [`Self::check_port`] during a run, which ends even if there is a `catch` for a module that may be missing.
+    ///
+    /// # Errors
+    /// As [`Self::check_port`].
+    pub fn check_loaded_port(&self, file: &Path, text: &str) -> EngineResult<()> {
+        self.check_port(file, text).map_err(|error| {
+            let thrown = NativeError::plain(&error.kind, error.message.clone());
+            self.context
+                .extension::<ExitRequest>()
+                .request(ExitReason::Error(error));
+            thrown.into_engine_error(Position::NONE)
+        })
+    }
+
     /// Fails if `module` is being loaded already.
     fn check_not_loading(&self, module: &ModuleSource) -> Result<(), NativeError> {
         let loading = lock(&self.loading);
@@ -517,6 +549,8 @@ impl Resolver {
         let text = self
             .read(module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
+        self.check_loaded_port(&module.path, &text)?;
+
         // A file can be named like a module of the standard library, but only the real module has an embedded text.
         let is_library = module.name.starts_with(library::SOURCE_PREFIX) && module.text.is_some();
         let role = if is_library {

@@ -85,7 +85,9 @@ fn default_manager(ctx: &Call) -> Result {
                        import \"arangosh/jsunity\" and end with jsunity::run_tests(), or use cluster::current()";
         return Err(error::unsupported(ctx, message));
     }
-    modules::require(ctx, "arangosh/instance_manager")
+    let manager = modules::require(ctx, "arangosh/instance_manager")?;
+    loader::own_manager::install(ctx, &manager)?;
+    Ok(manager)
 }
 
 /// Returns the value of a global name that scripts cannot replace, such as `db` or `Math`.

@@ -8,8 +8,9 @@
 //! * `require`, [`lookup`]: load modules, and search for their files
 //! * `cache`: the modules that a run has found
 //! * [`translation`]: a translated script, with its mapping back to the JavaScript
+//! * [`own_manager`]: a team's own `agency.js`
 //! * `port_header`: whether a ported file or its source has changed
-//! * [`kind`]: whether a file is a suite, a spec, a module or a forwarder; [`tokens`]: how that is read
+//! * [`kind`]: whether a file is a suite, a spec, a module or a forwarder; [`tokens`], `timing`: how that is read
 //! * [`stub`]: a file whose translation must not overwrite its port
 //! * [`specs`]: the globals of mocha
 //! * `replacements`: members of modules that a script has replaced
@@ -21,11 +22,13 @@ pub mod globals;
 pub mod kind;
 pub mod lookup;
 pub mod modules;
+pub mod own_manager;
 mod port_header;
 pub(crate) mod replacements;
 mod require;
 pub mod specs;
 pub mod stub;
+mod timing;
 pub mod tokens;
 pub mod translation;
 
@@ -110,7 +113,9 @@ pub(crate) fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
     } else {
         translate_file(&resolver, &source.path, &Form::Script)
     };
-    resolver.run_text(call, &source.name, &text.map_err(at_call)?, |_| ())
+    let text = text.map_err(at_call)?;
+    resolver.check_loaded_port(&source.path, &text)?;
+    resolver.run_text(call, &source.name, &text, |_| ())
 }
 
 /// Returns the resolver of the run, and the file in which a call is written.

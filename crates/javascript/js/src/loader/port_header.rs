@@ -1,4 +1,4 @@
-//! The comment at the top of a ported file, which `port` and `test` use to detect changes to it or its source.
+//! The comment at the top of a ported file, which `port`, `run` and `test` use to detect changes to it or its source.
 //!
 //! ```text
 //! // Ported from "orders.js", a jsunity suite
@@ -25,13 +25,18 @@ const LOADED_MARK: &str = ", for internal.load";
 const HASHES_LINE: &str = "// Hashes: source ";
 const BETWEEN_HASHES: &str = ", translation ";
 
-const KIND_MARKS: [(FileKind, &str); 3] = [
+const KIND_MARKS: [(FileKind, &str); 5] = [
     (FileKind::Suite, ", a jsunity suite"),
     (FileKind::Spec, ", a mocha spec"),
     (
         FileKind::Uncertain(Uncertainty::NoDeclaration),
         ", which declares no test",
     ),
+    (
+        FileKind::Uncertain(Uncertainty::NoSpecName),
+        ", which is not named as a spec",
+    ),
+    (FileKind::Uncertain(Uncertainty::IndirectRun), ", which may run a suite"),
 ];
 
 /// A hash has to notice edits, not attacks, so the beginning of SHA-256 is enough.
@@ -145,6 +150,13 @@ impl PortHeader {
                 }
                 if is_stub(&self.source, &text, script) {
                     hint = format!("'{source}' only seems to lead to Rhai code; {STUB_ADVICE}");
+                } else if self.is_edited {
+                    hint = format!(
+                        "the port has been edited: make the same change there and write `source {}` into the comment \
+                         at its top, discard the edits with `agencysh port --force`, or remove '{source}' if it is no \
+                         longer used",
+                        Self::hash(&contents)
+                    );
                 }
                 format!("'{source}' has changed since it was ported to '{}'", script.display())
             }

@@ -1,0 +1,72 @@
+//! Gives our instance manager the `agencyMgr` of a team's own `agency.js`, if that is on the module path.
+//!
+//! ArangoDB's file is the exception, since it needs the servers of ArangoDB's framework.
+
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use agencysh_runtime::script::abort;
+use rhai::Dynamic;
+
+use crate::functions::function::call;
+use crate::loader::{INSTALLED_PREFIX, caller_of, modules, with_lookup};
+use crate::objects::members;
+use crate::objects::object::JsObject;
+use crate::{Call, Result, run_of};
+
+/// The name by which the file is required.
+pub const MODULE: &str = "@arangodb/testutils/agency";
+
+/// Set from the moment that the file is looked for, since it may use the instance manager itself.
+#[derive(Default)]
+struct HasLooked(AtomicBool);
+
+/// Returns whether the file of [`MODULE`] is a part of ArangoDB's framework.
+pub fn needs_framework(file: &Path) -> bool {
+    file.with_file_name("instance-manager.js").is_file()
+}
+
+/// Replaces the member `agencyMgr` of `instance_manager`, once for each host.
+///
+/// # Errors
+/// Ends the run if the file cannot be used. A `catch` must not let tests pass with another manager.
+pub(super) fn install(ctx: &Call, instance_manager: &Dynamic) -> Result<()> {
+    let has_looked = run_of(ctx)?.extension::<HasLooked>();
+    if has_looked.0.swap(true, Ordering::Relaxed) {
+        return Ok(());
+    }
+    let (resolver, caller) = caller_of(ctx)?;
+    let file = with_lookup(&resolver, caller.name(), |lookup| lookup.installed(MODULE));
+    let Some(file) = file.filter(|file| !needs_framework(file)) else {
+        return Ok(());
+    };
+
+    replace_manager(ctx, instance_manager).map_err(|error| {
+        has_looked.0.store(false, Ordering::Relaxed);
+        let reason = match error.unwrap_inner() {
+            rhai::EvalAltResult::ErrorRuntime(thrown, _) => message_of(thrown),
+            other => other.to_string(),
+        };
+        let message = format!("the agency manager in '{}' cannot be used: {reason}", file.display());
+        abort(ctx, "import.unusable_manager", &message)
+    })
+}
+
+fn replace_manager(ctx: &Call, instance_manager: &Dynamic) -> Result<()> {
+    let exports = modules::require(ctx, &format!("{INSTALLED_PREFIX}{MODULE}"))?;
+    let support = modules::require(ctx, "<stdlib>/arangosh/support/own_manager")?;
+    let create = members::of_any(ctx, support, &"create".into())?;
+    let manager = call(ctx, &create, None, vec![exports, instance_manager.clone()])?;
+
+    // No script has seen the former value, so this needs none of the checks for a replaced member.
+    if let Some(object) = JsObject::of(instance_manager) {
+        object.insert("agencyMgr", manager);
+    }
+    Ok(())
+}
+
+fn message_of(thrown: &Dynamic) -> String {
+    let error = crate::error::thrown_to_error_map(thrown).or_else(|| thrown.clone().try_cast());
+    let message = error.and_then(|error| error.get("message").cloned());
+    message.as_ref().unwrap_or(thrown).to_string()
+}
