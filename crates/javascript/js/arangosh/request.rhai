@@ -23,7 +23,7 @@ for method in ["delete", "get", "head", "patch", "post", "put"] {
 
 export const Response = js::class("IncomingResponse", #{
     "throw": |message| {
-        if this.status >= 400 {
+        if (this.status ?? 0) >= 400 {
             let error = js::error(values::given_or(message, this.message));
             throw js::assign(error, #{ details: this, status: this.status, statusCode: this.status });
         }

@@ -234,7 +234,7 @@ impl Linker {
         }
     }
 
-    /// Makes it an error to order values of different types, in the user's Rhai files that are compiled from now on.
+    /// Applies the rules for tests to the user's Rhai files that are compiled from now on.
     pub fn prepare_for_tests(&self) {
         self.runs_tests.store(true, Ordering::Relaxed);
     }

@@ -9,6 +9,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use rhai::{EvalContext, Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
 
@@ -56,19 +57,25 @@ struct Note {
     checker: Checker,
     /// Position of the operator.
     position: Position,
+    /// The number of notes before it.
+    number: usize,
     comparison: FailedComparison,
 }
 
 /// The failed comparisons of a host since its last assertion, or the last attempt of a wait.
 #[derive(Debug, Default)]
-pub struct Operands(Mutex<Vec<Note>>);
+pub struct Operands {
+    notes: Mutex<Vec<Note>>,
+    /// The number of notes that have ever been made.
+    count: AtomicUsize,
+}
 
 impl Operands {
     /// Returns the failed comparisons in the condition of the assertion `call`, in the order of their evaluation.
     ///
     /// If the condition calls a function that has assertions of its own, the comparisons before that call are lost.
     pub fn take(&self, call: &Call) -> Vec<FailedComparison> {
-        let mut notes = std::mem::take(&mut *lock(&self.0));
+        let mut notes = std::mem::take(&mut *lock(&self.notes));
         let assertion = Checker::Assertion(call.call_position());
         notes.retain(|note| note.source.as_deref() == call.call_source() && note.checker == assertion);
         notes.into_iter().map(|note| note.comparison).collect()
@@ -76,7 +83,7 @@ impl Operands {
 
     /// Returns the failed comparisons in the conditions of waits since the last call.
     pub fn take_for_wait(&self) -> Vec<FailedComparison> {
-        let mut notes = lock(&self.0);
+        let mut notes = lock(&self.notes);
         let of_waits = notes.extract_if(.., |note| note.checker == Checker::Wait);
         of_waits.map(|note| note.comparison).collect()
     }
@@ -84,10 +91,11 @@ impl Operands {
 
 /// Rewrites the condition of each call of the built-in `assert`, and of each wait.
 pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
+    let waited_for = conditions_of_waits(code);
     let mut rule = AssertionRule {
         analysis,
         is_in_test,
-        closures: Vec::from_iter(conditions_of_waits(code).into_iter().map(|name| (name, Claim::OF_WAIT))),
+        closures: Vec::from_iter(waited_for.iter().map(|name| (name.clone(), Claim::OF_WAIT))),
     };
     code.walk_up(&mut |part| {
         if let Part::Expression(Expr::FnCall(call, assertion)) = part
@@ -113,8 +121,21 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
         let statements = visit::body_mut(closure).statements_mut();
         if let Some(Stmt::Expr(result) | Stmt::Return(Some(result), ..)) = statements.last_mut() {
             rule.rewrite_condition(result, claim);
+            if waited_for.contains(&name) {
+                forget_earlier_waits(result);
+            }
         }
     }
+}
+
+/// Drops the notes of the statements before the result of a condition. They may have called that of another wait.
+fn forget_earlier_waits(result: &mut Expr) {
+    node::wrap(result, |context, result| {
+        if let Some(run) = Run::in_tag(context.tag()) {
+            run.extension::<Operands>().take_for_wait();
+        }
+        node::evaluate(context, result)
+    });
 }
 
 /// Returns the names of the closures and functions that are passed to a wait, directly or in a variable.
@@ -164,7 +185,10 @@ impl AssertionRule<'_> {
 
         match node::unwrapped(condition) {
             Expr::And(parts, _) | Expr::Or(parts, _) => {
-                parts.iter_mut().for_each(|part| self.rewrite_condition(part, claim));
+                for part in parts.iter_mut() {
+                    self.rewrite_condition(part, claim);
+                    claim.forget_if_it_holds(part);
+                }
             }
             Expr::FnCall(call, _) if call.name == "!" => {
                 let expected = !claim.expected;
@@ -249,6 +273,21 @@ impl Claim {
         });
     }
 
+    /// Drops the notes of a part of a condition that supports the claim, as `1 > 5 || 9 > 5` does.
+    fn forget_if_it_holds(self, part: &mut Expr) {
+        node::wrap(part, move |context, part| {
+            let Some(operands) = Run::in_tag(context.tag()).map(|run| run.extension::<Operands>()) else {
+                return node::evaluate(context, part);
+            };
+            let earlier = operands.count.load(Ordering::Relaxed);
+            let value = node::evaluate(context, part)?;
+            if value.as_bool() == Ok(self.expected) {
+                lock(&operands.notes).retain(|note| note.number < earlier);
+            }
+            Ok(value)
+        });
+    }
+
     /// Returns the comparison of a search that has had the wrong result, or has missed `"17"` when looking for `17`.
     fn failed_search(self, item: &Dynamic, container: &Dynamic, is_found: bool) -> Option<FailedComparison> {
         let rests_on_digits =
@@ -324,7 +363,7 @@ impl Claim {
             let position = call.call_position();
             // A condition is evaluated from left to right, so any other notes are left over from a different one.
             let operands = run.extension::<Operands>();
-            let mut notes = lock(&operands.0);
+            let mut notes = lock(&operands.notes);
             // An assertion may call a function that is also the condition of a wait, so each leaves the other's alone.
             let is_of_other = |note: &Note| (note.checker == Checker::Wait) != (self.checker == Checker::Wait);
             notes.retain(|note| is_of_other(note) || (note.source == source && note.position < position));
@@ -332,6 +371,7 @@ impl Claim {
                 source,
                 checker: self.checker,
                 position,
+                number: operands.count.fetch_add(1, Ordering::Relaxed),
                 comparison,
             });
         }

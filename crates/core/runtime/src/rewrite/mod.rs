@@ -9,7 +9,7 @@
 //! | `appended_lists` | `+=` takes a tree or a handle that is a list as it takes an array |
 //! | `switch_subjects` | `switch` matches a tree as it does a map or an array, and refuses a handle |
 //! | `assertions` | an assertion or a wait knows the values that it has compared |
-//! | `ordering` | a test does not order values of different types |
+//! | `ordering` | ordering values of different types is an error |
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
 //! | `receivers` | a closure can use the variable with which its chain begins |
 //! | `write_backs` | reading an element of a tree, a handle or a string does not assign `()` to it |
@@ -163,8 +163,8 @@ impl SyntaxTree {
         if kind != TextKind::Library {
             secrets::apply(code);
         }
-        if kind == TextKind::Test {
-            code.walk_up(&mut ordering::apply);
+        if kind != TextKind::Translated {
+            code.walk_up(&mut |part| ordering::apply(part, kind == TextKind::Test));
         }
         receivers::apply(code, analysis);
         if matches!(kind, TextKind::Script | TextKind::Test) {

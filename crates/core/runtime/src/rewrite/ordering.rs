@@ -1,4 +1,4 @@
-//! Fails a test that orders values of different types, for which Rhai's `<`, `<=`, `>` and `>=` are always false.
+//! Refuses to order values of different types, for which Rhai's `<`, `<=`, `>` and `>=` are always false.
 //!
 //! The rule for assertions uses the same [`ComparisonOperator`], also for `==` and `!=`.
 
@@ -22,10 +22,11 @@ pub(super) struct ComparisonOperator {
     pub(super) position: Position,
     /// Whether operands of different types are an error.
     needs_alike: bool,
+    /// Whether that error counts even if it is caught.
+    is_in_test: bool,
 }
 
-pub(super) fn apply(part: Part<'_>) {
-    let is_in_test = true;
+pub(super) fn apply(part: Part<'_>, is_in_test: bool) {
     if let Part::Expression(comparison) = part
         && let Some(operator) = ComparisonOperator::of(comparison, is_in_test).filter(|operator| operator.needs_alike)
     {
@@ -44,13 +45,14 @@ impl ComparisonOperator {
         let token = call.op_token.as_ref()?;
         let needs_alike = match token {
             Token::EqualsTo | Token::NotEqualsTo => false,
-            Token::LessThan | Token::LessThanEqualsTo | Token::GreaterThan | Token::GreaterThanEqualsTo => is_in_test,
+            Token::LessThan | Token::LessThanEqualsTo | Token::GreaterThan | Token::GreaterThanEqualsTo => true,
             _ => return None,
         };
         Some(Self {
             symbol: token.literal_syntax(),
             position: *position,
             needs_alike,
+            is_in_test,
         })
     }
 
@@ -69,14 +71,14 @@ impl ComparisonOperator {
         });
     }
 
-    /// Applies Rhai's operator, unless a test must not apply it to these values.
+    /// Applies Rhai's operator, unless it must not be applied to these values.
     pub(super) fn compare(
         self,
         context: &EvalContext,
         left: &mut Dynamic,
         mut right: Dynamic,
     ) -> EngineResult<Dynamic> {
-        // The loops of a test would otherwise look up the operator in each iteration.
+        // A loop would otherwise look up the operator in each iteration.
         match (left.as_int(), self.symbol, right.as_int()) {
             (Ok(left), "<", Ok(right)) => return Ok((left < right).into()),
             (Ok(left), "<=", Ok(right)) => return Ok((left <= right).into()),
@@ -88,11 +90,15 @@ impl ComparisonOperator {
         // The condition of a wait is exempt, because it may compare a value that does not exist yet.
         if self.needs_alike
             && !are_alike(left, &right)
+            && (self.is_in_test || context.engine().fail_on_invalid_map_property())
             && let Some(run) = Run::in_tag(context.tag())
             && let failures = run.extension::<Failures>()
             && !failures.is_in_condition()
         {
-            let error = failures.record_even_if_caught(&run, self.error(left, &right), context.source(), self.position);
+            let mut error = self.error(left, &right);
+            if self.is_in_test {
+                error = failures.record_even_if_caught(&run, error, context.source(), self.position);
+            }
             return Err(error.into_engine_error(self.position));
         }
         let call = node::call_at(context, self.symbol, self.position);
@@ -104,7 +110,8 @@ impl ComparisonOperator {
         let remedy = if left.is_unit() || right.is_unit() {
             "if a value may be (), give it a default, as in (value ?? 0), or test for () first"
         } else {
-            CONVERSION
+            let usage = [left, right].into_iter().find_map(|value| HandleType::of(value)?.usage);
+            usage.unwrap_or(CONVERSION)
         };
         let [left, right] = [left, right].map(|value| type_with_article(&tree::open_tree(value.clone())));
         let message = format!(
@@ -130,9 +137,15 @@ fn are_alike(left: &Dynamic, right: &Dynamic) -> bool {
 fn type_family(value: &Dynamic) -> Option<&'static str> {
     if value.is_int() || value.is_float() || value.is::<LargeInteger>() {
         Some("number")
-    } else if value.is_string() || value.is_char() || HandleType::of(value).is_some() {
-        // A handle compares equal to its name.
+    } else if value.is_string() || value.is_char() {
         Some("text")
+    } else if let Some(handle) = HandleType::of(value) {
+        // A handle compares equal to its name, if it has one. A cell does not.
+        Some(if handle.key_property.is_some() {
+            "text"
+        } else {
+            handle.name
+        })
     } else if value.is_variant() && tree::of_tree(value).is_none() {
         // A custom type, such as an object of `js`, may have operators that accept anything.
         None
