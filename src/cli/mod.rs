@@ -70,8 +70,7 @@ struct Cli {
 enum Command {
     /// Run a script; `FILE` is short for `run FILE`
     ///
-    /// Unlike `test`, it does not notice that a ported script is older than its source. --deadline applies to the
-    /// translation of a JavaScript file, and then again to the run.
+    /// --deadline applies to the translation of a JavaScript file, and then again to the run.
     #[command(after_help = examples(&[
         "run first.rhai                                    # against a cluster in this process",
         "run --endpoint http://127.0.0.1:8531 first.rhai   # against a running agency",
@@ -231,7 +230,13 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
     }
     cli.options.target_option = line.typed_target_option();
 
-    run_parsed(cli, &matches, &rewritten)
+    let log_outputs = cli.options.log_output.clone();
+    let log_json = cli.options.log_json;
+    let code = run_parsed(cli, &matches, &rewritten)?;
+    if code != ExitCode::OK {
+        output::final_error::write_to_files(&log_outputs, log_json);
+    }
+    Ok(code)
 }
 
 /// Runs what a valid command line asks for. After a failure that depends on the seed, says how to repeat it.

@@ -8,6 +8,7 @@
 //! * `status` shows long waits and progress in the last line of a terminal.
 //! * `stream` does the actual writes, so that a stalled reader cannot keep the process from exiting.
 
+pub(crate) mod final_error;
 pub(crate) mod option_hints;
 pub(crate) mod report;
 pub(crate) mod status;

@@ -9,6 +9,7 @@ use agencysh_runtime::script::FoldedFrame;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet, Title};
 
+use super::final_error;
 use super::option_hints;
 use crate::cli::output;
 use crate::host::{HostError, ScriptError};
@@ -48,6 +49,7 @@ impl Reporter {
 
     /// Prints an error that has no location in a script.
     pub(crate) fn without_location(&self, error: &HostError, hint: Option<&str>) {
+        final_error::remember(&format!("{}: {}", error.kind(), with_causes(error)));
         let title = Level::ERROR.primary_title(escape_within_lines(&mask(&with_causes(error))));
         self.show(title.id(error.kind()), hint);
     }
@@ -58,6 +60,7 @@ impl Reporter {
             return;
         }
 
+        remember(error);
         // A script's own message may have several lines, such as the difference of two values.
         output::eprintln(&self.render_escaped(error, escape_within_lines, Calls::Locations));
     }
@@ -108,18 +111,21 @@ impl Reporter {
     /// Prints an error of a built-in command. Line breaks in it come from data, and are escaped.
     pub(crate) fn command_error(&self, error: &ScriptError) {
         if !is_caused_by_output(error) {
+            remember(error);
             output::eprintln(&self.render_escaped(error, escape_control_characters, Calls::Locations));
         }
     }
 
     /// Prints an error in the command line.
     pub(crate) fn usage_error(&self, message: &str) {
+        final_error::remember(message);
         let title = Level::ERROR.primary_title(mask(message));
         self.show(title, Some("`agencysh help options` lists the shared options"));
     }
 
     /// Prints an error message.
     pub(crate) fn message(&self, message: &str, hint: Option<&str>) {
+        final_error::remember(message);
         self.show(Level::ERROR.primary_title(escape_within_lines(&mask(message))), hint);
     }
 
@@ -127,6 +133,21 @@ impl Reporter {
         let help = hint.map(|hint| Level::HELP.message(hint));
         output::eprintln(&self.renderer.render(&[title.elements(help)]));
     }
+}
+
+/// Keeps an error for the log, with its kind and its place.
+fn remember(error: &ScriptError) {
+    if error.is_warning() {
+        return;
+    }
+    let mut text = format!("{}: {}", error.kind, error.message);
+    for cause in error.causes() {
+        text += &format!(": {cause}");
+    }
+    if let Some(location) = &error.location {
+        text += &format!(" ({}:{})", location.source, location.line);
+    }
+    final_error::remember(&text);
 }
 
 /// The source line with a caret below the column.

@@ -10,4 +10,5 @@ mod processes;
 mod run;
 mod simulation;
 mod status_line;
+mod verdicts;
 mod watch;

@@ -61,6 +61,16 @@ impl LogRecord {
     }
 }
 
+/// A record for an error that has happened outside of a script. `message` has to be masked already.
+pub fn error_record(message: String) -> LogRecord {
+    LogRecord {
+        time: SystemTime::now(),
+        level: LogLevel::Error,
+        topic: GENERAL_TOPIC.to_owned(),
+        message,
+    }
+}
+
 /// Receives each log record.
 pub type LogFunction = Arc<dyn Fn(&LogRecord) + Send + Sync>;
 
