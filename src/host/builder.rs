@@ -385,6 +385,7 @@ impl HostBuilder {
         let interpreter = new_interpreter(&context, search, modules).into_shared();
         parts::connect(&builder, &interpreter);
 
+        agencysh_natives::cluster::Clusters::observe_requests(&context);
         let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {
             servers: Arc::new(super::OwnedServers(context.extension())),

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_client::AgencyClient;
-use agencysh_client::http::{AfterRequest, Endpoint, Request, RequestOutcome, set_request_observer};
+use agencysh_client::http::{AfterRequest, Endpoint, Request, RequestOutcome, add_request_observer};
 use agencysh_cluster::{Cluster, Server};
 use agencysh_model::paths;
 use agencysh_natives::cluster::activity::DisturbedServers;
@@ -28,7 +28,7 @@ pub(crate) struct OwnChanges {
     /// change by another client ends the series.
     maintenance: Mutex<BTreeMap<String, Vec<Option<Value>>>>,
     failure_points: Mutex<BTreeSet<String>>,
-    /// The URLs of the servers that a request may have ended, by a shutdown or a failure point.
+    /// The URLs of the servers that a failure point may have ended.
     endangered: Mutex<BTreeSet<String>>,
 }
 
@@ -47,7 +47,7 @@ impl OwnChanges {
             endangered: Mutex::default(),
         });
         context.extension::<OwnChangesSlot>().0.get_or_init(|| changes.clone());
-        set_request_observer(&context.control, move |request| changes.before_request(request));
+        add_request_observer(&context.control, move |request| changes.before_request(request));
     }
 
     /// Returns `None` for servers that the runner has started, on which all changes are the file's.
@@ -103,8 +103,6 @@ impl OwnChanges {
         {
             let point = percent_encoding::percent_decode_str(point).decode_utf8_lossy();
             lock(&self.failure_points).insert(point.into_owned());
-            lock(&self.endangered).insert(endpoint.url());
-        } else if request.method == "DELETE" && path.ends_with("/_admin/shutdown") {
             lock(&self.endangered).insert(endpoint.url());
         }
 

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use agencysh_cluster::ServerWatch;
+use agencysh_cluster::{Cluster, ServerWatch};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::testing::test::sequence::{self, TestStep};
 use agencysh_natives::testing::test::{SKIPPED_KIND, TestSuite};
@@ -36,6 +36,7 @@ impl FileHost<'_> {
             // A crash or an error of a sanitizer fails the test, without a retry.
             incidents.extend(self.lost_servers(ServerWatch::end_test));
             incidents.extend(self.new_incidents());
+            self.test_host.clusters().iter().for_each(Cluster::end_announcements);
             let notes = FailureNotes::take(self.test_host.context());
             if !passed || !incidents.is_empty() {
                 result.notes.extend(notes);

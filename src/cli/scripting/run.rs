@@ -10,9 +10,10 @@
 use std::path::Path;
 
 use agencysh_client::AgencyClient;
-use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::cluster::Clusters;
 use agencysh_natives::{open_source, source_error};
 use agencysh_runtime::script::file_kind::follow_forwarder;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
@@ -20,13 +21,13 @@ use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 use super::watch::FileWatch;
 use crate::cli::args::options;
 use crate::cli::args::source::SourceOptions;
-use crate::cli::output::{self, option_hints};
+use crate::cli::output::{self, final_error, option_hints};
 use crate::cli::parent;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, help, interrupt};
 use crate::host::script_file::TEST_FILE_KIND;
 use crate::host::target_choice::{RunKind, Servers};
 use crate::host::{
-    Host, HostBuilder, HostError, RunResult, Script, ScriptKind, ScriptOutcome, Target, read_script_from,
+    Host, HostBuilder, HostError, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, Target, read_script_from,
 };
 use crate::parts::CATALOGUE;
 use crate::parts::javascript::script_path;
@@ -205,7 +206,7 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
         {
             return Ok(reject_test_file(options, file, error));
         }
-        after_run(options, &host, &result);
+        let result = after_run(options, &host, result);
         // A failure does not end the watch, so the exit code is not needed.
         report_result(options, &result, |_| ExitCode::OK);
 
@@ -266,28 +267,59 @@ pub(crate) fn read_and_run(
     interrupt::reset();
 
     let result = text.and_then(|text| interrupt::run_script(options, host, || run(&text)));
-    after_run(options, host, &result);
+    let result = after_run(options, host, result);
     if let Err(error) = &result
         && !error.is_reported_by_script()
     {
-        if let Some(text) = options.profile.exception_text(error) {
-            host.log_error(&text);
-        }
         host.pause_at(error);
     }
     result
 }
 
-/// Records the use of the seed. Reports unsupported features, and after a failure the texts of `errors::add_note`.
-fn after_run(options: &GlobalOptions, host: &Host, result: &RunResult) {
+/// Returns the final result of a run, which a crashed server fails. Records the use of the seed. Reports unsupported
+/// features, and after a failure the texts of `errors::add_note`.
+fn after_run(options: &GlobalOptions, host: &Host, result: RunResult) -> RunResult {
+    let result = match (result, crash_error(host)) {
+        (Ok(_), Some(crash)) => Err(crash),
+        (Err(error), Some(crash)) if !error.is_interrupted() => {
+            options.reporter().host_error(&crash);
+            Err(error)
+        }
+        (result, _) => result,
+    };
     options.connection.record_seed_use(host, result.as_ref().err());
     note_unsupported(options, host);
 
-    if result.is_err() {
+    if let Err(error) = &result {
         for note in host.take_failure_notes() {
             output::eprintln(&format!("note: {note}"));
         }
+        if !error.is_reported_by_script()
+            && let Some(text) = options.profile.exception_text(error)
+        {
+            host.log_error(&text);
+        }
     }
+    result
+}
+
+/// The error for the servers that the run has started as its target, and that have ended unasked.
+fn crash_error(host: &Host) -> Option<HostError> {
+    let cluster = host.context.extension::<Clusters>().current().ok()?.clone();
+    if cluster.backend().kind() == BackendKind::Attached {
+        return None;
+    }
+
+    let crashes = cluster.take_new_crashes();
+    let log = crashes.first()?.log.clone();
+    let names: Vec<String> = crashes.iter().map(ToString::to_string).collect();
+    let message = format!("{}\n{log}", names.join("; "));
+    let error = ScriptError::new("cluster.crashed", message.trim_end());
+    Some(
+        error
+            .with_hint("if the script stops it on purpose, call `server.expect_down()` first")
+            .into(),
+    )
 }
 
 /// Reports the unsupported features that the run requested. The script may have caught the error, or never got one.
@@ -343,8 +375,7 @@ pub(crate) fn print_result(
 fn run_code(options: &GlobalOptions, script: Script) -> CommandResult<RunResult> {
     let host = options.script_host()?;
     let result = interrupt::run_script(options, &host, || host.run(script));
-    after_run(options, &host, &result);
-    Ok(result)
+    Ok(after_run(options, &host, result))
 }
 
 /// Runs code whose `agency` reads the tree of a dump.
@@ -385,9 +416,18 @@ pub(crate) fn report_result(
 ) -> ExitCode {
     match result {
         Ok(outcome) => of_outcome(outcome),
-        Err(error) if error.is_reported_by_script() => ExitCode::of_error(error),
+        Err(error) if error.is_reported_by_script() => {
+            if error.exit_code().is_none() {
+                final_error::remember(error.message());
+            }
+            ExitCode::of_error(error)
+        }
         Err(error) => {
             options.reporter().host_error(error);
+            if options.profile.exception_text(error).is_some() {
+                // The log has it already, in arangosh's words.
+                final_error::forget();
+            }
             parent::report(error);
             options.profile.exit_code(ExitCode::of_error(error))
         }

@@ -421,7 +421,7 @@ fn a_server_that_goes_between_two_runs_fails_the_first_test_of_the_second() {
 
         let crash = format!(
             "let server = cluster::current().find(`{server}`);
-            process::kill(server.status().pid, 9);
+            process::run(`sh`, [`-c`, `kill -9 ` + server.status().pid]);
             wait::poll(|| server.state() == `crashed`)"
         );
         owner.eval(&crash).unwrap();

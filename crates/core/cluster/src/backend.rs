@@ -259,6 +259,11 @@ pub trait Backend: Send + Sync {
         Ok(Vec::new())
     }
 
+    /// The crashes, and the servers that another process has stopped gracefully, as far as the backend sees that.
+    fn unexpected_exits(&self, control: &RunControl) -> Result<Vec<Crash>> {
+        self.crashes(control)
+    }
+
     /// Returns whether a crash had already happened when the owner of the servers was first asked about them.
     fn is_earlier_crash(&self, _crash: &Crash) -> bool {
         false

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, Request, Response};
+use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, Request, RequestOutcome, Response};
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_control::{RunControl, RunGuard, RunLock};
 use agencysh_model::{Role as MemberRole, Tree, copy, is_host_or_pod, paths};
@@ -450,7 +450,7 @@ impl Cluster {
     }
 
     /// Reads paths that the caller can do without. Gives up after a short timeout, and returns `None` on any error.
-    fn look_up(&self, paths: &[&str]) -> Option<Tree> {
+    pub(crate) fn look_up(&self, paths: &[&str]) -> Option<Tree> {
         let agency = self.agency().ok()?.with_timeout(LOOKUP_TIMEOUT);
         agency.read_value(paths).ok().map(Tree::new)
     }
@@ -771,7 +771,11 @@ impl Cluster {
             }
             None => HttpClient::new(access.http_options()),
         };
+        let after_stop = self.observe_request(&request);
         let response = http.and_then(|http| http.send(request, &self.control));
+        if let Some(after_stop) = after_stop {
+            after_stop(RequestOutcome::of(&response));
+        }
         response.map_err(|source| ClusterError::Request {
             server: server.name.clone(),
             source,

@@ -112,7 +112,11 @@ impl Cluster {
         };
 
         if server.state == State::Running {
+            let was_expected = self.expectations().state_of(&server).is_some_and(State::is_alive);
             self.expectations().expect(&server, State::Running);
+            if !was_expected {
+                self.learn_process(&server);
+            }
         }
         Ok(server)
     }

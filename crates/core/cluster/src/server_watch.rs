@@ -1,8 +1,9 @@
 //! Notices attached servers that disappear, for the tests that use them.
 //!
 //! We cannot see how the process of another owner ends. But a server that has responded, and no longer does although
-//! nobody has asked for that, has crashed or hangs. The servers are probed before and after each test. A test may
-//! restart such a server before it ends, so the cluster also probes it before each action.
+//! nobody has asked for that, has crashed or hangs. One that has a new process has crashed and been brought back. The
+//! servers are probed before and after each test. A test may restart such a server before it ends, so the cluster also
+//! probes it before each action.
 //!
 //! The `Expectations` belong to the cluster, and not to a watch. So a loss between two tests is reported by the second
 //! one, whichever handle or test framework that uses.
@@ -11,9 +12,11 @@ use std::time::Duration;
 
 use agencysh_client::ClientAuth;
 use agencysh_client::http::{Endpoint, HttpClient, HttpError, HttpOptions, Request, Response};
+use agencysh_model::paths;
 
 use crate::observation::{MAX_PROBE_TIMEOUT, SECOND_PROBE_TIMEOUT};
-use crate::{Action, BackendKind, Cluster, ClusterError, Crash, Result, Server, State};
+use crate::process_identity::ProcessIdentity;
+use crate::{Action, BackendKind, Cluster, ClusterError, Crash, Result, Role, Server, State};
 
 /// The time to look for servers that have joined the cluster. Those that are known are checked in any case.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(10);
@@ -38,7 +41,7 @@ impl ServerWatch {
     /// lost is still reported by the next test that is watched.
     pub fn pause(cluster: &Cluster) -> WatchPause {
         let watch = Self::of(cluster);
-        watch.check(watch.expected_servers());
+        watch.cluster.check_servers(watch.expected_servers(), &[]);
         cluster.expectations().is_paused = true;
         WatchPause(watch)
     }
@@ -70,13 +73,9 @@ impl ServerWatch {
         self.cluster.expectations().take_losses()
     }
 
-    /// Ends the effect of [`Cluster::expect_down`]. The servers that are down by now may stay so.
+    /// See [`Cluster::end_announcements`].
     pub fn end_announcements(&self) {
-        let announced = self.cluster.expectations().announced();
-        self.check(announced.clone());
-        for server in &announced {
-            self.cluster.expectations().end_announcement(server);
-        }
+        self.cluster.end_announcements();
     }
 
     /// As [`Self::lost_servers`], followed by [`Self::end_announcements`].
@@ -93,30 +92,15 @@ impl ServerWatch {
         }
 
         if let Ok(listed) = cluster.control().with_timeout(LISTING_TIMEOUT, || cluster.servers()) {
-            // An owner that reports crashes leaves nothing to probe, until it ends and takes its servers with it.
-            let is_owner_watching = cluster.backend().reports_crashes();
             let mut expectations = cluster.expectations();
-            for server in &listed {
-                expectations.add(server);
-                if is_owner_watching && server.state == State::Running {
-                    expectations.expect(server, State::Running);
-                } else if is_owner_watching {
-                    expectations.forget(server);
-                }
-            }
-            if is_owner_watching {
-                return;
-            }
+            listed.iter().for_each(|server| expectations.add(server));
         }
 
-        let mut servers = self.own_servers();
-        servers.retain(|server| !self.out_of_reach.contains(&server.name));
-        self.check(servers);
-    }
-
-    fn check(&self, servers: Vec<Server>) {
-        let environment = self.cluster.control().environment();
-        environment.map_concurrently(servers, |server| self.cluster.check_server(server));
+        let (out_of_reach, in_reach): (Vec<_>, Vec<_>) = self
+            .own_servers()
+            .into_iter()
+            .partition(|server| self.out_of_reach.contains(&server.name));
+        cluster.check_servers(in_reach, &out_of_reach);
     }
 
     /// The servers that are expected to be alive, and whose loss only a probe would show.
@@ -143,7 +127,7 @@ pub struct WatchPause(ServerWatch);
 impl Drop for WatchPause {
     fn drop(&mut self) {
         let Self(watch) = self;
-        watch.cluster.expectations().is_paused = false;
+        watch.cluster.expectations().end_pause();
         for server in watch.expected_servers() {
             watch.cluster.expectations().announce_stop(&server);
         }
@@ -152,35 +136,14 @@ impl Drop for WatchPause {
 }
 
 impl Cluster {
-    /// Announces that the owner of an attached server is going to stop it by its own means. This holds for the current
-    /// test, or for the next one if none is running. A restart through this cluster ends it. It does not excuse a
-    /// server that is gone already.
-    ///
-    /// # Errors
-    /// As [`Self::find`].
-    pub fn expect_down(&self, server: &str) -> Result<()> {
-        let server = self.find(server)?;
-        if self.needs_probe(&server) {
-            self.check_server(server.clone());
-        }
-        if !self.backend().reports_crashes() {
-            self.expectations().announce_stop(&server);
-        }
-        Ok(())
-    }
-
-    /// Returns whether this program has stopped a server through the cluster, or has announced its stop.
-    pub fn is_stop_intended(&self, server: &Server) -> bool {
-        let expectations = self.expectations();
-        let is_announced = expectations.announced().iter().any(|other| other.name == server.name);
-        is_announced || expectations.state_of(server) == Some(State::Stopped)
-    }
-
-    /// The [crashes](Self::crashes) that no handle of the cluster has taken so far. This leaves out the servers that
-    /// had crashed before the cluster was first asked, since those were never seen running.
+    /// The servers that have ended unasked, and that no handle of the cluster has taken so far. This leaves out those
+    /// that had crashed before the cluster was first asked, since they were never seen running.
     pub fn take_new_crashes(&self) -> Vec<Crash> {
         // If `cluster up` is gone, nothing records crashes. A watch reports its servers as lost instead.
-        let mut crashes = self.crashes().unwrap_or_default();
+        let exits = self
+            .check_owner()
+            .and_then(|()| self.backend().unexpected_exits(self.control()));
+        let mut crashes = exits.unwrap_or_default();
         crashes.retain(|crash| !self.backend().is_earlier_crash(crash));
         self.expectations().new_crashes(crashes)
     }
@@ -195,13 +158,13 @@ impl Cluster {
         let needs_probe = may_hide_loss && self.needs_probe(server);
 
         if needs_probe {
-            self.check_server(server.clone());
+            self.check_servers(vec![server.clone()], &[]);
         }
         if let Err(error) = self.backend().act(&server.name, action, self.control()) {
             // The action may or may not have taken the server down, so this starts afresh.
             if needs_probe {
                 self.expectations().forget(server);
-                self.check_server(server.clone());
+                self.check_servers(vec![server.clone()], &[]);
             }
             return Err(error);
         }
@@ -215,7 +178,9 @@ impl Cluster {
             Action::Restart(_) => {
                 // An announcement was about the former process.
                 self.expectations().end_announcement(server);
+                self.expectations().forget(server);
                 self.expectations().expect(server, State::Running);
+                self.learn_process(server);
             }
         }
         Ok(())
@@ -223,18 +188,97 @@ impl Cluster {
 
     /// Returns whether a server may be lost without our knowledge.
     fn needs_probe(&self, server: &Server) -> bool {
-        !self.backend().reports_crashes() && self.expectations().is_expected_alive(server)
+        self.backend().kind() == BackendKind::Attached && self.expectations().is_expected_alive(server)
     }
 
-    /// Probes a server, and notes the result. The deadline of the caller does not apply, since a probe that is cut
-    /// short proves nothing.
-    fn check_server(&self, mut server: Server) {
+    /// Looks for a crash that a stop would hide.
+    pub(crate) fn look_for_loss(&self, server: &Server) {
+        if self.needs_probe(server) {
+            self.check_servers(vec![server.clone()], &[]);
+        }
+    }
+
+    /// Records the process of a server that has just come back, so that the same test notices its end.
+    pub(crate) fn learn_process(&self, server: &Server) {
+        let is_tested = self.expectations().is_tested;
+        if is_tested {
+            self.look_for_loss(server);
+        }
+    }
+
+    /// Probes servers, and notes the results. Of those `out_of_reach`, only the agency tells anything. The deadline of
+    /// the caller does not apply, since a probe that is cut short proves nothing.
+    pub(crate) fn check_servers(&self, servers: Vec<Server>, out_of_reach: &[Server]) {
         let cluster = self.with_control(self.control().independent());
-        server.state = cluster.probe(&server, MAX_PROBE_TIMEOUT);
-        if self.expectations().is_lost(&server) {
-            server.state = cluster.probe(&server, SECOND_PROBE_TIMEOUT);
+        let environment = cluster.control().environment();
+        let checked = environment.map_concurrently(servers, |server| cluster.check_server(server));
+
+        let mut seen: Vec<_> = checked
+            .into_iter()
+            .filter(|(server, _)| !server.state.is_down())
+            .collect();
+        seen.extend(
+            out_of_reach
+                .iter()
+                .map(|server| (server.clone(), ProcessIdentity::default())),
+        );
+
+        let needs_agency = |(server, process): &(Server, ProcessIdentity)| {
+            matches!(server.role, Role::DbServer | Role::Coordinator) && !process.is_conclusive()
+        };
+        let is_owner_watching = self.backend().reports_crashes();
+        if !is_owner_watching
+            && seen.iter().any(needs_agency)
+            && let Some(tree) = cluster.look_up(&[paths::REGISTERED_SERVERS])
+        {
+            for (server, process) in seen.iter_mut().filter(|entry| needs_agency(entry)) {
+                process.registration = ProcessIdentity::registration_in(&tree, server);
+            }
+        }
+        for (server, process) in seen {
+            self.expectations().note_process(&server, process);
+        }
+    }
+
+    /// Probes a server and notes its state. Returns it with that state, and its process.
+    fn check_server(&self, mut server: Server) -> (Server, ProcessIdentity) {
+        let listed = self.as_owner_sees(&server);
+        match &listed {
+            Some(listed) if listed.state != State::Running => server.state = listed.state,
+            _ => {
+                server.state = self.probe(&server, MAX_PROBE_TIMEOUT);
+                if self.expectations().is_lost(&server) {
+                    server.state = self.probe(&server, SECOND_PROBE_TIMEOUT);
+                }
+            }
+        }
+
+        // The owner's report of a crash says more than that of a loss.
+        if listed.is_some() {
+            let known_pid = self.expectations().pid_of(&server);
+            let crashes = self.crashes().unwrap_or_default();
+            let has_crashed =
+                server.state == State::Crashed || crashes.iter().any(|crash| Some(crash.pid) == known_pid);
+            if has_crashed && !self.is_stop_intended(&server) {
+                self.expectations().forget(&server);
+            }
         }
         self.expectations().note_probe(&server);
+
+        let process = match listed {
+            Some(listed) => ProcessIdentity::of_pid(listed.pid),
+            None if server.state == State::Running => self.ask_for_process(&server),
+            None => ProcessIdentity::default(),
+        };
+        (server, process)
+    }
+
+    /// A server with its present state and pid, if it has an owner that sees its process.
+    fn as_owner_sees(&self, server: &Server) -> Option<Server> {
+        if !self.backend().reports_crashes() {
+            return None;
+        }
+        self.find(&server.name).ok()
     }
 
     /// Unlike [`Self::observe`], this accepts the response of a server that cannot show its id to us.

@@ -92,9 +92,7 @@ impl ClusterRecord {
             && let Some(cluster) = host.deployment()
         {
             let mut skipped_checks = settings.skipped_checks.iter().chain(&script.skipped_checks);
-            // Under ArangoDB's framework, suites stop servers by their process ids, and the framework watches them.
-            let is_exempt = script.is_ported && !cluster.backend().has_harness();
-            if is_exempt || skipped_checks.any(|check| check == "servers") {
+            if skipped_checks.any(|check| check == "servers") {
                 pause = Some(ServerWatch::pause(&cluster));
             } else {
                 watch = Some(host.watch(&cluster));

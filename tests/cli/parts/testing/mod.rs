@@ -1,6 +1,7 @@
 //! The test runner, `agencysh test`, and `init`.
 
 mod aborted_tests;
+mod crashes;
 mod deployments;
 mod evidence;
 mod failed_tests;
@@ -9,3 +10,4 @@ mod init;
 mod options;
 mod outcomes;
 mod reports;
+mod search;

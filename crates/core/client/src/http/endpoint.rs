@@ -252,6 +252,13 @@ impl Endpoint {
         }
     }
 
+    /// Returns whether both name one port on loopback, as `localhost:8529` and `127.0.0.1:8529` do.
+    pub fn is_local_alias_of(&self, other: &Self) -> bool {
+        let has_same_port =
+            matches!((self, other), (Self::Tcp { port, .. }, Self::Tcp { port: other, .. }) if port == other);
+        has_same_port && self.is_loopback() && other.is_loopback() && !self.has_same_host(other)
+    }
+
     /// Returns whether requests use HTTP/2.
     pub fn is_http2(&self) -> bool {
         matches!(

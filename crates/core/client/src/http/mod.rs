@@ -40,8 +40,8 @@ pub use message::{Auth, MAX_BODY_BYTES, Redirect, Request, Response, SilenceChec
 pub use options::HttpOptions;
 pub use proxy::{Proxy, ProxyUrlError};
 pub use record::{
-    AfterRequest, LostResponse, RecordedBodies, RequestOutcome, RequestRecord, recorded_path, set_request_listener,
-    set_request_observer,
+    AfterRequest, LostResponse, RecordedBodies, RequestOutcome, RequestRecord, add_request_observer, recorded_path,
+    set_request_listener,
 };
 pub use routing::{ConnectTo, ConnectToError, Routing};
 pub use tls::{KeyFileError, TlsOptions, crypto_provider, read_certified_key};

@@ -2,12 +2,13 @@
 //! they may hold secrets. Only the record of a write to the agency has its bodies, which the listener has to mask.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::OnceLock;
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use agencysh_logging::LogLevel;
 use agencysh_logging::queue::LogTopic;
 use agencysh_model::paths::SIGN_OF_LIFE;
+use agencysh_os::lock;
 use agencysh_store::vpack;
 use serde::Serialize;
 use serde_json::Value;
@@ -40,19 +41,18 @@ pub fn set_request_listener(control: &RunControl, listener: impl Fn(RequestRecor
 /// Called with the outcome of one request.
 pub type AfterRequest = Box<dyn FnOnce(RequestOutcome)>;
 
-type BeforeRequest = Box<dyn Fn(&Request) -> Option<AfterRequest> + Send + Sync>;
+type BeforeRequest = Arc<dyn Fn(&Request) -> Option<AfterRequest> + Send + Sync>;
 
 #[derive(Default)]
-struct RequestObserver(OnceLock<BeforeRequest>);
+struct RequestObservers(Mutex<Vec<BeforeRequest>>);
 
-/// Sets the function that is called before each request of a run, and may ask to be told its outcome. It can thus see
-/// what the request changes. A second one is ignored.
-pub fn set_request_observer(
+/// Adds a function that is called before each request of a run, and may ask to be told its outcome. It can thus see
+/// what the request changes.
+pub fn add_request_observer(
     control: &RunControl,
     observer: impl Fn(&Request) -> Option<AfterRequest> + Send + Sync + 'static,
 ) {
-    let slot = control.extension::<RequestObserver>();
-    slot.0.get_or_init(|| Box::new(observer));
+    lock(&control.extension::<RequestObservers>().0).push(Arc::new(observer));
 }
 
 impl Request {
@@ -164,7 +164,8 @@ impl RequestOutcome {
         matches!(self, Self::Response { .. })
     }
 
-    fn of(result: &Result<Response>) -> Self {
+    /// The outcome of a request with this result.
+    pub fn of(result: &Result<Response>) -> Self {
         match result {
             Ok(response) => Self::Response {
                 status: response.status,
@@ -193,11 +194,12 @@ pub(super) fn recorded(
     send: impl FnOnce(Request) -> Result<Response>,
 ) -> Result<Response> {
     control.check().map_err(HttpError::Stopped)?;
-    let observer = control.extension::<RequestObserver>();
-    let after = observer.0.get().and_then(|observer| observer(&request));
+    // An observer may send requests itself, so the lock is not held.
+    let observers = lock(&control.extension::<RequestObservers>().0).clone();
+    let callbacks: Vec<_> = observers.iter().filter_map(|observer| observer(&request)).collect();
     let send = |request| {
         let result = send_and_log(request, control, send);
-        if let Some(after) = after {
+        for after in callbacks {
             after(RequestOutcome::of(&result));
         }
         result

@@ -87,7 +87,17 @@ impl ClusterUp {
             let crashed = statuses.iter().filter(|status| status.state == State::Crashed);
             crashed.map(|status| status.server.pid.into()).collect()
         });
+        self.record_crashes(&statuses);
         Ok(statuses)
+    }
+
+    fn record_crashes(&self, statuses: &[ServerStatus]) {
+        let mut crashes = lock(&self.crashes);
+        for status in statuses.iter().filter(|status| status.state == State::Crashed) {
+            if !crashes.iter().any(|known| known.pid == i64::from(status.server.pid)) {
+                crashes.push(status.clone().into_exit(log_tail(&status.server.log)));
+            }
+        }
     }
 
     pub(super) fn is_earlier_crash(&self, crash: &Crash) -> bool {
@@ -122,22 +132,14 @@ impl ClusterUp {
     }
 
     pub(super) fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
-        let statuses = self.statuses(control)?;
-        let mut crashes = lock(&self.crashes);
-        for status in statuses {
-            let log = log_tail(&status.server.log);
-            if let Some(crash) = status.into_crash(log) {
-                crashes.retain(|known| known.pid != crash.pid);
-                crashes.push(crash);
-            }
-        }
-        Ok(crashes.clone())
+        self.statuses(control)?;
+        Ok(lock(&self.crashes).clone())
     }
 
     /// `cluster up` applies its own timeout to the servers.
     pub(super) fn shutdown(&self, control: &RunControl) -> Result<()> {
         let statuses = self.send(&ControlRequest::Down, control)?;
-        self.final_statuses.get_or_init(|| statuses);
+        self.record_crashes(self.final_statuses.get_or_init(|| statuses));
         Ok(())
     }
 }

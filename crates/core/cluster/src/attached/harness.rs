@@ -143,7 +143,7 @@ impl Harness {
         {
             let problem = format!(
                 "the action has returned, but process {} still serves requests",
-                process.pid
+                process.pid.unwrap_or_default()
             );
             return Err(failed(problem.into()));
         }

@@ -14,6 +14,7 @@ use agencysh_os::with_causes;
 use serde_json::Value;
 
 use crate::discovered::DiscoveredCluster;
+use crate::process_identity::ProcessIdentity;
 use crate::readiness::member_problem;
 use crate::{Backend, Cluster, ClusterError, Result, Role, Server};
 
@@ -35,24 +36,6 @@ struct Identified {
     id: String,
     /// True if the server does not respond, so that the id comes from the agency.
     is_down: bool,
-}
-
-/// A process as it describes itself.
-pub(super) struct SeenProcess {
-    pub(super) pid: i64,
-    /// In seconds.
-    uptime: f64,
-    /// A time after its answer.
-    seen_at: Instant,
-}
-
-impl SeenProcess {
-    /// The pid does not suffice, since it is always the same in a container. But a process that has been started after
-    /// the `earlier` one was seen cannot be older than the time that has passed.
-    fn is_same_as(&self, earlier: &Self) -> bool {
-        let passed = (self.seen_at - earlier.seen_at).as_secs_f64();
-        self.pid == earlier.pid && self.uptime > earlier.uptime.max(passed)
-    }
 }
 
 /// Polls the servers of a harness until they are ready, after their first start or a restart.
@@ -245,18 +228,14 @@ impl HarnessProbe {
     }
 
     /// The process that serves requests for a server; `None` if there is none, or it does not say.
-    pub(super) fn process(&self, server: &Server) -> Option<SeenProcess> {
-        Some(SeenProcess {
-            pid: self.cluster.get_json(server, "/_admin/status")?["pid"].as_i64()?,
-            uptime: self.cluster.get_json(server, "/_admin/statistics")?["server"]["uptime"].as_f64()?,
-            seen_at: Instant::now(),
-        })
+    pub(super) fn process(&self, server: &Server) -> Option<ProcessIdentity> {
+        Some(self.cluster.ask_for_process(server)).filter(ProcessIdentity::is_conclusive)
     }
 
     /// Waits for a process to stop serving requests, and returns whether it has.
-    pub(super) fn wait_until_gone(&self, server: &Server, process: &SeenProcess) -> Result<bool> {
+    pub(super) fn wait_until_gone(&self, server: &Server, process: &ProcessIdentity) -> Result<bool> {
         let start = Instant::now();
-        while self.process(server).is_some_and(|now| now.is_same_as(process)) {
+        while self.process(server).is_some_and(|now| !now.replaces(process)) {
             if start.elapsed() >= EFFECT_TIMEOUT {
                 return Ok(false);
             }

@@ -232,6 +232,14 @@ impl Backend for Processes {
         Ok(self.recorded_crashes())
     }
 
+    fn unexpected_exits(&self, _control: &RunControl) -> Result<Vec<Crash>> {
+        let Some(running) = lock(&self.state).running.clone() else {
+            return Ok(self.recorded_crashes());
+        };
+        let exits = running.cluster().exits.clone();
+        Ok(exits.into_iter().map(|exit| exit.status.into_exit(exit.log)).collect())
+    }
+
     fn is_shut_down(&self) -> bool {
         lock(&self.state).ended.is_some()
     }

@@ -92,14 +92,19 @@ impl ServerStatus {
         if self.state != State::Crashed {
             return None;
         }
-        Some(Crash {
+        Some(self.into_exit(log))
+    }
+
+    /// As [`Self::into_crash`], however the server has ended.
+    pub(crate) fn into_exit(self, log: String) -> Crash {
+        Crash {
             server: self.server.name,
             pid: i64::from(self.server.pid),
             exit: self.exit.unwrap_or_default(),
             log,
             files: self.crash_files,
             program: self.program,
-        })
+        }
     }
 }
 

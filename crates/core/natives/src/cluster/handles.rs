@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
 use agencysh_client::AgencyClient;
+use agencysh_client::http::add_request_observer;
 use agencysh_cluster::{Cluster, Crash, Server};
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
@@ -336,6 +337,33 @@ impl Clusters {
         // Only the servers of `cluster up` can fail to respond here, and that process reports their crashes itself.
         let clusters = self.started_clusters();
         clusters.iter().flat_map(Cluster::crashes).flatten().collect()
+    }
+
+    /// Every cluster that the run has used so far.
+    pub(crate) fn all(&self) -> Vec<Cluster> {
+        let mut clusters = self.started_clusters();
+        clusters.extend_from_slice(&lock(&self.adopted));
+        clusters.extend(lock(&self.found).0.get().cloned());
+        clusters
+    }
+
+    /// Tells the clusters of a run when one of its requests asks a server to end, so that this is no crash.
+    pub fn observe_requests(run: &NativeContext) {
+        // The clusters have the control, which has the observer.
+        let clusters = Arc::downgrade(&run.extension::<Self>());
+        add_request_observer(&run.control, move |request| {
+            if !request.url.contains("/_admin/") {
+                return None;
+            }
+            let clusters = clusters.upgrade()?.all();
+            let callbacks: Vec<_> = clusters
+                .iter()
+                .filter_map(|cluster| cluster.observe_request(request))
+                .collect();
+            Some(Box::new(move |outcome| {
+                callbacks.into_iter().for_each(|after| after(outcome))
+            }))
+        });
     }
 
     /// Returns the unsupported features that the run has requested from the emulator since the last call, as sorted

@@ -151,14 +151,14 @@ pub mod natives {
         act(run, server, &options, Action::Resume)
     }
 
-    /// Says that the test or its harness is going to stop an attached server by its own means.
+    /// Says that the script or its harness is going to stop or restart a server by its own means.
     ///
     /// `server.expect_down() -> ()`
     ///
-    /// Otherwise, a test fails with `cluster.crashed` if such a server stops responding, even if `restart` follows.
-    /// The call applies to the current test, or to the next one if none is running, until `restart` is called. A
-    /// server that is down by then may stay so. A test in Python includes its fixtures. `kill`, `stop` and `suspend` do
-    /// not need the call, and it has no effect on servers that agencysh has started.
+    /// Otherwise, that fails a test with `cluster.crashed`, even if the server is back. The call applies to the current
+    /// test, or to the next one if none is running, until `restart` is called. A server that is down by then may stay
+    /// so. A test in Python includes its fixtures. `kill`, `stop`, `suspend` and `restart` do not need the call, and
+    /// nor do a signal from `process::kill` and a request to `/_admin/shutdown` or `/_admin/debug/crash`.
     ///
     /// ```rhai
     /// cluster::find("dbserver1").expect_down();

@@ -12,6 +12,7 @@ use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
 use super::{Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid};
+use crate::cluster::Clusters;
 use crate::cluster::activity::{Activity, ClusterChange};
 use crate::with_errno;
 
@@ -120,6 +121,10 @@ impl SignalTarget {
         if matches!(self, Self::Foreign(_)) {
             run.require(Permission::AgencyWrites)?;
         }
+        for cluster in run.extension::<Clusters>().all() {
+            cluster.observe_signal(pid, signal, is_fatal(signal));
+        }
+
         let change = ClusterChange::Signal(pid.to_string(), signal.as_str());
         Activity::change(run, change, || self.send(Some(signal)))
     }
