@@ -228,6 +228,42 @@ fn inspecting_a_silent_agency_ends_by_the_timeout() {
 }
 
 #[test]
+fn only_a_whole_model_checks_the_servers_and_its_findings_need_no_request() {
+    run(r#"
+        let cluster = cluster::current();
+        servers::set_maintenance(true);
+        let before = model::read(cluster);
+        let victim = cluster.find("dbserver1");
+        victim.kill();
+        let status = |model| model.servers().find(|server| server.id == victim.id).status;
+
+        let start = time::monotonic();
+        let paths = ["Plan", "Current", "Supervision", "Target", "Sync"];
+        let part = model::read(agency::current(), paths);
+        doctor::findings(part);
+        assert::equal([status.call(part), status.call(model::read(cluster, paths))], ["GOOD", "BAD"]);
+        assert::equal(doctor::findings(before).map(|finding| finding.id), ["supervision-maintenance"]);
+        assert(time::monotonic() - start < 1.0);
+
+        assert::equal(status.call(model::read(agency::current())), "BAD");
+        assert::equal(status.call(model::read(cluster, #{ timeout: 1 })), "BAD");
+    "#);
+}
+
+#[test]
+fn a_whole_model_of_a_cluster_waits_for_an_election_and_diagnoses_a_lost_quorum() {
+    run(r#"
+        let cluster = cluster::current();
+        let former = cluster::leader();
+        former.kill();
+        assert(model::read(cluster).agents().leader_id !in [(), former.id]);
+
+        cluster::leader().kill();
+        assert::contains(doctor::findings(model::read(cluster)).map(|finding| finding.id), "agency-without-leader");
+    "#);
+}
+
+#[test]
 fn the_timeout_of_db_covers_the_whole_call() {
     let script = r#"
         fn assert_times_out(seconds, action) {

@@ -393,7 +393,7 @@ fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostErr
     let dump = source.dump.as_deref().map(Path::to_string_lossy);
     host.run_native(|run| {
         let snapshot = open_source(run, dump.as_deref(), source.at)?
-            .snapshot()
+            .checked_snapshot()
             .map_err(source_error)?;
         for gap in &snapshot.gaps {
             output::note(&gap.to_string());

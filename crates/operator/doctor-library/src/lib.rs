@@ -69,6 +69,7 @@ mod natives {
     /// `warning`, `notice`); `impact` (`unavailable`, `blocked`, `degraded`, `note`, `leftover`); the sentences
     /// `consequence`, `cause`, `next_step` and `explanation`; `path` and `paths` in the agency; and `transaction`, the
     /// fix as input for `agency::write`, or `()`. A fix applies only while the data on which it is based is unchanged.
+    /// It makes no request, so a model that was read with paths has only the findings that these paths show.
     /// Errors: `argument.invalid` (number 10) for an unknown id.
     /// arangosh equivalent: the task `analyze` of ArangoDB's cluster maintenance tools.
     ///

@@ -3,10 +3,12 @@
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::Request;
+use serde_json::Value;
 
 use crate::running_cluster::RunningCluster;
 use crate::server::{MockServer, json};
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit, assert_prints, embedded};
+use crate::wait::wait_until;
 
 #[test]
 fn the_clock_of_the_cluster_decides_whether_a_lock_has_expired() {
@@ -102,4 +104,41 @@ fn real_servers_are_upgraded_through_their_topology() {
     let code = "servers::rolling_restart(#{ upgrade: true }); cluster::current().capabilities().real_servers";
     assert_eq!(cluster.eval(code), "true\n");
     assert_contains(&folder.read("upgraded"), "--database.directory");
+}
+
+#[test]
+fn a_script_gets_the_findings_of_the_command() {
+    let cluster = RunningCluster::start(&["--agents", "3", "--dbservers", "2", "--coordinators", "1"]);
+    cluster.eval(
+        r#"servers::set_maintenance(true);
+        cluster::find("dbserver1").kill();
+        cluster::servers("agent").find(|agent| agent != cluster::leader()).kill();"#,
+    );
+    let folder = Folder::new();
+    let dump = folder.path_of("dump.zip");
+    agencysh(&["dump", "--topology", cluster.file(), "--output", &dump]);
+
+    // The sentences contain durations, which differ from run to run.
+    let findings = |args: &[&str]| {
+        let result = agencysh(&[args, &["--json"]].concat());
+        let findings: Vec<Value> = serde_json::from_str(&result.stdout).unwrap_or_else(|_| panic!("{result:?}"));
+        Vec::from_iter(
+            findings
+                .iter()
+                .map(|one| format!("{} {} {}", one["id"], one["impact"], one["paths"])),
+        )
+    };
+    let agree = |target: [&str; 2], source: &str| {
+        let script = format!("doctor::findings(model::read({source}))");
+        let of_command = findings(&[&["doctor"], &target[..]].concat());
+        let has = |id| of_command.iter().any(|finding| finding.contains(id));
+        has("agent-unreachable") && has("PRMR-") && of_command == findings(&[&["eval", &script], &target[..]].concat())
+    };
+
+    // On a busy machine, the cluster may change between two runs.
+    for source in ["agency::current()", "cluster::current()"] {
+        wait_until(source, || agree(["--topology", cluster.file()], source));
+    }
+    assert!(agree(["--dump", &dump], "agency::current()"));
+    assert!(agree(["--dump", &dump], &format!("dump::open({dump:?})")));
 }

@@ -154,22 +154,31 @@ impl Source {
         }
     }
 
-    /// As [`Self::snapshot`], followed by [`AgencyClient::check_servers`] for a running cluster. A dump has the result
-    /// of the check that was made when it was taken.
+    /// The snapshot on which every diagnosis rests: [`Self::snapshot`], followed by [`Self::add_checks`].
     ///
     /// # Errors
     /// As for [`Self::snapshot`].
     pub fn checked_snapshot(&self) -> Result<Snapshot, SourceError> {
         let mut snapshot = self.snapshot()?;
+        self.add_checks(&mut snapshot)?;
+        Ok(snapshot)
+    }
+
+    /// Adds the result of [`AgencyClient::check_servers`] to a whole snapshot of this source, and the last election if
+    /// a server is down. A dump has the result of the check that was made when it was taken.
+    ///
+    /// # Errors
+    /// The run was stopped.
+    pub fn add_checks(&self, snapshot: &mut Snapshot) -> Result<(), SourceError> {
         if let Self::Live(client) = self {
-            client.check_servers(&mut snapshot)?;
+            client.check_servers(snapshot)?;
         }
 
         // Only the log shows whether a new leader is still waiting for a server that is down.
         if snapshot.lacks_heartbeats() && !snapshot.may_have_restart_loop() {
-            self.add_history(&mut snapshot)?;
+            self.add_history(snapshot)?;
         }
-        Ok(snapshot)
+        Ok(())
     }
 
     /// A tree with at least these paths, which need not be a cluster's tree. The gap is as for [`Self::snapshot`].

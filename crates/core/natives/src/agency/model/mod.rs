@@ -11,7 +11,7 @@ use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
 use agencysh_model::{
-    AdviceTarget, Agents, Change, JobState, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths,
+    AdviceTarget, Agents, Change, JobState, LivenessReport, Reads, Refusal, Scope, Snapshot, Transaction, Tree, paths,
 };
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
@@ -26,10 +26,15 @@ use crate::cluster::wait::{heartbeat_wait, liveness_of, observe_until};
 use crate::system::wait::{CONFLICT_KIND, Wait, WaitAttempt, condition};
 use crate::{advice_target, cluster_error, source_error};
 
+/// The time for which a read of a whole `Cluster` waits for an election.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
 pub struct Model {
     snapshot: Arc<Snapshot>,
+    /// The tree that answers the script's questions: that of `snapshot`, but it may know of more servers that are down.
+    tree: Tree,
     /// The paths that the script has asked for. The tree may have more, which their rules have needed.
     wanted: Arc<Scope>,
     /// The paths that the script has looked at, through any copy of this model.
@@ -39,10 +44,20 @@ pub struct Model {
 impl Model {
     fn new(snapshot: Snapshot, wanted: &Scope) -> Self {
         Self {
+            tree: snapshot.tree.clone(),
             snapshot: Arc::new(snapshot),
             wanted: Arc::new(wanted.clone()),
             reads: Arc::default(),
         }
+    }
+
+    /// Marks the servers that a backend knows to be down. The diagnosis ignores this, as the commands cannot know it.
+    fn with_down_servers(mut self, known: LivenessReport) -> Self {
+        let mut report = self.tree.liveness().clone();
+        report.unverified.retain(|id| !known.silent.contains_key(id));
+        report.silent.extend(known.silent);
+        self.tree = self.tree.with_liveness(report);
+        self
     }
 
     /// The snapshot for a diagnosis, which depends on all that was read.
@@ -56,7 +71,7 @@ impl Model {
 
     /// Returns the answer to a question, and records all that it has looked at. Every answer comes from here.
     fn ask<T>(&self, question: impl FnOnce(&Tree) -> T) -> T {
-        let tree = self.snapshot.tree.without_misses().recording_all();
+        let tree = self.tree.without_misses().recording_all();
         let answer = question(&tree);
         lock(&self.reads).extend(tree.take_reads());
         answer
@@ -314,6 +329,52 @@ fn snapshot_of_agency(agency: &AgencyClient, wanted: &[&str]) -> Result<Snapshot
     read()
 }
 
+/// Adds what `agencysh doctor` finds out beyond the tree and the agents, and returns the model of it all.
+fn checked_model(source: &Source, mut snapshot: Snapshot) -> Result<Model> {
+    source.add_checks(&mut snapshot).map_err(source_error)?;
+    Ok(Model::new(snapshot, &Scope::whole()))
+}
+
+/// Reads these paths of an agency, or all of it if there are none.
+fn model_of_agency(agency: &AgencyClient, paths: &[ImmutableString]) -> Result<Model> {
+    let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
+    let mut snapshot = snapshot_of_agency(agency, &paths)?;
+    if paths.is_empty() {
+        return checked_model(&Source::Live(agency.clone()), snapshot);
+    }
+
+    let wanted = Scope::of(paths);
+    snapshot.tree = snapshot.tree.within(&wanted);
+    Ok(Model::new(snapshot, &wanted))
+}
+
+/// Reads these paths of a cluster, or all of it if there are none.
+fn model_of_cluster(cluster: &Cluster, agency: &AgencyClient, paths: &[ImmutableString]) -> Result<Model> {
+    if !paths.is_empty() {
+        let wanted = with_servers(paths);
+        return Ok(Model::new(snapshot_of_cluster(cluster, agency, &wanted)?, &wanted));
+    }
+
+    // A test that has just stopped the leader wants the tree of its successor.
+    let mut snapshot = snapshot_of_agency(agency, &[])?;
+    if snapshot.agents.leader_id.is_none() && elects_leader(agency) {
+        snapshot = snapshot_of_agency(agency, &[])?;
+    }
+
+    // The servers of an attached cluster are listed by the leader.
+    let mut known = LivenessReport::default();
+    if snapshot.agents.leader_id.is_some() {
+        known = liveness_of(&cluster.servers_for_diagnosis().map_err(cluster_error)?);
+    }
+    Ok(checked_model(&Source::Live(agency.clone()), snapshot)?.with_down_servers(known))
+}
+
+/// Waits for a leader, but leaves half of the time for diagnosing an agency that gets none.
+fn elects_leader(agency: &AgencyClient) -> bool {
+    let timeout = ELECTION_TIMEOUT.min(agency.timeout() / 2);
+    agency.clone().with_timeout(timeout).get(paths::PLAN_VERSION).is_ok()
+}
+
 /// Reads these paths and what their rules need, and adds what the backend knows about the servers.
 fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &Scope) -> Result<Snapshot> {
     let liveness = liveness_of(&cluster.servers_for_diagnosis().map_err(cluster_error)?);
@@ -347,12 +408,16 @@ pub mod natives {
     ///
     /// A map is a tree with `arango` in it, such as the result of `agency::read`. Only for an agency without a leader,
     /// and for a dump that lacks it, is another agent's copy used; a note on stderr then says that it may be stale.
-    /// If `paths` are given, only these are read from an agency. The rest does not count as missing: a method that
-    /// needs it raises `model.not_read`, and the map of a server, shard or log lacks the keys that depend on it. If
-    /// that is `job`, `log`, `maintenance` or `problem`, for which `()` means none, the whole list raises the error.
-    /// A `Cluster` is read only from the leader, always with the state of its DB-servers and coordinators, and without
-    /// that of its agents. A server that is known to be down is BAD, even before the supervision has noticed. For the
-    /// path of one collection, shard or log in the Plan, the entries on which its state depends are read as well.
+    /// For a `Cluster`, the call first waits up to 10 seconds for an election.
+    /// Without `paths`, the servers are checked as by `agencysh doctor`, which takes a few seconds if one has just
+    /// died. A server that is found or known to be down is BAD, even before the supervision has noticed.
+    /// If `paths` are given, only these are read from an agency, and there is no such check. The rest does not count as
+    /// missing: a method that needs it raises `model.not_read`, and the map of a server, shard or log lacks the keys
+    /// that depend on it. If that is `job`, `log`, `maintenance` or `problem`, for which `()` means none, the whole
+    /// list raises the error.
+    /// The paths of a `Cluster` are read only from the leader, always with the state of its DB-servers and
+    /// coordinators, and without that of its agents. For the path of one collection, shard or log in the Plan, the
+    /// entries on which its state depends are read as well.
     /// Errors: `argument.type` (number 10); those of `agency::health`, `agency::read` and `dump.tree`.
     ///
     /// ```rhai
@@ -368,46 +433,30 @@ pub mod natives {
             None => (Vec::new(), options),
         };
 
-        let mut wanted = Scope::whole();
-        let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
-            let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-            let mut snapshot = within_timeout(&agency, &options, |agency| snapshot_of_agency(agency, &paths))?;
-            if !paths.is_empty() {
-                wanted = Scope::of(paths);
-                snapshot.tree = snapshot.tree.within(&wanted);
-            }
-            snapshot
+        let model = if let Some(agency) = source.read_lock::<AgencyClient>() {
+            within_timeout(&agency, &options, |agency| model_of_agency(agency, &paths))?
         } else if let Some(cluster) = source.read_lock::<Cluster>() {
-            if !paths.is_empty() {
-                wanted = with_servers(&paths);
-            }
-            within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
-                let mut snapshot = snapshot_of_cluster(&cluster, agency, &wanted)?;
-                if paths.is_empty() {
-                    Source::Live(agency.clone())
-                        .add_restarts(&mut snapshot)
-                        .map_err(source_error)?;
-                }
-                Ok(snapshot)
-            })?
+            let agency = cluster.agency().map_err(cluster_error)?;
+            within_timeout(&agency, &options, |agency| model_of_cluster(&cluster, agency, &paths))?
         } else if let Some(dump) = source.read_lock::<Dump>() {
             let mut snapshot = read_part(run, |cancel| dump.snapshot(cancel))?;
             let source = Source::of_dump(dump.clone(), None, run.control.clone());
             source.add_restarts(&mut snapshot).map_err(source_error)?;
-            snapshot
+            checked_model(&source, snapshot)?
         } else if let Some(map) = source.read_lock::<Map>() {
             ensure!(
                 !map.contains_key("archive"),
                 "this map describes a dump: write model::read(dump::open(taken))"
             );
-            Snapshot::of_dump(to_json(&source)?.into(), None, Agents::default())
+            let snapshot = Snapshot::of_dump(to_json(&source)?.into(), None, Agents::default());
+            super::Model::new(snapshot, &Scope::whole())
         } else {
             return Err(NativeError::wrong_type(
                 "the source must be an Agency, a Cluster, a Dump or a map",
             ));
         };
-        note_gaps(run, &snapshot.gaps);
-        Ok(super::Model::new(snapshot, &wanted))
+        note_gaps(run, &model.snapshot.gaps);
+        Ok(model)
     }
 
     /// Waits until a function returns true for the model of a cluster. Otherwise it should return the observed state.
