@@ -14,6 +14,9 @@ use crate::program::Folder;
 /// Time for a text to appear.
 const WAIT_MILLIS: u32 = 30_000;
 
+/// The id of the DevTools session of a tab.
+pub(crate) struct Tab(Value);
+
 pub(crate) struct Browser {
     process: Child,
     requests: File,
@@ -57,14 +60,37 @@ impl Browser {
             _profile: profile,
         };
 
-        let target = browser.call("Target.createTarget", &json!({ "url": "about:blank" }));
-        let target = json!({ "targetId": target["targetId"], "flatten": true });
-        browser.session = Some(browser.call("Target.attachToTarget", &target)["sessionId"].take());
+        browser.add_tab();
         browser
     }
 
-    /// Sends a command and returns its result. Messages end with a NUL byte; events in between are skipped.
+    /// Opens an empty tab and selects it. It has a window of its own, because the timers of a hidden tab are slow.
+    pub(crate) fn add_tab(&mut self) -> Tab {
+        self.session = None;
+        let target = self.call(
+            "Target.createTarget",
+            &json!({ "url": "about:blank", "newWindow": true }),
+        );
+        let target = json!({ "targetId": target["targetId"], "flatten": true });
+        let tab = Tab(self.call("Target.attachToTarget", &target)["sessionId"].take());
+        self.select(&tab);
+        tab
+    }
+
+    /// Directs all further commands to a tab.
+    pub(crate) fn select(&mut self, tab: &Tab) {
+        self.session = Some(tab.0.clone());
+    }
+
+    /// Sends a command and returns its result.
     fn call(&mut self, method: &str, params: &Value) -> Value {
+        let mut response = self.send(method, params);
+        assert!(response["error"].is_null(), "{method}: {response}");
+        response["result"].take()
+    }
+
+    /// Sends a command and returns the response. Messages end with a NUL byte; events in between are skipped.
+    fn send(&mut self, method: &str, params: &Value) -> Value {
         self.last_id += 1;
         let mut request = json!({ "id": self.last_id, "method": method, "params": params });
         if let Some(session) = &self.session {
@@ -76,10 +102,9 @@ impl Browser {
             let mut response = Vec::new();
             self.responses.read_until(0, &mut response).unwrap();
             response.pop();
-            let mut response: Value = serde_json::from_slice(&response).unwrap();
+            let response: Value = serde_json::from_slice(&response).unwrap();
             if response["id"] == self.last_id {
-                assert!(response["error"].is_null(), "{method}: {response}");
-                return response["result"].take();
+                return response;
             }
         }
     }
@@ -102,6 +127,19 @@ impl Browser {
         let mut result = self.call("Runtime.evaluate", &params);
         assert!(result["exceptionDetails"].is_null(), "{expression}: {result}");
         result["result"]["value"].take()
+    }
+
+    /// Waits until the page has loaded itself again after `cause`.
+    pub(crate) fn wait_for_reload<T>(&mut self, cause: impl FnOnce() -> T) -> T {
+        self.evaluate("window.isFormerPage = true");
+        let result = cause();
+
+        // A command that meets the reload fails.
+        let params = json!({ "expression": "!window.isFormerPage" });
+        crate::wait::wait_until("a reload", || {
+            self.send("Runtime.evaluate", &params)["result"]["result"]["value"] == true
+        });
+        result
     }
 
     /// Waits until the page shows a text, including in tooltips.

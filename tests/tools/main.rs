@@ -16,10 +16,11 @@ mod node;
 mod privileges;
 mod proxies;
 mod ui;
+mod ui_outages;
 
 use std::process::ExitCode;
 
-use agencysh_test_support::{page, program, requirements, running_cluster, walkthrough};
+use agencysh_test_support::{page, program, relay, requirements, running_cluster, server, wait, walkthrough};
 
 fn main() -> ExitCode {
     requirements::run(&[
@@ -31,5 +32,6 @@ fn main() -> ExitCode {
         privileges::TESTS,
         proxies::TESTS,
         ui::TESTS,
+        ui_outages::TESTS,
     ])
 }

@@ -97,10 +97,9 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     }
 
     // The server works in the background. Ctrl-C is the normal way to end it, and so is no failure.
-    let stop = if source.is_live() {
-        Some(feed.follow(&source, &control))
-    } else {
-        control.sleep(Duration::MAX).err()
+    let stop = match source {
+        Source::Live(client) => Some(feed.follow(client)),
+        Source::Dump(_) => control.sleep(Duration::MAX).err(),
     };
     Ok(if stop == Some(Stop::Interrupted) {
         code

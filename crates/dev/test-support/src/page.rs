@@ -4,9 +4,10 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 
+use nix::sys::signal::{Signal, kill};
 use serde_json::{Value, json};
 
-use crate::program::{Folder, binary};
+use crate::program::{Folder, binary, pid_of};
 
 /// A name that would add an image to the page if it were not escaped.
 pub const MARKUP: &str = "<img src=x onerror=alert(1)>";
@@ -36,6 +37,10 @@ impl RunningPage {
             .trim_end_matches('/')
             .to_owned();
         Self { program, address }
+    }
+
+    pub fn signal(&self, signal: Signal) {
+        kill(pid_of(&self.program), signal).unwrap();
     }
 
     pub fn send(&self, target: &str, host: &str) -> TcpStream {

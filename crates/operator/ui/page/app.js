@@ -9,7 +9,8 @@ import { element, memoized, setAttributes, setChildren } from "./dom.js";
 import { positionOf, seek } from "./tree.js";
 import { millis, plain } from "./text.js";
 import { route } from "./route.js";
-import { openFeed } from "./data.js";
+import { POLL_INTERVAL_MILLIS, openFeed } from "./data.js";
+import { ageOf, stalenessOf } from "./freshness.js";
 import { notices, pageHeader, viewLinks } from "./frame.js";
 import { timeline } from "./timeline.js";
 import { eventsView } from "./events.js";
@@ -35,9 +36,12 @@ const VIEWS = {
     collection: { parent: "shards", needs: "details", create: collectionView },
 };
 
+/** Time from one update of the age to the next. */
+const AGE_INTERVAL_MILLIS = 1000;
+
 /** Everything that the views show, for the current address. Requests what is missing. */
 function stateOf(feed) {
-    const { model, isConnected, error } = feed;
+    const { model, connection } = feed;
     const { view: name, params } = route();
     const view = Object.hasOwn(VIEWS, name) ? name : "overview";
     const { needs } = VIEWS[view];
@@ -50,15 +54,23 @@ function stateOf(feed) {
 
     // the details include the overview; the frame shows the overview alone until they are there
     const details = needs === "details" ? feed.report("details", index) : null;
-    const { report, isLoading } = details?.report ? details : feed.report("overview", index);
-    if (needs === "history") feed.loadHistory();
-    const tree = needs === "history" && model.tree ? treeAt(model, position) : undefined;
+    const shown = details?.report ? details : feed.report("overview", index);
+    const { report } = shown;
+    const history = needs === "history" ? feed.loadHistory() : null;
+    const tree = history && model.tree ? treeAt(model, position) : undefined;
+    const now = isLatest || !history ? millis(report.time) : entries[position - 1]?.time;
+
+    // the tree follows the log, and the other views the diagnosis
+    const readAt = history ? connection?.freshness?.answered_at : report.read_at;
+    const isPresent = model.live && (history ? isLatest : report.is_latest);
 
     return {
-        model, isConnected, error, view, needs, params, entries, position, from, isLatest, index, report, tree,
-        isReady: needs === "history" ? tree !== undefined : !details || details.report !== undefined,
-        isLoading,
-        now: isLatest || needs !== "history" ? millis(report.time) : entries[position - 1]?.time,
+        model, view, needs, params, entries, position, from, isLatest, index, report, tree, now,
+        isReady: history ? tree !== undefined : !details || details.report !== undefined,
+        isLoading: Boolean(shown.isLoading),
+        error: (history ?? details)?.error ?? shown.error,
+        staleness: stalenessOf(connection, report.read_at),
+        age: isPresent ? ageOf(connection, readAt) : now && Date.now() - now,
     };
 }
 
@@ -73,7 +85,7 @@ function treeAt({ tree, entries }, position) {
     return lastMoment.tree;
 }
 
-/** Builds the page in `root`. Returns the function that shows a state. */
+/** Builds the page in `root`. Returns the function that shows a state; with `onlyFrame`, it leaves the view. */
 function createPage(root, source) {
     const main = element("main", { id: "main", tabindex: -1 });
     const skipToMain = event => {
@@ -97,9 +109,12 @@ function createPage(root, source) {
         return view;
     });
 
-    return state => {
+    return (state, onlyFrame) => {
         for (const part of [header, banners, links, footer]) part.update(state);
+        setAttributes(root, { class: state.staleness && state.report.is_latest ? "stale" : null });
         setAttributes(main, { "aria-busy": state.isLoading || !state.isReady });
+        if (onlyFrame) return;
+
         setChildren(root, skip, header.node, banners.node, links.node, main, state.entries.length > 0 && footer.node);
 
         // last, because lists measure the space that the frame leaves
@@ -117,8 +132,20 @@ function selectSearchField(event) {
 }
 
 async function start(root) {
-    const render = () => show(stateOf(feed));
-    const feed = await openFeed(render);
+    let shown;
+    const render = () => {
+        shown = stateOf(feed);
+        show(shown);
+    };
+    // time changes only the frame, and rendering the view of a large cluster takes a while
+    const refresh = () => {
+        const state = stateOf(feed);
+        const hasChanged = state.model !== shown.model || state.staleness || shown.staleness;
+        shown = state;
+        show(state, !hasChanged);
+    };
+
+    const feed = await openWithRetries(root, render, refresh);
     const show = createPage(root, feed.model.source);
 
     document.title = `${plain(feed.model.source, 60)} – agencysh`;
@@ -126,9 +153,25 @@ async function start(root) {
 
     addEventListener("hashchange", render);
     addEventListener("keydown", selectSearchField);
+    // browsers slow down the timers of a hidden tab
+    document.addEventListener("visibilitychange", refresh);
+    setInterval(refresh, AGE_INTERVAL_MILLIS);
+}
+
+async function openWithRetries(root, onLoad, onPoll) {
+    for (;;) {
+        try {
+            return await openFeed(onLoad, onPoll);
+        } catch (error) {
+            showFailure(root, error);
+            await new Promise(resolve => setTimeout(resolve, POLL_INTERVAL_MILLIS));
+        }
+    }
+}
+
+function showFailure(root, error) {
+    setChildren(root, element("p", { class: "loading" }, `The agency could not be loaded: ${error.message}`));
 }
 
 const root = document.getElementById("app");
-start(root).catch(error => {
-    setChildren(root, element("p", { class: "loading" }, `The agency could not be loaded: ${error.message}`));
-});
+start(root).catch(error => showFailure(root, error));

@@ -5,28 +5,29 @@
  */
 
 import { seek } from "./tree.js";
+import { reloadPage, requestDocument, requestUpdate } from "./requests.js";
 
 /** Maximum number of log entries of a running agency. */
 const MAX_ENTRIES = 20_000;
 
+/** Time from one poll of the server to the next. */
+export const POLL_INTERVAL_MILLIS = 1000;
+
 /**
- * Loads the timeline and the latest overview, and calls `onChange` whenever more has arrived.
+ * Loads the timeline and the latest overview. Calls `onLoad` whenever the request for another document has ended, and
+ * `onPoll` after each poll of the server.
  *
  * The `model` of the result is the timeline. `loadHistory` adds its `tree` and the `changes` of its entries.
  */
-export async function openFeed(onChange) {
+export async function openFeed(onLoad, onPoll) {
     const isFile = document.getElementById("timeline") !== null;
-    const load = isFile ? unpack : request;
+    const load = isFile ? unpack : requestDocument;
+    const connection = isFile ? null : connectionOf(await requestUpdate({}));
     const [model, overview] = await Promise.all([load("timeline"), load("overview")]);
 
-    const feed = { model, isConnected: true, error: null, report, loadHistory };
-    const slots = { overview: { key: "latest 0", report: overview }, details: {} };
-    let diagnoses = 0;
-    let history;
-
-    function fail(error) {
-        feed.error = error.message;
-    }
+    const feed = { model, connection, report, loadHistory };
+    const latestKey = () => `latest ${feed.connection?.freshness?.read_at}`;
+    const slots = { overview: { key: latestKey(), report: overview }, details: {}, history: {} };
 
     /**
      * The report `overview` or `details` after a log entry, or the latest for `undefined`. Until it has arrived, the
@@ -35,51 +36,64 @@ export async function openFeed(onChange) {
     function report(name, index) {
         const slot = slots[name];
         const wanted = isFile ? nearestInFile(feed.model, index) : index;
-        const key = wanted ?? `latest ${diagnoses}`;
-
-        // one request at a time: the moments that the slider passes meanwhile are skipped
-        if (slot.key !== key && slot.failedKey !== key && !slot.isLoading) {
-            slot.isLoading = true;
-            load(name, wanted)
-                .then(report => {
-                    Object.assign(slot, { key, report, failedKey: null });
-                    feed.error = null;
-                })
-                .catch(error => {
-                    slot.failedKey = key;
-                    fail(error);
-                })
-                .finally(() => {
-                    slot.isLoading = false;
-                    onChange();
-                });
-        }
-        return { report: slot.report, isLoading: Boolean(slot.isLoading) };
+        fill(slot, wanted ?? latestKey(), async () => { slot.report = await load(name, wanted); });
+        return slot;
     }
 
     function loadHistory() {
-        history ??= load("history")
-            .then(loaded => { feed.model = withEntries({ ...feed.model, ...loaded }, feed.model.entries); })
-            .catch(fail)
-            .finally(onChange);
-    }
-
-    if (!isFile) {
-        const updates = new EventSource(address("updates", { after: model.index }));
-        const on = (name, apply) => updates.addEventListener(name, event => {
-            apply(event.data);
-            onChange();
+        fill(slots.history, "history", async () => {
+            const loaded = await load("history");
+            feed.model = withEntries({ ...feed.model, ...loaded }, feed.model.entries);
         });
-
-        on("open", () => { feed.isConnected = true; });
-        on("error", () => { feed.isConnected = false; });
-        on("entries", data => { feed.model = withEntries(feed.model, JSON.parse(data)); });
-        on("events", data => { feed.model = { ...feed.model, events: JSON.parse(data) }; });
-        on("outage", data => { feed.model = { ...feed.model, outage: JSON.parse(data) }; });
-        on("diagnosis", data => { diagnoses = Number(data); });
-        updates.addEventListener("reload", () => location.reload());
+        return slots.history;
     }
+
+    /** Calls `receive` unless a slot has the document `key`. After a failure, it waits for a poll that succeeds. */
+    async function fill(slot, key, receive) {
+        if (slot.key === key) slot.error = null;
+        // one request at a time: the moments that the slider passes meanwhile are skipped
+        if (slot.key === key || slot.failedKey === key || slot.isLoading || feed.connection?.error) return;
+
+        slot.isLoading = true;
+        try {
+            await receive();
+            Object.assign(slot, { key, failedKey: null, error: null });
+        } catch (error) {
+            Object.assign(slot, { failedKey: key, error: error.message });
+        }
+        slot.isLoading = false;
+        onLoad();
+    }
+
+    async function poll() {
+        const interval = new Promise(resolve => setTimeout(resolve, POLL_INTERVAL_MILLIS));
+        try {
+            const update = await requestUpdate({ after: feed.model.index, events_version: feed.model.events_version });
+            if (update.entries === null) await reloadPage();
+
+            feed.model = withUpdate(feed.model, update);
+            feed.connection = connectionOf(update);
+            for (const slot of Object.values(slots)) slot.failedKey = null;
+        } catch (error) {
+            feed.connection = { ...feed.connection, error: error.message };
+        }
+
+        interval.then(poll);
+        onPoll();
+    }
+
+    if (!isFile) poll();
     return feed;
+}
+
+function connectionOf({ freshness }) {
+    return { answeredAt: Date.now(), freshness, error: null };
+}
+
+/** Returns the same model if nothing has changed. */
+function withUpdate(model, { entries, events, events_version, history_gap }) {
+    if (entries.length === 0 && events === null) return model;
+    return withEntries({ ...model, events: events ?? model.events, events_version, history_gap }, entries);
 }
 
 /** A file has reports only at `moments`. Picks the last up to `index`, or else the first, or else the latest state. */
@@ -94,18 +108,6 @@ function withEntries(model, received) {
     const entries = [...model.entries, ...added].slice(-MAX_ENTRIES);
     const tree = model.tree && seek(model.tree, added, 0, added.length);
     return { ...model, entries, tree, index: added.at(-1).index };
-}
-
-/** An address on the server, with the token of the page. */
-function address(name, parameters) {
-    const ofPage = Object.fromEntries(new URLSearchParams(location.search));
-    return `${name}?${new URLSearchParams({ ...ofPage, ...parameters })}`;
-}
-
-async function request(name, index) {
-    const response = await fetch(address(name, index === undefined ? {} : { at: index }));
-    if (!response.ok) throw new Error(`${name}: HTTP status ${response.status}`);
-    return response.json();
 }
 
 /** A document in the file, gzipped and in base64. Past moments have only details, which include the overview. */

@@ -1,30 +1,42 @@
 /** The parts around each view: header, notices and navigation. */
 
 import { element, setAttributes, setChildren } from "./dom.js";
-import { count, millis, plain, time } from "./text.js";
+import { count, duration, millis, plain, time } from "./text.js";
 import { link } from "./route.js";
 import { icon, isolated } from "./parts.js";
 import { IMPACTS } from "./problems.js";
 
+/** How the header and the notice show each reason for which the data is not current. */
+const STALENESS = {
+    disconnected: { level: "error", label: "Disconnected", text: "agencysh has ended, or does not answer" },
+    silent: { level: "warning", label: "No updates", text: "The agency does not answer" },
+    unreadable: { level: "warning", label: "No updates", text: "Cannot read the agency" },
+    outdated: { level: "warning", label: "Outdated", text: "Waiting for a new diagnosis" },
+};
+
 export function pageHeader(source) {
-    const status = element("span", { class: "connection", role: "status" });
+    // the age is outside of the status, or screen readers would announce it every second
+    const status = element("span", { role: "status" });
+    const age = element("span");
     const node = element("header", {},
         element("span", { class: "brand" }, "agencysh"),
         element("span", { class: "source", title: plain(source) }, isolated(plain(source, 100))),
-        status);
+        element("span", { class: "connection" }, status, age));
 
     function update(state) {
         const [level, label] = connectionStatus(state);
         setChildren(status, element("span", { class: `status ${level}` }, label));
+        setAttributes(age, { class: state.model.live ? "age muted" : "age muted extra" });
+        setChildren(age, Number.isFinite(state.age) && state.age >= 0 && `${duration(state.age)} old`);
     }
 
     return { node, update };
 }
 
 /** Class and label of the status in the header. */
-function connectionStatus({ model, isConnected }) {
-    if (!isConnected) return ["error", "Disconnected"];
-    if (model.live) return model.outage ? ["warning", "No updates"] : ["good", "Live"];
+function connectionStatus({ model, staleness }) {
+    if (staleness) return [STALENESS[staleness.kind].level, STALENESS[staleness.kind].label];
+    if (model.live) return ["good", "Live"];
     if (!model.time) return ["", "Dump"];
     return ["", [element("span", { class: "extra" }, "Dump of "), `${time(model.time)} UTC`]];
 }
@@ -35,16 +47,19 @@ export function notices() {
     const alert = text => element("p", { class: "notice-error", role: "alert" }, text);
 
     function update(state) {
-        const { model, isConnected, error } = state;
+        const { staleness, error } = state;
         setChildren(node,
-            !isConnected && alert("agencysh has ended, or the connection to it is lost. This is the last known state."),
-            isConnected && error && alert(`This view could not be loaded: ${plain(error)}`),
-            isConnected && model.outage && alert(`This is the last known state. ${gapText(model.outage)}`),
+            staleness && alert(stalenessText(staleness)),
+            error && staleness?.kind !== "disconnected" && alert(`This view could not be loaded: ${plain(error)}`),
             gapsOf(state).map(gap => element("p", { class: "notice-gap" }, gapText(gap))),
             momentNotice(state));
     }
 
     return { node, update };
+}
+
+function stalenessText({ kind, error }) {
+    return `${STALENESS[kind].text}${error ? `: ${plain(error, 1000)}` : ""}. This is the last known state.`;
 }
 
 /** A missing log matters only to the views of the past; a truncated log also misleads the slider. */

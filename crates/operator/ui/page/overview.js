@@ -1,7 +1,7 @@
 /** The first screen: what is unavailable, since when, why, and what to do. */
 
 import { element, setChildren } from "./dom.js";
-import { count, plain } from "./text.js";
+import { count, duration, plain } from "./text.js";
 import { link } from "./route.js";
 import { disclosure, icon, pagedList, section } from "./parts.js";
 import { collectionLink, linked } from "./names.js";
@@ -38,7 +38,8 @@ export function overviewView() {
         const render = problem => problemItem(problem, state);
 
         setChildren(totals, totalsOf(report));
-        setChildren(headline, title(report), totals);
+        const isStale = state.staleness && report.is_latest;
+        setChildren(headline, isStale ? staleTitle(state.staleness) : [title(report), totals]);
         setChildren(harmed, report.harmed.map(harmItem));
 
         // notes are folded away only if there is something worse to read
@@ -70,6 +71,17 @@ function title({ headline, impact, gaps, servers, harmed }) {
     const collections = harmed.flatMap(group => [...group.own, ...group.system]).map(collection => collection.name);
     const level = IMPACTS[impact]?.level ?? (gaps.length > 0 ? "notice" : "good");
     return element("h1", {}, icon(level), linked(headline, { servers, collections }));
+}
+
+/** What takes the place of a verdict that may no longer be true. */
+function staleTitle({ kind, silence }) {
+    const reasons = {
+        disconnected: `agencysh has not answered for ${duration(silence)}`,
+        silent: `the agency has not answered for ${duration(silence)}`,
+        unreadable: "the agency cannot be read",
+        outdated: "waiting for a new diagnosis",
+    };
+    return element("h1", {}, icon("warning"), `Cannot tell whether anything is unavailable: ${reasons[kind]}`);
 }
 
 function totalsOf({ servers, agency: { agents }, counts, supervision, is_whole: isWhole }) {

@@ -103,6 +103,15 @@ impl TreeHistory {
         &self.entries[count - 1].revision
     }
 
+    /// The entries after an index, or `None` if the history does not reach back to it.
+    pub(crate) fn entries_after(&self, index: u64) -> Option<Vec<&HistoryEntry>> {
+        if !(self.oldest.index..=self.index).contains(&index) {
+            return None;
+        }
+        let start = self.entries.partition_point(|entry| entry.index <= index);
+        Some(self.entries.range(start..).map(Arc::as_ref).collect())
+    }
+
     /// Limits the history to the changes since the end of another history. If the log does not reach back that far, the
     /// history gets a single entry with all differences.
     pub(crate) fn limit_to_changes_since(&mut self, before: &Self) {

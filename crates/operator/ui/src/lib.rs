@@ -5,12 +5,14 @@
 //! * `model`: the data of the page, read from a [`Source`](agencysh_dump::source::Source)
 //! * `history`: the tree over time
 //! * `report`, `logs`: the overview at one moment, as a summary for the first screen and with all details
-//! * `feed`: follows a running agency; notifies the connected browsers
+//! * `feed`: follows a running agency
+//! * `freshness`: how old the data is, and whether it still counts as current
 //! * `page`: assembles the page from `page/`
-//! * `server`: serves the page, its data, and their changes as server-sent events
+//! * `server`: serves the page, its data, and their changes
 //! * `standalone`: the page as a file that contains its data
 
 mod feed;
+mod freshness;
 mod history;
 mod logs;
 mod model;

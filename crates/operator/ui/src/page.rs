@@ -8,12 +8,14 @@ const DOCUMENT: &str = include_str!("../page/index.html");
 const STYLE: &str = include_str!("../page/app.css");
 
 /// The modules, ordered so that each imports only earlier ones.
-const MODULES: [&str; 23] = [
+const MODULES: [&str; 25] = [
     include_str!("../page/dom.js"),
     include_str!("../page/tree.js"),
     include_str!("../page/text.js"),
     include_str!("../page/route.js"),
+    include_str!("../page/requests.js"),
     include_str!("../page/data.js"),
+    include_str!("../page/freshness.js"),
     include_str!("../page/parts.js"),
     include_str!("../page/names.js"),
     include_str!("../page/problems.js"),

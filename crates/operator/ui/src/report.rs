@@ -1,7 +1,7 @@
 //! An [`Overview`] as the page gets it: a summary for the first screen, and the details on request.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use agencysh_doctor::{CollectionHealth, DatedFinding, Event, Impact, JobSummary, Overview, ServerHealth, overview};
 use agencysh_model::{AdvicePart, AdviceTarget, Agents, Gap, Snapshot, Tree};
@@ -27,6 +27,8 @@ const MAX_OPEN_JOBS: usize = 3;
 pub(crate) struct ReportSummary<'a> {
     index: Option<u64>,
     is_latest: bool,
+    /// When the latest state was read, in milliseconds on the model's clock.
+    read_at: Option<u128>,
     /// False if only part of the tree was read. Something without a problem is then not necessarily healthy.
     is_whole: bool,
     /// In Unix seconds.
@@ -119,6 +121,7 @@ pub(crate) struct Report {
     target: AdviceTarget,
     /// False for a moment that was taken from the log.
     is_latest: bool,
+    read_at: Option<Duration>,
 }
 
 impl Report {
@@ -130,7 +133,14 @@ impl Report {
             overview,
             target,
             is_latest: true,
+            read_at: None,
         }
+    }
+
+    /// Sets the time on the model's clock at which the snapshot was requested.
+    pub(crate) fn read_at(mut self, time: Duration) -> Self {
+        self.read_at = Some(time);
+        self
     }
 
     /// Diagnoses a moment that was taken from the log, with the events up to it.
@@ -171,6 +181,7 @@ impl Report {
             overview,
             target,
             is_latest,
+            read_at,
         } = self;
         let shards = || overview.collections.iter().flat_map(|collection| &collection.shards);
         let open_jobs = || overview.jobs.iter().filter(|job| job.waiting.is_some());
@@ -178,6 +189,7 @@ impl Report {
         ReportSummary {
             index: snapshot.index,
             is_latest: *is_latest,
+            read_at: read_at.map(|time| time.as_millis()),
             is_whole: snapshot.tree.is_whole(),
             time: unix_millis(overview.time).map(|millis| millis / 1000),
             headline: &overview.headline,

@@ -1,9 +1,10 @@
-//! Serves the page, its data as JSON, and changes to that data as server-sent events.
+//! Serves the page, and its data and the changes to that data as JSON.
+//!
+//! The page polls for changes, and no response is held open: a browser has only six connections for all its tabs.
 //!
 //! All routes are read-only, but they expose the agency's tree, so each request passes `guard`. On a loopback address
 //! it checks the `Host` header to prevent DNS rebinding. On any other address it requires a random token in the URL.
 
-use std::convert::Infallible;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
@@ -13,18 +14,19 @@ use axum::extract::{Query, Request, State};
 use axum::http::header::{
     CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
-use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
-use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::get;
-use futures_util::stream::{Stream, unfold};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use tokio::runtime::Runtime;
 
-use super::feed::{Feed, Update};
-use super::model::PageModel;
+use super::feed::Feed;
+use super::model::{PageModel, PagePosition};
 use super::page::HtmlPage;
+
+/// The response header with the id of the model that the data is from.
+const MODEL_HEADER: &str = "x-agencysh-model";
 
 /// A running server; ends when it is dropped.
 #[derive(Debug)]
@@ -176,61 +178,23 @@ async fn history(State(state): State<Arc<ServerState>>) -> Response {
     document(&state, |model| serde_json::to_vec(&model.history)).await
 }
 
+async fn updates(State(state): State<Arc<ServerState>>, Query(position): Query<PagePosition>) -> Response {
+    document(&state, move |model| serde_json::to_vec(&model.update_since(&position))).await
+}
+
 /// Responds with a part of the model as JSON. A large tree or a diagnosis takes a while, and gets its own thread.
 async fn document(
     state: &ServerState,
     write: impl FnOnce(&PageModel) -> serde_json::Result<Vec<u8>> + Send + 'static,
 ) -> Response {
     let feed = Arc::clone(&state.feed);
-    match tokio::task::spawn_blocking(move || write(&feed.model())).await {
-        Ok(Ok(text)) => ([(CONTENT_TYPE, "application/json")], text).into_response(),
+    let written = tokio::task::spawn_blocking(move || {
+        let model = feed.model();
+        write(&model).map(|text| (model.id.to_string(), text))
+    });
+
+    match written.await {
+        Ok(Ok((id, text))) => ([(CONTENT_TYPE, "application/json")], [(MODEL_HEADER, id)], text).into_response(),
         _ => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }
-}
-
-#[derive(Deserialize)]
-struct UpdatesQuery {
-    /// Log index of the browser's tree.
-    #[serde(default)]
-    after: u64,
-}
-
-/// Changes after a log index. A browser that connects again sends the last index that it has received.
-async fn updates(
-    State(state): State<Arc<ServerState>>,
-    Query(position): Query<UpdatesQuery>,
-    headers: HeaderMap,
-) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    let received = headers
-        .get("last-event-id")
-        .and_then(|id| id.to_str().ok()?.parse().ok());
-    let subscription = state.feed.subscribe(received.unwrap_or(position.after));
-    let stream = unfold((state, subscription), async |(state, mut subscription)| {
-        let update = state.feed.next(&mut subscription).await?;
-        Some((Ok(event(&update)), (state, subscription)))
-    });
-    Sse::new(stream).keep_alive(KeepAlive::default())
-}
-
-/// Encodes an update. Only log entries have an id, which a browser sends back as `Last-Event-ID` when it reconnects.
-fn event(update: &Update) -> Event {
-    match update {
-        Update::Entries(entries) => {
-            let last = entries.last().map_or(0, |entry| entry.index);
-            Event::default()
-                .event("entries")
-                .id(last.to_string())
-                .data(json(entries))
-        }
-        Update::Events(events) => Event::default().event("events").data(json(events)),
-        Update::Diagnosis(number) => Event::default().event("diagnosis").data(json(number)),
-        Update::Outage(gap) => Event::default().event("outage").data(json(gap)),
-        // Browsers drop an event without data.
-        Update::Reload => Event::default().event("reload").data("null"),
-    }
-}
-
-fn json(value: &impl Serialize) -> String {
-    // This never fails, because all keys in the updates are strings.
-    serde_json::to_string(value).unwrap_or_default()
 }

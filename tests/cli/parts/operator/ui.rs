@@ -1,12 +1,13 @@
 //! The web server of `agencysh ui`. `tests/tools/ui.rs` tests the page in a browser.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::net::TcpStream;
 
 use serde_json::json;
 
 use crate::page::{RunningPage, dump};
 use crate::support::{Folder, agencysh, embedded};
+use crate::wait::wait_until;
 
 #[test]
 fn the_server_responds_only_to_this_machine_and_allows_only_its_own_scripts() {
@@ -60,13 +61,14 @@ fn changes_of_a_running_agency_are_sent_to_the_page() {
     let model = page.get("/timeline", "localhost");
     let (_, index) = model.split_once("\"index\":").unwrap();
     let index: u64 = index.split(',').next().unwrap().parse().unwrap();
-    let events = page.send(&format!("/updates?after={index}"), "localhost");
 
     let set = agencysh(&["set", "Target/Note", "7", "--endpoint", &endpoint]);
     assert_eq!(set.code, Some(0), "{}", set.stderr);
 
-    let mut lines = BufReader::new(events).lines().map(Result::unwrap);
-    assert!(lines.any(|line| line.contains(r#""path":"/arango/Target/Note","after":7"#)));
+    wait_until("the change in an update", || {
+        let update = page.get(&format!("/updates?after={index}"), "localhost");
+        update.contains(r#""path":"/arango/Target/Note","after":7"#)
+    });
 }
 
 #[test]

@@ -200,6 +200,22 @@ impl KnownServers {
         known.cluster_id.get_or_insert_with(|| id.to_owned()) == id
     }
 
+    /// Forgets all that the cluster has said, so that the given endpoints may lead to another agency. Returns false and
+    /// keeps everything if a file has named the servers to expect.
+    pub(crate) fn forget_agency(&self) -> bool {
+        let mut known = lock(&self.0);
+        if known.given.iter().any(|endpoint| known.learnt.contains_key(endpoint)) {
+            return false;
+        }
+
+        *known = Knowledge {
+            given: std::mem::take(&mut known.given),
+            credentials: known.credentials.take(),
+            ..Knowledge::default()
+        };
+        true
+    }
+
     /// Returns whether the user has given this endpoint.
     pub fn is_given(&self, endpoint: &Endpoint) -> bool {
         lock(&self.0).given.contains(endpoint)

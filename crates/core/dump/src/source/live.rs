@@ -9,6 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_client::client::{READ_INTERVAL, Route};
 use agencysh_client::{AgencyClient, ClientError};
+use agencysh_control::Stop;
 use agencysh_model::{Gap, Revision, Snapshot, Tree};
 use agencysh_store::recorded::extract_tree;
 use agencysh_store::{Store, Value};
@@ -147,26 +148,23 @@ pub(super) fn history(client: &AgencyClient, visit: &mut dyn FnMut(&Revision)) -
 
 /// See [`Source::follow`](super::Source::follow).
 ///
-/// Each round reads the revisions after `last`. While the leader keeps delivering some, it is polled again at once.
-/// After any other round, the loop pauses and looks for the route anew. A lasting gap is reported only once.
+/// A lasting gap is reported only once.
 pub(super) fn follow(
     client: &AgencyClient,
-    mut last: Revision,
+    last: Revision,
     repeats_when_idle: bool,
     visit: &mut dyn FnMut(Result<&Revision, &Gap>) -> ControlFlow<()>,
 ) -> Result<(), SourceError> {
     let client = client.clone().with_timeout(client.timeout().min(LEADER_TIMEOUT));
-    let mut is_leader_known = false;
+    let mut follower = LogFollower::new(client, last, POLL_TIMEOUT);
     let mut reported = None;
 
     loop {
-        let round = match read_round(&client, &last, is_leader_known) {
-            Ok(round) => round,
+        let (revisions, gap) = match follower.read_round() {
+            Ok(round) => (round.revisions, round.copy_gap.or(round.skipped_entries)),
             Err(error @ (ClientError::Stopped(_) | ClientError::Unauthorized { .. })) => return Err(error.into()),
-            Err(error) => ReadAttempt::failed(&error),
+            Err(error) => (Vec::new(), Some(connection_gap(&error))),
         };
-        is_leader_known = round.is_from_leader && !round.revisions.is_empty();
-        let ReadAttempt { revisions, gap, .. } = round;
 
         // Gaps are compared by their next step, because reasons contain durations and would be reported repeatedly.
         let next_step = gap.as_ref().map(|gap| gap.next_step.clone());
@@ -178,56 +176,87 @@ pub(super) fn follow(
         }
         reported = next_step;
 
-        if repeats_when_idle && revisions.is_empty() && visit(Ok(&last)).is_break() {
+        if repeats_when_idle && revisions.is_empty() && visit(Ok(&follower.last)).is_break() {
             return Ok(());
         }
-        for revision in revisions {
-            if visit(Ok(&revision)).is_break() {
-                return Ok(());
-            }
-            last = revision;
+        if revisions.iter().any(|revision| visit(Ok(revision)).is_break()) {
+            return Ok(());
         }
-
-        if !is_leader_known {
-            client.control().sleep(READ_INTERVAL)?;
-        }
+        follower.pause()?;
     }
 }
 
-/// The result of one attempt to read new revisions.
-struct ReadAttempt {
-    revisions: Vec<Revision>,
-    /// Why the revisions may be missing or out of date.
-    gap: Option<Gap>,
-    is_from_leader: bool,
+/// Reads the log of a running agency in rounds, each of which continues where the last one has ended.
+///
+/// While the leader keeps delivering revisions, it is polled again at once. After any other round, there is a
+/// [pause](Self::pause), and the route is looked for anew.
+#[derive(Debug)]
+pub struct LogFollower {
+    client: AgencyClient,
+    last: Revision,
+    poll_timeout: Duration,
+    is_leader_known: bool,
 }
 
-impl ReadAttempt {
-    fn failed(error: &ClientError) -> Self {
+/// What the agency has answered in one round.
+#[derive(Debug)]
+pub struct LogRound {
+    /// The new revisions, oldest first.
+    pub revisions: Vec<Revision>,
+    /// Why they come from an agent's own copy, which may be stale.
+    pub copy_gap: Option<Gap>,
+    /// The entries that are missing before them.
+    pub skipped_entries: Option<Gap>,
+}
+
+impl LogFollower {
+    /// Begins after `last`. A round waits up to `poll_timeout` for the leader to commit an entry.
+    pub fn new(client: AgencyClient, last: Revision, poll_timeout: Duration) -> Self {
         Self {
-            revisions: Vec::new(),
-            gap: Some(connection_gap(error)),
-            is_from_leader: false,
+            client,
+            last,
+            poll_timeout,
+            is_leader_known: false,
         }
     }
-}
 
-/// Reads the revisions after `last`.
-fn read_round(client: &AgencyClient, last: &Revision, is_leader_known: bool) -> Result<ReadAttempt, ClientError> {
-    let route = if is_leader_known {
-        Route::Leader
-    } else {
-        client.find_route()?
-    };
-    let revisions = match route {
-        Route::Leader => poll(client, last)?,
-        _ => read_again(client, &route, last)?,
-    };
-    Ok(ReadAttempt {
-        gap: route.gap().cloned().or_else(|| skipped_entries(last, &revisions)),
-        revisions,
-        is_from_leader: matches!(route, Route::Leader),
-    })
+    /// Reads the revisions since the last round.
+    ///
+    /// # Errors
+    /// The agency cannot be read. A later round may succeed again.
+    pub fn read_round(&mut self) -> Result<LogRound, ClientError> {
+        let route = if std::mem::take(&mut self.is_leader_known) {
+            Route::Leader
+        } else {
+            self.client.find_route()?
+        };
+        let revisions = match route {
+            Route::Leader => poll(&self.client, &self.last, self.poll_timeout)?,
+            _ => read_again(&self.client, &route, &self.last)?,
+        };
+
+        let skipped_entries = skipped_entries(&self.last, &revisions);
+        if let Some(last) = revisions.last() {
+            self.last = last.clone();
+            self.is_leader_known = matches!(route, Route::Leader);
+        }
+        Ok(LogRound {
+            revisions,
+            copy_gap: route.gap().cloned(),
+            skipped_entries,
+        })
+    }
+
+    /// Waits until the next round is due.
+    ///
+    /// # Errors
+    /// The run was stopped.
+    pub fn pause(&self) -> Result<(), Stop> {
+        if self.is_leader_known {
+            return Ok(());
+        }
+        self.client.control().sleep(READ_INTERVAL)
+    }
 }
 
 /// The gap between `last` and the next revisions, if these begin with a later tree instead of the next entry.
@@ -253,21 +282,21 @@ fn connection_gap(error: &ClientError) -> Gap {
 }
 
 /// Waits for entries of the leader's log. They have no timestamps, so they get the time of their arrival.
-fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientError> {
+fn poll(client: &AgencyClient, last: &Revision, timeout: Duration) -> Result<Vec<Revision>, ClientError> {
     // A poll from index 0 returns a snapshot.
     let next = if last.index == 0 {
         0
     } else {
         last.index.saturating_add(1)
     };
-    let mut poll = client.poll(next, POLL_TIMEOUT)?;
+    let mut poll = client.poll(next, timeout)?;
 
     // Another agency is behind the endpoint now, or entries are missing.
     let mut with_expected_index = poll.log.iter().zip(next..=u64::MAX);
     let has_gap = with_expected_index.any(|(entry, index)| entry.index != index);
     let is_broken = poll.commit_index < last.index || has_gap;
     if poll.snapshot.is_none() && is_broken {
-        poll = client.poll(0, POLL_TIMEOUT)?;
+        poll = client.poll(0, timeout)?;
     }
 
     if poll.snapshot.is_none() && poll.log.is_empty() {

@@ -16,6 +16,7 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_model::{Gap, Revision, Snapshot, Tree};
 use agencysh_store::{LenientParseError, Value};
 
+pub use live::{LogFollower, LogRound};
 pub use moment::{LogPosition, Moment, ParseMomentError};
 pub use recorded::DumpAt;
 
