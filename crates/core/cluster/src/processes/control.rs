@@ -60,16 +60,12 @@ pub struct ServerStatus {
     /// Exit code or signal, once the process has ended.
     pub exit: Option<Exit>,
     /// Set when the process did not stop in time and was killed.
-    #[serde(default)]
     pub was_killed: bool,
     /// Core files and sanitizer reports.
-    #[serde(default)]
     pub crash_files: Vec<PathBuf>,
     /// Executable of the process.
-    #[serde(default)]
     pub program: Option<PathBuf>,
     /// Command line of the process.
-    #[serde(default)]
     pub arguments: Vec<String>,
 }
 
