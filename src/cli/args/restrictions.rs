@@ -15,7 +15,7 @@ pub(crate) const HELP_HEADING: &str = "Restrictions";
 #[derive(Debug, Args)]
 #[command(next_help_heading = HELP_HEADING)]
 pub(crate) struct Restrictions {
-    /// Reject writes to agencies
+    /// Reject changes to agencies and clusters
     #[arg(long, env = "AGENCYSH_READ_ONLY")]
     read_only: bool,
     /// Do not start or signal processes
