@@ -152,3 +152,26 @@ fn a_snapshot_sends_no_signal_to_another_process_with_its_pid() {
     assert_eq!(first.eval(&code), "running\ncluster.not_ours\n");
     assert_eq!(second.eval("print(cluster::find(`agent1`).state())"), "running\n");
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn no_cluster_starts_on_the_port_of_a_stopped_agent_of_another() {
+    let cluster = RunningCluster::start(&SMALL_CLUSTER);
+    let url = earlier_topology(&cluster)["agents"][0]["url"].clone();
+    let port = url.as_str().unwrap().rsplit(':').next().unwrap();
+    assert_eq!(cluster.control(&["stop", "agent1"]).code, Some(0));
+
+    let topology = Folder::new();
+    let file = topology.path_of("t.json");
+    let result = agencysh(&[
+        "cluster",
+        "up",
+        "--agents",
+        "1",
+        "--port-base",
+        port,
+        "--topology",
+        &file,
+    ]);
+    assert_contains(&result.stderr, "cannot listen");
+}

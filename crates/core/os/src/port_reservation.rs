@@ -7,6 +7,7 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::os::unix::net::UnixDatagram;
 
 use socket2::{Domain, Socket, Type};
 
@@ -15,6 +16,8 @@ use socket2::{Domain, Socket, Type};
 pub struct PortReservation {
     port: u16,
     _socket: Option<Socket>,
+    /// See [`Self::exclusive`].
+    _claim: Option<UnixDatagram>,
 }
 
 impl PortReservation {
@@ -47,7 +50,27 @@ impl PortReservation {
         Ok(Self {
             port: address.port(),
             _socket: if cfg!(target_os = "linux") { Some(socket) } else { None },
+            _claim: None,
         })
+    }
+
+    /// Makes this fail for any other reservation of the port, even while no server listens there.
+    ///
+    /// The port itself cannot be held that firmly, as its own server has to listen on it. So this holds a name in
+    /// Linux's abstract namespace, which like the port is released when the process ends.
+    pub fn exclusive(self) -> io::Result<Self> {
+        #[cfg(target_os = "linux")]
+        {
+            use std::os::linux::net::SocketAddrExt;
+
+            let name = std::os::unix::net::SocketAddr::from_abstract_name(format!("agencysh/port/{}", self.port))?;
+            Ok(Self {
+                _claim: Some(UnixDatagram::bind_addr(&name)?),
+                ..self
+            })
+        }
+        #[cfg(not(target_os = "linux"))]
+        Ok(self)
     }
 
     /// The port.

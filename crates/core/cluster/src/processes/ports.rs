@@ -58,7 +58,8 @@ pub(super) fn consecutive_ports(base: u16, offset: usize, count: usize) -> Vec<u
 }
 
 /// Reserves a port for each of the servers, which are given by role and number: the `fixed` ones, else free ones. No
-/// server starts before all ports are reserved, so that none mistakes another cluster's server for its peer.
+/// server starts before all ports are reserved, so that none mistakes another cluster's server for its peer. For that
+/// reason, a cluster also keeps the port of a stopped server from other clusters.
 pub(super) fn reserve(
     options: &ClusterOptions,
     servers: &[(Role, usize)],
@@ -69,7 +70,8 @@ pub(super) fn reserve(
     };
 
     let reservations = servers.iter().zip(fixed).map(|(&(role, number), &port)| {
-        PortReservation::fixed(port).map_err(|error| ProcessClusterError::PortTaken {
+        let reservation = PortReservation::fixed(port).and_then(PortReservation::exclusive);
+        reservation.map_err(|error| ProcessClusterError::PortTaken {
             name: server_name(role, number),
             problem: format!("cannot listen on {}: {error}", loopback(port)),
         })
@@ -80,14 +82,14 @@ pub(super) fn reserve(
 /// Reserves free ports, from the half-open `range` if there is one.
 fn reserve_free(range: Option<(u16, u16)>, count: usize) -> io::Result<Vec<PortReservation>> {
     let Some((from, to)) = range else {
-        return (0..count).map(|_| PortReservation::any()).collect();
+        return (0..count).map(|_| PortReservation::any()?.exclusive()).collect();
     };
 
     let width = to.saturating_sub(from).max(1);
     // A random start makes conflicts with programs that do not reserve their ports unlikely.
     let start = rand::random_range(0..width);
     let candidates = (start..width).chain(0..start).map(|offset| from.saturating_add(offset));
-    let reserved = candidates.filter_map(|port| PortReservation::unused(port).ok());
+    let reserved = candidates.filter_map(|port| PortReservation::unused(port).ok()?.exclusive().ok());
     let reserved: Vec<_> = reserved.take(count).collect();
     if reserved.len() < count {
         let message = format!("no {count} free ports from {from} to {}", to.saturating_sub(1));
