@@ -175,3 +175,17 @@ fn no_cluster_starts_on_the_port_of_a_stopped_agent_of_another() {
     ]);
     assert_contains(&result.stderr, "cannot listen");
 }
+
+#[test]
+fn a_control_socket_is_not_used_for_the_servers_of_another_cluster() {
+    let cluster = RunningCluster::start(&SMALL_CLUSTER);
+    let own: Value = serde_json::from_slice(&std::fs::read(cluster.file()).unwrap()).unwrap();
+    let mut mixed = earlier_topology(&cluster);
+    mixed["control"] = own["control"].clone();
+    let folder = Folder::new();
+    let file = folder.file("mixed.json", mixed.to_string());
+
+    let result = agencysh(&["cluster", "kill", "dbserver1", "--topology", &file]);
+    assert_contains(&result.stderr, "does not belong");
+    assert!(!cluster.control(&["status"]).stdout.contains("stopped"));
+}

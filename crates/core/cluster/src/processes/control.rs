@@ -243,11 +243,38 @@ pub fn send_request(
     control: &RunControl,
 ) -> crate::Result<Vec<ServerStatus>> {
     let known = Topology::read(topology)?;
+    let statuses = exchange(topology, &known, &ControlRequest::Status, control)?;
+
+    // A file that has been copied and edited may list the servers of one cluster, and the socket of another.
+    let is_owned = |id: &str| id.is_empty() || statuses.iter().any(|status| status.server.id == id);
+    if let Some(foreign) = known.servers().find(|server| !is_owned(&server.id)) {
+        let (path, name) = (topology.display(), &foreign.name);
+        return Err(crate::ClusterError::NotOurs(format!(
+            "'{path}' has the control socket of a cluster to which its {name} does not belong"
+        )));
+    }
+
+    if *request == ControlRequest::Status {
+        return Ok(statuses);
+    }
+    exchange(topology, &known, request, control)
+}
+
+/// Sends one request to the socket in `known`, which has been read from the file `topology`.
+fn exchange(
+    topology: &Path,
+    known: &Topology,
+    request: &ControlRequest,
+    control: &RunControl,
+) -> crate::Result<Vec<ServerStatus>> {
     let not_running = |source| ProcessClusterError::NotRunning {
         topology: topology.to_owned(),
         source,
     };
-    let socket = known.control.ok_or_else(|| not_running(ErrorKind::NotFound.into()))?;
+    let socket = known
+        .control
+        .as_ref()
+        .ok_or_else(|| not_running(ErrorKind::NotFound.into()))?;
 
     let stream = UnixStream::connect(socket).map_err(not_running)?;
     stream.set_read_timeout(Some(POLL_INTERVAL)).map_err(not_running)?;
