@@ -19,14 +19,15 @@ const FILES: [&str; 5] = [
 
 const FLAGS: [&str; 2] = ["insecure", "no-discovery"];
 
-/// Collects them from the command line and its configuration files. The environment reaches the next command anyway.
+/// Collects them from the command line and its configuration files. Variables reach the next command anyway, but
+/// those of the route may have been set for this one alone, and then the same endpoint means another cluster.
 pub(super) fn advised_options(matches: &ArgMatches) -> AdvisedOptions {
     let mut options = AdvisedOptions::default();
-    for proxy in given_values(matches, "proxy") {
-        options.route.push(format!("--proxy {}", word(&mask_endpoint(&proxy))));
+    for proxy in matches.get_many::<String>("proxy").into_iter().flatten() {
+        options.route.push(format!("--proxy {}", word(&mask_endpoint(proxy))));
     }
-    for mapping in given_values(matches, "connect-to") {
-        options.route.push(format!("--connect-to {}", word(&mapping)));
+    for mapping in matches.get_many::<String>("connect_to").into_iter().flatten() {
+        options.route.push(format!("--connect-to {}", word(mapping)));
     }
 
     for name in given_values(matches, "username") {

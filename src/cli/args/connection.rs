@@ -154,6 +154,11 @@ pub(crate) struct ConnectionArgs {
     trusts_target: bool,
     #[arg(skip = Once::new())]
     announced: Once,
+    /// The variables that give a route, as `NAME=VALUE`
+    #[arg(skip)]
+    route_variables: Vec<String>,
+    #[arg(skip = Once::new())]
+    announced_route: Once,
 }
 
 impl ConnectionArgs {
@@ -250,6 +255,34 @@ impl ConnectionArgs {
         if is_given("ca_file") && !is_given("insecure") {
             self.insecure = false;
         }
+    }
+
+    /// Records which parts of the route come from the environment.
+    pub(crate) fn collect_route_variables(&mut self, matches: &ArgMatches) {
+        let is_variable = |id: &str| matches.value_source(id) == Some(ValueSource::EnvVariable);
+        if let Some(proxy) = &self.proxy
+            && is_variable("proxy")
+        {
+            self.route_variables
+                .push(format!("AGENCYSH_PROXY={}", mask_endpoint(proxy)));
+        }
+        if is_variable("connect_to") {
+            self.route_variables
+                .push(format!("AGENCYSH_CONNECT_TO={}", self.connect_to.join(",")));
+        }
+    }
+
+    /// Says once on stderr what else than the command line and the target's variables decides where requests go.
+    fn announce_route(&self, choice: &TargetChoice) {
+        self.announced_route.call_once(|| {
+            if let Some(setting) = &choice.setting
+                && setting.origin == SettingOrigin::Variable
+                && !TARGET_VARIABLES.contains(&setting.name.as_str())
+            {
+                announce(&setting.name);
+            }
+            self.route_variables.iter().for_each(|assignment| announce(assignment));
+        });
     }
 
     /// The route of the run.
@@ -444,6 +477,10 @@ impl ConnectionArgs {
             .as_ref()
             .map_or("--server.endpoint", |setting| &setting.name);
         let size = self.script_size().unwrap_or(DEFAULT_SIZE);
+        if matches!(choice.servers, Servers::Endpoints(_) | Servers::Topology(_)) {
+            self.announce_route(&choice);
+        }
+
         match choice.servers {
             Servers::Endpoints(endpoints) => {
                 let settings = self.client_settings(self.asks_for_root)?;

@@ -127,6 +127,7 @@ impl GlobalOptions {
         self.javascript_files = rewritten.javascript_files();
 
         self.connection.collect_settings(rewritten);
+        self.connection.collect_route_variables(matches);
         self.connection.register_secrets();
         self.connection.prefer_command_line(matches);
         self.advised = Arc::new(advised_options(matches));

@@ -147,3 +147,19 @@ fn the_question_before_a_change_names_its_target() {
     assert_contains(&output.stderr, &format!("target: --endpoint {url}\nApply this?"));
     assert!(is_locked(&servers));
 }
+
+#[test]
+fn a_route_from_the_environment_is_announced_and_repeated() {
+    let (_servers, url) = locked_cluster();
+    let mapping = format!("agent.example:8531:{}", url.trim_start_matches("http://"));
+    let endpoint = ["--endpoint", "http://agent.example:8531"];
+
+    let output = output_of(
+        program()
+            .env("AGENCYSH_CONNECT_TO", &mapping)
+            .arg("doctor")
+            .args(endpoint),
+    );
+    assert_contains(&output.stderr, &format!("note: using AGENCYSH_CONNECT_TO={mapping}"));
+    assert_eq!(advised(&output.stdout, FIX)[3..5], ["--connect-to", &mapping]);
+}
