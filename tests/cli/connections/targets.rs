@@ -172,3 +172,10 @@ fn a_child_inherits_a_variable_only_if_that_selects_the_target() {
     assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", child]), "[]");
     assert_contains(&run(&["--embedded=1", "eval", &passed_on]), "[127.0.0.1:1]");
 }
+
+#[test]
+fn a_second_client_cannot_be_given_another_target() {
+    let code = "process::start_script(`a.rhai`, #{ env: #{ AGENCYSH_ENDPOINT: `127.0.0.1:1` } })";
+    let result = output_of(program().args(["--endpoint=none", "eval", code]));
+    assert_exit(&result, 1, "has the target of this run");
+}

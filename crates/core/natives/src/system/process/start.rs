@@ -389,6 +389,20 @@ pub(crate) mod natives {
     fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.control.check()?;
+        let variables = options
+            .value("env")?
+            .and_then(|variables| variables.clone().try_cast::<Map>());
+        for name in ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"] {
+            let is_set = variables
+                .as_ref()
+                .and_then(|variables| variables.get(name))
+                .is_some_and(|value| !value.is_unit());
+            ensure!(
+                !is_set,
+                "a second client has the target of this run; for {name}, use process::start"
+            );
+        }
+
         let mut request = spawn_request(run, &script::program(run)?, Vec::new(), &options)?;
         let target = script::configure(run, &mut request, file)?;
         if let Some(args) = options.value("args")? {
