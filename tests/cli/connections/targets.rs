@@ -154,8 +154,22 @@ fn endpoints_of_two_clusters_are_refused() {
     }
     let locked = MockServer::start(|_| json(401, "{}"));
     let open = first.find("agent1").unwrap().url;
-    let args = ["--endpoint", &open, "--endpoint", &locked.url, "set", "Mark", "1"];
-    assert_contains(&agencysh_in(&folder, &args).stderr, "belong to different clusters");
+    for [a, b] in [[&open, &locked.url], [&locked.url, &open]] {
+        let args = ["--endpoint", a, "--endpoint", b, "set", "Mark", "1"];
+        assert_contains(&agencysh_in(&folder, &args).stderr, "belong to different clusters");
+    }
+    // An agent rejects every user.
+    let coordinator = first.find("coordinator1").unwrap().url;
+    let args = [
+        "--jwt-token=t",
+        "--endpoint",
+        &coordinator,
+        "--endpoint",
+        &locked.url,
+        "get",
+        "Plan/Version",
+    ];
+    assert_exit(&agencysh_in(&folder, &args), 0, "");
     assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
     let result = run([(&first, "agent1"), (&first, "coordinator1")], "agency::exists(`Plan`)");
     assert_prints(&result, "true\n");

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::members::{REPORT_PATH, ServerList, reported_servers};
 use super::retry::ApiCall;
-use super::{AgencyClient, Agent, ClientError, ClientOptions, Result, finish};
+use super::{AgencyClient, ClientAuth, ClientError, ClientOptions, Result, finish};
 use crate::agent_config::{CONFIG_PATH, has_complete_pool, parse_agents};
 use crate::http::{Endpoint, HttpError};
 
@@ -27,6 +27,7 @@ impl AgencyClient {
         }
 
         let mut first: Option<(&Endpoint, ServerList)> = None;
+        let mut rejecting = Vec::new();
         for endpoint in endpoints {
             if first
                 .as_ref()
@@ -37,29 +38,25 @@ impl AgencyClient {
             let shown = self.servers_shown_at(endpoint);
             self.control().check()?;
 
-            match (&first, shown) {
-                (None, Ok(servers)) if !servers.agents.is_empty() => first = Some((endpoint, servers)),
-                (Some((first, known)), shown) if is_other_cluster(known, &shown) => {
-                    let error = HttpError::TwoClusters {
-                        first: first.url(),
-                        second: endpoint.url(),
-                    };
-                    return Err(error.into());
+            match (shown, &first) {
+                (Err(error), _) if error.status() == Some(401) => rejecting.push(endpoint),
+                (Ok(servers), _) if servers.agents.is_empty() => {}
+                (Ok(servers), None) => first = Some((endpoint, servers)),
+                (Ok(servers), Some((first, known))) if !share_an_agent(known, &servers) => {
+                    return Err(two_clusters(first, endpoint));
                 }
                 _ => {}
             }
         }
-        Ok(())
-    }
 
-    /// Gives up the agency that was reached first, and returns a client for the one that the configured endpoints lead
-    /// to now. All other clients of the target lose their protection too, so this is only for a program that writes
-    /// nothing. Returns `None` if a topology file has named the agents.
-    pub fn leave_agency(&self) -> Option<Self> {
-        if !self.known_servers().forget_agency() {
-            return None;
+        // All servers of a cluster accept the same credentials, except that only coordinators know users.
+        let Some((first, known)) = first else { return Ok(()) };
+        let is_coordinator = !known.members.is_empty();
+        let may_be_user = is_coordinator && matches!(self.auth(), ClientAuth::Basic { .. } | ClientAuth::Token(_));
+        match rejecting.into_iter().find(|endpoint| !has_address(&known, endpoint)) {
+            Some(other) if !may_be_user => Err(two_clusters(first, other)),
+            _ => Ok(()),
         }
-        self.with_agents(self.options().endpoints.clone()).ok()
     }
 
     /// The pool of an agent, or the servers in the report of a coordinator. This client learns nothing from them.
@@ -92,11 +89,15 @@ fn has_address(servers: &ServerList, endpoint: &Endpoint) -> bool {
         .any(|address| Endpoint::parse(address).is_ok_and(|address| address == *endpoint))
 }
 
-/// Returns whether an endpoint has none of the `known` agents, or rejects the credentials that their cluster accepts.
-fn is_other_cluster(known: &ServerList, shown: &Result<ServerList>) -> bool {
-    let is_known = |agent: &Agent| known.agents.iter().any(|other| other.id == agent.id);
-    match shown {
-        Ok(servers) => !servers.agents.is_empty() && !servers.agents.iter().any(is_known),
-        Err(error) => error.status() == Some(401),
-    }
+fn share_an_agent(first: &ServerList, second: &ServerList) -> bool {
+    let mut ids = first.agents.iter().map(|agent| &agent.id);
+    ids.any(|id| second.agents.iter().any(|agent| agent.id == *id))
+}
+
+fn two_clusters(first: &Endpoint, second: &Endpoint) -> ClientError {
+    let error = HttpError::TwoClusters {
+        first: first.url(),
+        second: second.url(),
+    };
+    error.into()
 }
