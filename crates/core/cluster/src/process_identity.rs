@@ -88,11 +88,12 @@ impl Cluster {
             return ProcessIdentity::of_pid(if is_own { pid } else { None });
         }
 
-        let asked_at = Instant::now();
+        let clock = self.control().environment();
+        let asked_at = clock.now();
         let uptime = self.ask_for_uptime(server).map(|seconds| Uptime {
             seconds,
             asked_at,
-            answered_at: Instant::now(),
+            answered_at: clock.now(),
         });
         ProcessIdentity {
             pid,

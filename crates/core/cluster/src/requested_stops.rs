@@ -3,7 +3,10 @@
 //!
 //! A request or a signal excuses the end of one process, however long that takes. An announcement lasts for one test.
 
+use std::cell::LazyCell;
+
 use agencysh_client::http::{AfterRequest, Endpoint, Request, RequestOutcome};
+use agencysh_os::foreign_process::listening_ports;
 use nix::sys::signal::Signal;
 
 use crate::{BackendKind, Cluster, Result, Server, State};
@@ -59,22 +62,15 @@ impl Cluster {
             return None;
         }
         let (address, target) = Endpoint::split_url(&request.url).ok()?;
-        let (path, query) = target.split_once('?').unwrap_or((target, ""));
-        let route = path.trim_end_matches('/');
+        let route = target.split('?').next()?.trim_end_matches('/');
         if !route.ends_with("/_admin/shutdown") && !route.ends_with("/_admin/debug/crash") {
             return None;
         }
 
         let mut servers = self.current_servers();
-        let is_recipient = |server: &Server| {
+        servers.retain(|server| {
             Endpoint::parse(&server.url).is_ok_and(|own| own.serves(&request.url) || own.is_local_alias_of(&address))
-        };
-        if !servers.iter().any(is_recipient) {
-            return None;
-        }
-        if !query.contains("shutdown_cluster=") {
-            servers.retain(is_recipient);
-        }
+        });
         for server in &servers {
             self.look_for_loss(server);
         }
@@ -98,8 +94,19 @@ impl Cluster {
     /// Notes a signal that is about to be sent to a process, which may be a server of this cluster. `is_fatal` says
     /// whether it usually ends one.
     pub fn observe_signal(&self, pid: i64, signal: Signal, is_fatal: bool) {
+        let ports = LazyCell::new(|| listening_ports(pid));
         for server in self.current_servers() {
-            if server.pid != Some(pid) && self.expectations().pid_of(&server) != Some(pid) {
+            let known_pid = self
+                .expectations()
+                .pid_of(&server)
+                .or(server.process_id().map(i64::from));
+            let is_recipient = match Endpoint::parse(&server.url) {
+                _ if server.pid == Some(pid) || known_pid == Some(pid) => true,
+                // A DB-server does not tell a user its pid.
+                Ok(Endpoint::Tcp { port, .. }) if known_pid.is_none() => ports.contains(&port),
+                _ => false,
+            };
+            if !is_recipient {
                 continue;
             }
             if signal != Signal::SIGCONT {

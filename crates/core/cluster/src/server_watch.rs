@@ -227,7 +227,9 @@ impl Cluster {
             matches!(server.role, Role::DbServer | Role::Coordinator) && !process.is_conclusive()
         };
         let is_owner_watching = self.backend().reports_crashes();
-        if !is_owner_watching
+        let is_tested = self.expectations().is_tested;
+        if is_tested
+            && !is_owner_watching
             && seen.iter().any(needs_agency)
             && let Some(tree) = cluster.look_up(&[paths::REGISTERED_SERVERS])
         {
@@ -265,9 +267,11 @@ impl Cluster {
         }
         self.expectations().note_probe(&server);
 
+        // Only a test would report a restart.
+        let is_tested = self.expectations().is_tested;
         let process = match listed {
             Some(listed) => ProcessIdentity::of_pid(listed.pid),
-            None if server.state == State::Running => self.ask_for_process(&server),
+            None if is_tested && server.state == State::Running => self.ask_for_process(&server),
             None => ProcessIdentity::default(),
         };
         (server, process)

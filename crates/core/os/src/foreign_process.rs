@@ -42,6 +42,34 @@ impl ForeignProcess {
     }
 }
 
+/// The TCP ports on which a process listens; none if that cannot be seen, as on systems without `/proc`.
+pub fn listening_ports(pid: i64) -> Vec<u16> {
+    const LISTENING: &str = "0A";
+
+    let descriptors = std::fs::read_dir(format!("/proc/{pid}/fd"))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let files: Vec<_> = descriptors
+        .filter_map(|entry| std::fs::read_link(entry.path()).ok())
+        .collect();
+
+    let mut ports = Vec::new();
+    for table in ["tcp", "tcp6"] {
+        let sockets = std::fs::read_to_string(format!("/proc/{pid}/net/{table}")).unwrap_or_default();
+        for line in sockets.lines() {
+            let fields: Vec<&str> = line.split_whitespace().collect();
+            if let [_, address, _, LISTENING, _, _, _, _, _, inode, ..] = fields[..]
+                && files.contains(&format!("socket:[{inode}]").into())
+                && let Some((_, port)) = address.split_once(':')
+            {
+                ports.extend(u16::from_str_radix(port, 16));
+            }
+        }
+    }
+    ports
+}
+
 /// Returns the start time and the status of a process; `None` if it has ended.
 #[cfg(target_os = "linux")]
 fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
@@ -60,5 +88,17 @@ fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
     match nix::sys::signal::kill(pid, None) {
         Err(Errno::ESRCH) => None,
         _ => Some((0, ForeignStatus::Running)),
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod port_tests {
+    use super::*;
+
+    #[test]
+    fn the_port_of_a_listener_is_found() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        assert!(listening_ports(std::process::id().into()).contains(&port));
     }
 }

@@ -106,6 +106,8 @@ struct Slot {
     pid: i64,
     /// Set when it has been killed.
     signal: Option<i32>,
+    /// Set when an action of the cluster ends it.
+    is_ended_by_action: bool,
 }
 
 impl Slot {
@@ -118,6 +120,14 @@ impl Slot {
             return None;
         }
         Some((SIGKILL_EXIT, "a client has requested the crash".to_owned()))
+    }
+
+    /// As [`Self::crash`], for a graceful end.
+    fn shutdown(&self) -> Option<(Exit, String)> {
+        if !self.server.has_ended() || self.is_ended_by_action {
+            return None;
+        }
+        Some((GRACEFUL_EXIT, "a client has requested the shutdown".to_owned()))
     }
 
     /// The state of the server, and its exit status if it has ended.
@@ -244,22 +254,25 @@ impl Running {
             server,
             pid: next_pid.unwrap_or(FIRST_PSEUDO_PID),
             signal: None,
+            is_ended_by_action: false,
         };
         slots.insert(key, slot);
         Ok(())
     }
 
-    /// Records the signal with which an action ends a server, if it has one.
-    fn record_signal(&self, key: (Role, usize), action: &Action) {
+    /// Records that an action ends a server, and with which signal.
+    fn record_end(&self, key: (Role, usize), action: &Action) {
         // No real signal is sent. It is only recorded, so that the exit status looks like that of a process.
         let signal = match action {
-            Action::Kill(signal) => *signal,
-            Action::PowerOff => SIGKILL,
-            _ => return,
+            Action::Kill(signal) => Some(*signal),
+            Action::PowerOff => Some(SIGKILL),
+            Action::Stop | Action::Restart(_) => None,
+            Action::Suspend | Action::Resume => return,
         };
 
         if let Some(slot) = lock(&self.slots).get_mut(&key) {
-            slot.signal = Some(signal);
+            slot.signal = signal.or(slot.signal);
+            slot.is_ended_by_action = true;
         }
     }
 
@@ -334,7 +347,7 @@ pub(crate) struct InProcess {
     /// True until the members that [`LaunchOptions::defer_members`] holds back are ready.
     has_deferred_members: Mutex<bool>,
     host_logs: HostLogs,
-    /// The crashes so far, in the order in which they were noticed.
+    /// The servers that have ended without an action of the cluster, in the order in which they were noticed.
     crashes: Mutex<Vec<Crash>>,
     /// The records of unsupported features, by role and number. They outlive the servers.
     unsupported: Mutex<BTreeMap<(Role, usize), UnsupportedRecorder>>,
@@ -358,7 +371,7 @@ impl InProcess {
         lock(&self.unsupported).entry(key).or_default().clone()
     }
 
-    /// Records the servers that have crashed, before a restart or the shutdown forgets them.
+    /// Records the servers that have crashed or were shut down by a request, before a restart or the shutdown forgets them.
     fn record_crashes(&self) {
         let ClusterPhase::Running(running) = &*lock(&self.phase) else {
             return;
@@ -366,7 +379,7 @@ impl InProcess {
         let mut crashes = lock(&self.crashes);
 
         for (key, slot) in lock(&running.slots).iter() {
-            if let Some((exit, log)) = slot.crash()
+            if let Some((exit, log)) = slot.crash().or_else(|| slot.shutdown())
                 && !crashes.iter().any(|crash| crash.pid == slot.pid)
             {
                 crashes.push(Crash {
@@ -657,7 +670,8 @@ impl Backend for InProcess {
             ));
         }
 
-        running.record_signal(key, action);
+        self.record_crashes();
+        running.record_end(key, action);
         running.apply_until_deadline(name, server, action, control)?;
 
         if matches!(action, Action::Restart(_)) {
@@ -738,7 +752,13 @@ impl Backend for InProcess {
         self.host_logs.add(log);
     }
 
-    fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {
+    fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
+        let mut exits = self.unexpected_exits(control)?;
+        exits.retain(|crash| crash.exit != GRACEFUL_EXIT);
+        Ok(exits)
+    }
+
+    fn unexpected_exits(&self, _control: &RunControl) -> Result<Vec<Crash>> {
         self.record_crashes();
         Ok(lock(&self.crashes).clone())
     }

@@ -14,6 +14,7 @@ const FUNCTIONS: &str = r#"
     fn revive() {
         let arguments = ["cluster", "restart", "dbserver1", "--topology", env::get("FILE")];
         assert::equal(process::run(env::get("PROGRAM"), arguments).exit, 0);
+        wait::poll(|| http::get(server().url + "/_api/version").code == 200);
     }
 "#;
 
@@ -93,6 +94,14 @@ fn a_script_fails_if_one_of_its_servers_ends_unasked() {
             "error[cluster.crashed]: dbserver1 (process",
         );
     }
+    let by_another = r#"let code = "http::delete(`/_admin/shutdown`)";
+        process::run(env::get("PROGRAM"), ["--endpoint", server().url, "eval", code]);"#;
+    assert_exit(
+        &eval("--embedded=1,1,0", &format!("{by_another} wait_until_down()")),
+        1,
+        "cluster.crashed",
+    );
+
     let request = r#"try { http::put(server().url + "/_admin/debug/crash", "") } catch {} wait_until_down();"#;
     for (backend, code) in [
         ("--processes=1,1,0", "server().expect_down(); kill(9)"),
