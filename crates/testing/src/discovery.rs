@@ -73,10 +73,11 @@ pub struct FoundFiles {
 pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<FoundFiles, DiscoveryError> {
     let mut files = Vec::new();
     let mut left_out = BTreeMap::new();
+    let mut notes = Vec::new();
     for path in paths {
         match std::fs::metadata(path) {
             Ok(data) if data.is_dir() => {
-                let below = files_below(path, settings_of)?;
+                let below = files_below(path, settings_of, &mut notes)?;
                 let modules = modules_among(&below, settings_of);
                 files.extend(below.into_iter().filter(|file| !modules.contains_key(file)));
                 left_out.extend(modules);
@@ -94,15 +95,16 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
     let mut seen = BTreeSet::new();
     files.retain(|file| seen.insert(canonical(file)));
     left_out.retain(|module, _| seen.insert(canonical(module)));
-    let notes = left_out.iter().map(|(module, importer)| {
+    let of_modules = left_out.iter().map(|(module, importer)| {
         format!(
-            "note: {} is not run as a test file, because {} imports it; name it *_test.rhai to run it, or add it to \
+            "note: {} is not run as a test file, because {} imports it; give it the name of a test, or add it to \
              `exclude` in agencysh.toml",
             module.display(),
             importer.display()
         )
     });
-    let notes = notes.chain(unused_managers(&files, settings_of)).collect();
+    notes.extend(of_modules);
+    notes.extend(unused_managers(&files, settings_of));
     Ok(FoundFiles { files, notes })
 }
 
@@ -189,9 +191,13 @@ pub(crate) fn canonical(path: &Path) -> PathBuf {
 
 /// Returns those of the `files` that are only modules of the others, each with a file that imports it.
 fn modules_among(files: &[PathBuf], settings_of: SettingsOf<'_>) -> BTreeMap<PathBuf, PathBuf> {
-    let unnamed = files
-        .iter()
-        .filter(|file| has_extension(file, "rhai") && !has_test_name(file));
+    let unnamed = files.iter().filter(|file| {
+        if has_extension(file, "rhai") {
+            return !has_test_name(file);
+        }
+        // Shared examples of mocha are declared while a spec requires them.
+        classify(file).is_ok_and(|file| file.kind == FileKind::Uncertain(Uncertainty::NoSpecName))
+    });
     let candidates: BTreeMap<PathBuf, &PathBuf> = unnamed.map(|file| (canonical(file), file)).collect();
 
     let mut modules = BTreeMap::new();
@@ -220,7 +226,7 @@ fn modules_among(files: &[PathBuf], settings_of: SettingsOf<'_>) -> BTreeMap<Pat
     modules
 }
 
-/// The canonical paths of the Rhai files that a script imports or requires by a fixed name.
+/// The canonical paths of the files that a script imports or requires by a fixed name.
 fn imported_files(script: &Path, settings_of: SettingsOf<'_>) -> Vec<PathBuf> {
     let mut own_folder = canonical(script);
     own_folder.pop();
@@ -245,14 +251,20 @@ fn imported_files(script: &Path, settings_of: SettingsOf<'_>) -> Vec<PathBuf> {
 
     let mut files = Vec::new();
     for name in names {
-        let name = format!("{}.rhai", name.trim_end_matches(".rhai").trim_end_matches(".js"));
-        files.extend(folders.iter().find_map(|folder| folder.join(&name).canonicalize().ok()));
+        let stem = name.trim_end_matches(".rhai").trim_end_matches(".js");
+        for name in [format!("{stem}.rhai"), format!("{stem}.js")] {
+            files.extend(folders.iter().find_map(|folder| folder.join(&name).canonicalize().ok()));
+        }
     }
     files
 }
 
-/// Returns the test files in a folder and below, sorted.
-fn files_below(root: &Path, settings_of: SettingsOf<'_>) -> Result<Vec<PathBuf>, DiscoveryError> {
+/// Returns the test files in a folder and below, sorted. Adds a note for each link that may have led to a directory.
+fn files_below(
+    root: &Path,
+    settings_of: SettingsOf<'_>,
+    notes: &mut Vec<String>,
+) -> Result<Vec<PathBuf>, DiscoveryError> {
     let real_root = canonical(root);
     let of_root = settings_of(root).exclusions;
     let mut folder = root.to_owned();
@@ -271,9 +283,10 @@ fn files_below(root: &Path, settings_of: SettingsOf<'_>) -> Result<Vec<PathBuf>,
 
     let mut files = Vec::new();
     for found in Walk::new(root, LinkedFolders::Follow).without(is_excluded) {
-        if let Found::File(path) = found?
-            && is_to_be_found(&path)
-        {
+        let Found::File(path) = found? else { continue };
+        if path.extension().is_none() && !path.exists() {
+            notes.push(format!("note: the link {} leads nowhere", path.display()));
+        } else if is_to_be_found(&path) {
             // Leave out `./`, as the path becomes the name of the file in reports and filters.
             let is_in_working_dir = root == Path::new(".");
             files.push(if is_in_working_dir {

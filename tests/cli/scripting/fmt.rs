@@ -62,6 +62,7 @@ fn a_diff_shows_the_changes_and_writes_nothing() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "let x = 1;\nprint( x );\n");
     folder.file("target/b.rhai", "f( 1 )");
+    folder.file("Cargo.toml", "");
 
     let result = output_of(program().current_dir(folder.path()).args(["fmt", "--diff", "."]));
 

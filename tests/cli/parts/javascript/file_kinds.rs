@@ -78,7 +78,7 @@ fn javascript_keeps_its_kind_through_every_stage_of_its_port() {
         ("a-spec.js", SUITE, "runs"),
         ("a-spec.js", SPEC, "runs"),
         ("a.js", TASK, "no tests"),
-        ("a.js", TASK_WITH_SELF_TEST, "no tests"),
+        ("a.js", TASK_WITH_SELF_TEST, "uncertain"),
         ("update-specs.js", TASK, "uncertain"),
         ("test_all-specs.js", TASK, "uncertain"),
         ("data.spec.js", MODULE, "no tests"),

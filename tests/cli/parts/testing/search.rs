@@ -23,7 +23,13 @@ fn tests_are_found_in_target_behind_links_and_under_the_names_of_mocha() {
     folder.file("shared/broken.rhai", "let = ;");
     symlink("../shared", folder.path().join("tests/linked")).unwrap();
 
-    assert_contains(&test(&folder, &["tests"]).stdout, "3 tests: 3 passed");
+    folder.file("tests/a-spec.js", "describe('a', () => { require('./examples'); });");
+    folder.file("tests/examples.js", "it('is shared', () => {});");
+    symlink("../nowhere", folder.path().join("tests/lost")).unwrap();
+
+    let result = test(&folder, &["tests"]);
+    assert_exit(&result, 0, "tests/lost leads nowhere");
+    assert_contains(&result.stdout, "4 tests: 4 passed");
     assert_exit(&agencysh_in(&folder, &["check", "tests"]), 1, "broken.rhai");
     for command in ["fmt", "port"] {
         let result = agencysh_in(&folder, &[command, "tests"]);
@@ -90,6 +96,6 @@ fn suites_get_the_agency_manager_on_the_module_path() {
 
     folder.file("modules/@arangodb/testutils/instance-manager.js", "");
     let result = run(own);
-    assert_contains(&result.stdout, "2 tests: 2 failed");
+    assert_contains(&result.stdout, "0 passed, 2 failed");
     assert_eq!(result.stderr.matches("needs ArangoDB's framework").count(), 1);
 }

@@ -215,8 +215,19 @@ fn jsunity_kind(text: &str, tokens: &[&str]) -> Option<FileKind> {
     let names = names_from("jsunity", tokens);
     let has_global = !is_declared("jsunity", tokens);
 
+    // A suite may also export something in passing, as in `if (isShared) module.exports = suite`. If it were taken for
+    // a helper, it would vanish from the run. So here, only an export at the beginning of a line counts.
+    let mut lines = text.lines().map(str::trim_start);
+    let is_helper = lines.any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
+
+    let names_suite = !is_helper
+        && tokens
+            .iter()
+            .any(|token| token.starts_with("test") && token.len() > "test".len());
+
     let mut of_import = Vec::new();
     let mut of_global = Vec::new();
+    let mut mentions = Vec::new();
     for at in 0..tokens.len() {
         let is_member = tokens[..at].last() == Some(&".");
         match tokens[at..] {
@@ -230,22 +241,33 @@ fn jsunity_kind(text: &str, tokens: &[&str]) -> Option<FileKind> {
             [_, _, _, _, ".", "run" | "done", "(", ..] if required_name(&tokens[at..]) == Some("jsunity") => {
                 of_import.push(at);
             }
+            // The function is passed on, or gets another name.
+            [name, ".", "run", ..] | [name @ "run", ":", ..] if names.contains(name) => mentions.push(at),
+            // `return helper.run(suite)`: only a test file may have a result.
+            ["return", _, "." | "(", ..] if names_suite => mentions.push(at),
             _ => {}
         }
     }
 
-    // A suite may also export something in passing, as in `if (isShared) module.exports = suite`. If it were taken for
-    // a helper, it would vanish from the run. So here, only an export at the beginning of a line counts.
-    let mut lines = text.lines().map(str::trim_start);
-    let is_helper = lines.any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
     if !is_helper && !of_import.is_empty() {
         return Some(FileKind::Suite);
     }
 
+    let may_run = || {
+        let timings = if mentions.is_empty() {
+            Vec::new()
+        } else {
+            timings(tokens)
+        };
+        mentions.iter().any(|at| match tokens[*at] {
+            "return" => timings[*at] == Timing::AtLoad,
+            _ => !is_helper && timings[*at] != Timing::Later,
+        })
+    };
     // The shell has jsunity as a global variable, which any maintenance script may use on request.
     match (first_timing(tokens, &of_import), first_timing(tokens, &of_global)) {
         (Timing::AtLoad | Timing::InBlock, _) | (_, Timing::AtLoad) => Some(FileKind::Suite),
-        (Timing::Later, Timing::Later) => None,
+        (Timing::Later, Timing::Later) if !may_run() => None,
         _ => Some(FileKind::Uncertain(Uncertainty::IndirectRun)),
     }
 }
@@ -266,6 +288,8 @@ fn names_from<'a>(module: &str, tokens: &[&'a str]) -> BTreeSet<&'a str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const INDIRECT: FileKind = FileKind::Uncertain(Uncertainty::IndirectRun);
 
     fn kind(name: &str, text: &str) -> FileKind {
         kind_of(Path::new(name), text).unwrap()
@@ -339,19 +363,18 @@ mod tests {
 
     #[test]
     fn a_file_with_exports_is_a_helper_only_if_loading_it_runs_no_tests() {
-        let indirect = FileKind::Uncertain(Uncertainty::IndirectRun);
         for (code, expected) in [
             ("if (!only) { unit.run(suite); }", FileKind::Suite),
             (
                 "for (const a of all) { try { unit.run(a); } catch (e) {} }",
                 FileKind::Suite,
             ),
-            ("all.forEach((a) => { unit.run(a); });", indirect.clone()),
-            ("all.forEach(a => unit.run(a));", indirect.clone()),
-            ("(function () { unit.run(suite); })();", indirect.clone()),
+            ("all.forEach((a) => { unit.run(a); });", INDIRECT),
+            ("all.forEach(a => unit.run(a));", INDIRECT),
+            ("(function () { unit.run(suite); })();", INDIRECT),
             (
                 "if (a) main(); function main() { go(); } const go = () => { unit.run(suite); };",
-                indirect,
+                INDIRECT,
             ),
             (
                 "function go() { if (a) { unit.run(suite); } } exports.go = go;",
@@ -363,9 +386,25 @@ mod tests {
             ),
             ("exports.add = function () { describe('a', body); };", FileKind::Module),
             ("describe('a', body);", FileKind::Uncertain(Uncertainty::NoSpecName)),
+            ("function go(a) { unit.run(a); } all.forEach(go);", INDIRECT),
+            ("function go() { unit.run(suite); } go.call(this);", INDIRECT),
+            ("exports.go = function () { unit.run(suite); }; exports.go();", INDIRECT),
+            ("!function () { unit.run(suite); }();", INDIRECT),
         ] {
             let source = format!("const unit = require(\"jsunity\");\nexports.suite = suite;\n{code}");
             assert_eq!(kind("a.js", &source), expected, "{code}");
+        }
+    }
+
+    #[test]
+    fn a_file_that_leaves_the_call_of_jsunity_to_other_code_is_uncertain() {
+        for text in [
+            "const unit = require('jsunity'); [suite].forEach(unit.run);",
+            "const unit = require('jsunity'); const go = unit.run; go(suite);",
+            "const { run: go } = require('jsunity'); go(suite);",
+            "const suite = () => ({ testIt() {} }); return require('./helper').runAll(suite);",
+        ] {
+            assert_eq!(kind("a.js", text), INDIRECT, "{text}");
         }
     }
 

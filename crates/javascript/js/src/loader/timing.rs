@@ -28,9 +28,8 @@ pub(super) fn timings(tokens: &[&str]) -> Vec<Timing> {
     let mut called = Vec::new();
     loop {
         let timings = timings_with(tokens, &called);
-        let is_call = |at: usize| tokens[at + 1] == "(" && !matches!(tokens[..at], [.., "." | "function"]);
-        let mut now: Vec<&str> = (0..tokens.len().saturating_sub(1))
-            .filter(|at| timings[*at] != Timing::Later && is_call(*at))
+        let mut now: Vec<&str> = (0..tokens.len())
+            .filter(|at| timings[*at] != Timing::Later && may_be_called(tokens, *at))
             .map(|at| tokens[at])
             .collect();
         now.sort_unstable();
@@ -40,6 +39,16 @@ pub(super) fn timings(tokens: &[&str]) -> Vec<Timing> {
             return timings;
         }
         called = now;
+    }
+}
+
+/// Returns whether the name at this position is called, or is the last argument of a call.
+fn may_be_called(tokens: &[&str], at: usize) -> bool {
+    match (&tokens[..at], &tokens[at + 1..]) {
+        ([.., "exports", "."], ["(", ..]) => true,
+        ([.., "." | "function"], _) => false,
+        (_, ["(", ..] | [".", "apply" | "call", "(", ..]) | ([.., "(" | ","], [")", ..]) => true,
+        _ => false,
     }
 }
 
@@ -61,7 +70,8 @@ fn timings_with(tokens: &[&str], called: &[&str]) -> Vec<Timing> {
         };
         if let Some(head) = head {
             let is_argument = open.last().is_some_and(|bracket| tokens[bracket.at] == "(");
-            let is_called = function_name(head).is_some_and(|name| called.binary_search(&name).is_ok());
+            let is_called = matches!(head, [.., "!" | "void", "function"])
+                || function_name(head).is_some_and(|name| called.binary_search(&name).is_ok());
             timing = timing.max(if is_argument || is_called {
                 Timing::Indirect
             } else {
@@ -89,9 +99,10 @@ fn is_block_head(head: &[&str]) -> bool {
 
 /// The name by which a function can be called. `head` has the tokens before its parameters.
 fn function_name<'t>(head: &[&'t str]) -> Option<&'t str> {
-    match *head {
-        [.., "function", name] | [.., "const" | "let" | "var", name, "=", "function"] => Some(name),
-        [.., "const" | "let" | "var", name, "="] => Some(name),
+    match *head.strip_suffix(&["function"]).unwrap_or(head) {
+        [.., "function", name] | [.., "const" | "let" | "var", name, "="] | [.., "exports", ".", name, "="] => {
+            Some(name)
+        }
         _ => None,
     }
 }
