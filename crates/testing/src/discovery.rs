@@ -9,8 +9,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use agencysh_js::loader::PortHeader;
+use agencysh_js::loader::own_manager::{self, ManagerFile};
 use agencysh_js::loader::tokens::{required_name, tokens};
-use agencysh_js::loader::{PortHeader, own_manager};
 use agencysh_os::atomic_file::parent_folder;
 use agencysh_runtime::script::file_kind::{
     Classification, FileKind, Uncertainty, classify_file, follow_forwarder, text_of,
@@ -113,16 +114,12 @@ fn unused_managers(files: &[PathBuf], settings_of: SettingsOf<'_>) -> BTreeSet<S
     let mut of_folder = BTreeMap::new();
     let mut notes = BTreeSet::new();
     for file in files {
-        let manager = of_folder.entry(file.parent()).or_insert_with(|| {
-            let module_path = settings_of(parent_folder(file)).module_path;
-            let mut candidates = module_path
-                .iter()
-                .map(|folder| folder.join(format!("{}.js", own_manager::MODULE)));
-            candidates
-                .find(|file| file.is_file())
-                .filter(|file| own_manager::needs_framework(file))
-        });
-        let Some(manager) = manager else { continue };
+        let manager = of_folder
+            .entry(file.parent())
+            .or_insert_with(|| own_manager::find(&settings_of(parent_folder(file)).module_path));
+        let Some(ManagerFile::OfFramework(manager)) = manager else {
+            continue;
+        };
 
         let note = format!(
             "note: suites get the bundled agencyMgr, because {} needs ArangoDB's framework",

@@ -69,7 +69,9 @@ fn a_file_that_is_unreadable_or_uncertain_fails_the_run_without_being_executed()
 #[test]
 fn suites_get_the_agency_manager_on_the_module_path() {
     let folder = Folder::new();
-    folder.file("agencysh.toml", r#"module-path = ["modules"]"#);
+    folder.file("agencysh.toml", r#"module-path = ["arangodb", "modules"]"#);
+    folder.file("arangodb/@arangodb/testutils/agency.js", "");
+    folder.file("arangodb/@arangodb/testutils/instance-manager.js", "");
     let body = "let answer; try { answer = instanceManager.agencyMgr.describe?.(); } catch (error) {}
         assertEqual('3 agents of 3', answer);";
     folder.file("tests/a.js", suite(body));

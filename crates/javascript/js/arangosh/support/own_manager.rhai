@@ -1,4 +1,11 @@
 //! Creates the `agencyMgr` of a team's own `agency.js`, as ArangoDB's framework would.
+//!
+//! ```rhai
+//! import "<stdlib>/arangosh/support/own_manager" as own_manager;
+//! let exports = js::object(#{ agencyMgr: js::object() });
+//! let manager = own_manager::create(exports, js::require("arangosh/instance_manager"));
+//! assert::equal(js::size(manager.urls), cluster::servers("agent").len());
+//! ```
 
 // The members that the framework fills in while it starts the agents.
 const AGENT_MEMBERS = ["agencyInstances", "urls", "endpoints"];

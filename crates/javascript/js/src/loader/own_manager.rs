@@ -2,28 +2,48 @@
 //!
 //! ArangoDB's file is the exception, since it needs the servers of ArangoDB's framework.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use agencysh_runtime::script::abort;
 use rhai::Dynamic;
 
 use crate::functions::function::call;
-use crate::loader::{INSTALLED_PREFIX, caller_of, modules, with_lookup};
+use crate::loader::{caller_of, modules};
 use crate::objects::members;
 use crate::objects::object::JsObject;
 use crate::{Call, Result, run_of};
 
 /// The name by which the file is required.
-pub const MODULE: &str = "@arangodb/testutils/agency";
+const MODULE: &str = "@arangodb/testutils/agency";
 
 /// Set from the moment that the file is looked for, since it may use the instance manager itself.
 #[derive(Default)]
 struct HasLooked(AtomicBool);
 
-/// Returns whether the file of [`MODULE`] is a part of ArangoDB's framework.
-pub fn needs_framework(file: &Path) -> bool {
-    file.with_file_name("instance-manager.js").is_file()
+/// A file `@arangodb/testutils/agency.js`, or its port.
+pub enum ManagerFile {
+    /// A team's own.
+    Own(PathBuf),
+    /// ArangoDB's, which needs its framework.
+    OfFramework(PathBuf),
+}
+
+/// Looks for the file in the directories of a module path. A team's own counts even if ArangoDB's comes first.
+pub fn find(module_path: &[PathBuf]) -> Option<ManagerFile> {
+    let mut of_framework = None;
+    for folder in module_path {
+        let spellings = ["js", "rhai"].map(|extension| folder.join(MODULE).with_extension(extension));
+        // A link that leads nowhere is an error, and no reason to take another manager.
+        let Some(file) = spellings.into_iter().find(|file| file.is_file() || file.is_symlink()) else {
+            continue;
+        };
+        if !file.with_file_name("instance-manager.js").is_file() {
+            return Some(ManagerFile::Own(file));
+        }
+        of_framework.get_or_insert(file);
+    }
+    of_framework.map(ManagerFile::OfFramework)
 }
 
 /// Replaces the member `agencyMgr` of `instance_manager`, once for each host.
@@ -35,13 +55,12 @@ pub(super) fn install(ctx: &Call, instance_manager: &Dynamic) -> Result<()> {
     if has_looked.0.swap(true, Ordering::Relaxed) {
         return Ok(());
     }
-    let (resolver, caller) = caller_of(ctx)?;
-    let file = with_lookup(&resolver, caller.name(), |lookup| lookup.installed(MODULE));
-    let Some(file) = file.filter(|file| !needs_framework(file)) else {
+    let (resolver, _) = caller_of(ctx)?;
+    let Some(ManagerFile::Own(file)) = find(&resolver.directories().module_path) else {
         return Ok(());
     };
 
-    replace_manager(ctx, instance_manager).map_err(|error| {
+    replace_manager(ctx, &file, instance_manager).map_err(|error| {
         has_looked.0.store(false, Ordering::Relaxed);
         let reason = match error.unwrap_inner() {
             rhai::EvalAltResult::ErrorRuntime(thrown, _) => message_of(thrown),
@@ -52,8 +71,8 @@ pub(super) fn install(ctx: &Call, instance_manager: &Dynamic) -> Result<()> {
     })
 }
 
-fn replace_manager(ctx: &Call, instance_manager: &Dynamic) -> Result<()> {
-    let exports = modules::require(ctx, &format!("{INSTALLED_PREFIX}{MODULE}"))?;
+fn replace_manager(ctx: &Call, file: &Path, instance_manager: &Dynamic) -> Result<()> {
+    let exports = modules::require(ctx, &file.with_extension("").to_string_lossy())?;
     let support = modules::require(ctx, "<stdlib>/arangosh/support/own_manager")?;
     let create = members::of_any(ctx, support, &"create".into())?;
     let manager = call(ctx, &create, None, vec![exports, instance_manager.clone()])?;
