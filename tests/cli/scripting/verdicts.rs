@@ -13,7 +13,9 @@ fn an_outdated_port_is_refused_wherever_it_would_run() {
     assert_prints(&agencysh_in(&folder, &["imports.rhai"]), "1\n");
 
     folder.file("policy.js", "exports.days = function () { return 30; };");
-    for script in ["policy.rhai", "imports.rhai", "catches.rhai", "loads.js"] {
+    folder.file("bin/.keep", "");
+    std::os::unix::fs::symlink("../policy.rhai", folder.path().join("bin/policy")).unwrap();
+    for script in ["policy.rhai", "bin/policy", "imports.rhai", "catches.rhai", "loads.js"] {
         let result = agencysh_in(&folder, &[script]);
         assert_exit(&result, 1, "run `agencysh port` for 'policy.js' again");
         assert_eq!(result.stdout, "");

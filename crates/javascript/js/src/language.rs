@@ -67,6 +67,13 @@ impl Language for JavaScript {
     }
 
     fn outdated_error(&self, script: &Path, text: &str) -> Option<ScriptError> {
+        // The header names the source relative to the port, and not to a link in another directory.
+        let target = if script.is_symlink() {
+            script.canonicalize().ok()
+        } else {
+            None
+        };
+        let script = target.as_deref().unwrap_or(script);
         PortHeader::read(script, text)?.outdated_error(script)
     }
 

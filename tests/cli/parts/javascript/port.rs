@@ -180,7 +180,7 @@ fn port_can_be_repeated_and_discards_an_edit_only_by_force() {
 
     folder.file("a.js", "print('third');\n");
     let conflict = port(&[], 1, "'a.rhai' has been edited");
-    assert_eq!(printed(), "edited\n");
+    assert!(folder.read("a.rhai").contains("edited") && printed().is_empty());
 
     let mut script = folder.read("a.rhai");
     let old_hash = script.find("source ").unwrap()..script.find(',').unwrap();

@@ -507,7 +507,7 @@ impl Resolver {
     /// # Errors
     /// `test.outdated_translation`
     pub fn check_port(&self, file: &Path, text: &str) -> Result<(), Box<ScriptError>> {
-        if self.linker.runs_tests() || !has_extension(file, "rhai") {
+        if self.linker.runs_tests() || file.as_os_str().is_empty() {
             return Ok(());
         }
         let language = self.context.catalogue.language();
