@@ -161,5 +161,11 @@ fn run_unit_tests(options: &GlobalOptions, files: &[&str], filters: &[String], a
         output::eprintln("error: a test file has called exit; end it with \"return jsunity.done();\" instead");
         return Ok(ExitCode::FAILED);
     }
-    Ok(report_result(options, &result, ExitCode::of_integer))
+    Ok(report_result(options, &result, |outcome| {
+        let code = ExitCode::of_integer(outcome);
+        if code != ExitCode::OK {
+            output::final_error::remember("a suite of --javascript.unit-tests has failed");
+        }
+        code
+    }))
 }
