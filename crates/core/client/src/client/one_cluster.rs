@@ -59,6 +59,16 @@ impl AgencyClient {
         }
     }
 
+    /// Gives up the agency that was reached first, and returns a client for the one that the configured endpoints lead
+    /// to now. All other clients of the target lose their protection too, so this is only for a program that writes
+    /// nothing. Returns `None` if a topology file has named the agents.
+    pub fn leave_agency(&self) -> Option<Self> {
+        if !self.known_servers().forget_agency() {
+            return None;
+        }
+        self.with_agents(self.options().endpoints.clone()).ok()
+    }
+
     /// The pool of an agent, or the servers in the report of a coordinator. This client learns nothing from them.
     fn servers_shown_at(&self, endpoint: &Endpoint) -> Result<ServerList> {
         let mut options = ClientOptions {
