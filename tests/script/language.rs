@@ -387,7 +387,7 @@ fn programs_give_the_result_of_a_plain_engine() {
         "#{ a: #{ b: 1 } }.get(\"a/b\")",
         "let l = [1, 2, 3, 4]; [l.extract(-2..4), l.drain(-2..3), l]",
         "[[\"a\", 'b'].index_of(\"b\"), [\"a\", \"a\"].index_of(\"a\", -1), [1].index_of(\"a\", 7)]",
-        "[\"ab\".split(\"\"), \"105\" - \"5\", \"5\" < 7, () < 1, 7 / 2, round(2.5)]",
+        "[\"ab\".split(\"\"), \"105\" - \"5\", \"5\" == 5, () != 1, 7 / 2, round(2.5)]",
         "switch 'a' { \"a\" => 1, _ => 2 }",
         "fn f() { try { throw 1; } catch { 2 } } f()",
         "let f = []; for x in [1, 2] { f.push(|| x); } f.map(|g| g.call())",

@@ -212,12 +212,13 @@ fn a_caught_mistake_or_failure_counts_unless_its_kind_is_named() {
 }
 
 #[test]
-fn run_has_the_rules_for_assertions_but_orders_anything() {
+fn run_has_the_same_rules_but_can_catch_an_unlike_ordering() {
     let folder = Folder::new();
     for (line, code) in [
         ("assert(health.term != 7)", 1),
         (r#"try { assert::fail("no"); } catch {}"#, 1),
-        ("print(health.term > 0)", 0),
+        ("print(health.term > 0)", 1),
+        ("try { print(health.term > 0); } catch {}", 0),
     ] {
         folder.file("a.rhai", format!("{VALUES} {line}"));
         let result = agencysh_in(&folder, &["run", "a.rhai"]);
