@@ -24,5 +24,15 @@ def agency_cluster(deployment, pytestconfig):
 
 
 @pytest.fixture(scope="session")
-def agency_shell_settings(deployment):
-    return {"functions": {"rig": {"mode": lambda: deployment.mode, "restart_storage": deployment.restart_storage}}}
+def restart_storage(deployment, agency_cluster):
+    def restart():
+        # A restart that nobody has announced counts as a crash.
+        agency_cluster.find(deployment.storage).expect_down()
+        deployment.restart_storage()
+
+    return restart
+
+
+@pytest.fixture(scope="session")
+def agency_shell_settings(deployment, restart_storage):
+    return {"functions": {"rig": {"mode": lambda: deployment.mode, "restart_storage": restart_storage}}}

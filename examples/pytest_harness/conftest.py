@@ -3,7 +3,7 @@
 import contextlib
 
 import pytest
-from adapter import agency_cluster, agency_shell_settings  # noqa: F401
+from adapter import agency_cluster, agency_shell_settings, restart_storage  # noqa: F401
 from deployment import Deployment
 
 

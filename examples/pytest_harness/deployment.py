@@ -46,6 +46,7 @@ class Process:
 class Deployment:
     def __init__(self, mode, folder):
         self.mode = mode
+        self.storage = "single1" if mode == "single" else "dbserver1"
         self.folder = folder
         self.secret = secrets.token_hex(16)
         self.processes = {}
@@ -83,7 +84,7 @@ class Deployment:
         return [process.endpoint for name, process in self.processes.items() if name.startswith(role)]
 
     def restart_storage(self):
-        self.processes["single1" if self.mode == "single" else "dbserver1"].restart()
+        self.processes[self.storage].restart()
 
     def close(self):
         for process in self.processes.values():

@@ -1,8 +1,8 @@
-def test_documents_outlast_a_restart(agency_shell, deployment):
+def test_documents_outlast_a_restart(agency_shell, restart_storage):
     orders = agency_shell.db.create("orders", {"waitForSync": True})
     orders.insert({"_key": "first"})
 
-    deployment.restart_storage()
+    restart_storage()
     agency_shell.wait.poll(lambda: orders.count() == 1)
     orders.drop()
 
