@@ -371,7 +371,8 @@ impl InProcess {
         lock(&self.unsupported).entry(key).or_default().clone()
     }
 
-    /// Records the servers that have crashed or were shut down by a request, before a restart or the shutdown forgets them.
+    /// Records the servers that have crashed or were shut down by a request, before a restart or the shutdown
+    /// forgets them.
     fn record_crashes(&self) {
         let ClusterPhase::Running(running) = &*lock(&self.phase) else {
             return;
