@@ -1,11 +1,10 @@
 //! Opens a [`ReplSession`] in a run that has paused at a breakpoint or a failure.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::activity::Activity;
 use agencysh_natives::testing::test::TestRegistry;
-use agencysh_os::lock;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
 
@@ -40,8 +39,8 @@ pub(crate) struct Debugging {
 }
 
 impl Host {
-    /// Lets the runs of this host pause, if its builder says how. `captured` is where the output of a test goes.
-    pub(crate) fn enable_pauses(&self, captured: Arc<Mutex<String>>) {
+    /// Lets the runs of this host pause, if its builder says how. `captured` returns the output of a test so far.
+    pub(crate) fn enable_pauses(&self, captured: impl Fn() -> String + Send + Sync + 'static) {
         let Some(debugging) = self.builder.debugging.clone() else {
             return;
         };
@@ -61,7 +60,11 @@ impl Host {
 
     /// Returns the callback that opens a session on the paused interpreter and passes it to `on_pause`. The run's
     /// output sink and its unsupported features are set aside during the pause, and restored afterwards.
-    fn pause_handler(&self, debugging: Debugging, captured: Arc<Mutex<String>>) -> PauseHandler {
+    fn pause_handler(
+        &self,
+        debugging: Debugging,
+        captured: impl Fn() -> String + Send + Sync + 'static,
+    ) -> PauseHandler {
         // The context owns the handler, which therefore must not keep servers or the objects of scripts alive.
         let builder = HostBuilder {
             target: Target::None,
@@ -93,7 +96,7 @@ impl Host {
             // The verdict of a test depends on the unsupported features that it has requested itself.
             let unsupported = Clusters::take_unsupported(&context);
             let output = context.replace_output(Arc::new(debugging.output));
-            let captured = lock(&captured).clone();
+            let captured = captured();
 
             let session = ReplSession::with_names(host, names);
             let simulation = context.control.environment().simulation();

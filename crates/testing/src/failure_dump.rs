@@ -20,7 +20,7 @@ const MAX_NAME_CHARS: usize = 80;
 const TIMELINE_EXTENSION: &str = "timeline.txt";
 
 /// `FILE-TEST`, in characters that need no quotes in a shell.
-fn dump_stem(file: &Path, test: &str) -> String {
+pub(crate) fn dump_stem(file: &Path, test: &str) -> String {
     let file = file.file_stem().unwrap_or_default().to_string_lossy();
     format!("{}-{}", plain_name(&file), plain_name(test))
 }

@@ -11,7 +11,7 @@ use agencysh_runtime::script::{CallState, ScriptError};
 use rhai::{AST, Dynamic, EvalAltResult, FnPtr};
 use serde_json::{Map, Value};
 
-use crate::ClusterRequirements;
+use crate::{CapturedOutput, ClusterRequirements};
 
 /// Result of a host.
 pub type HostResult<T> = Result<T, Box<ScriptError>>;
@@ -126,7 +126,7 @@ pub trait ScriptHost {
     fn end_test_interrupt(&self);
 
     /// Returns output and log messages since the last call.
-    fn take_output(&self) -> String;
+    fn take_output(&self) -> CapturedOutput;
 
     /// As [`HostFactory::is_cancelled`].
     fn is_cancelled(&self) -> bool;

@@ -12,12 +12,13 @@
 //! * `false_passes`: tests that have checked nothing
 //! * `cluster_checks`, `isolation`, `own_changes`, `healing`: what a file or a failed test leaves behind
 //! * `timeline`, `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what explains a failure
-//! * `settings`, `results`, `results_json`, `reports`: input and output of a run
+//! * `settings`, `captured_output`, `results`, `results_json`, `reports`: input and output of a run
 //!
 //! Start with `runner`. It calls `file_run`, which calls `test_execution`; each reads the state of its caller.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 
+mod captured_output;
 mod cluster_checks;
 mod cluster_events;
 mod crash_analysis;
@@ -47,6 +48,7 @@ mod test_markers;
 mod timeline;
 
 pub use agencysh_syntax::test_file::TEST_PREFIX;
+pub use captured_output::CapturedOutput;
 pub use discovery::{DiscoveryError, Exclusion, FoundFiles, SearchSettings, check_found_file, find_files};
 pub use file_tags::FileTags;
 pub use host::{Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode};

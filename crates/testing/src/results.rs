@@ -162,7 +162,7 @@ pub struct TestResult {
     pub set_up: Duration,
     /// Duration of `tear_down`.
     pub tear_down: Duration,
-    /// Output and log messages.
+    /// Output and log messages; of a long output, the beginning and the end.
     pub output: String,
     /// Additional information, such as the path of a dump.
     pub notes: Vec<String>,

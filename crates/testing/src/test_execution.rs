@@ -88,7 +88,7 @@ impl FileHost<'_> {
             // A skip is kept unless the test itself has hit a limitation of the emulator.
             result.unsupported = unsupported.into_iter().collect();
         }
-        result.output += &self.test_host.take_output();
+        result.output += &self.take_output_of(name);
         count_attempt(result, passed);
         passed
     }

@@ -17,7 +17,7 @@ use agencysh_os::lock;
 use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::script::paths::is_javascript;
 use agencysh_testing::{
-    ClusterRequirements, Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode,
+    CapturedOutput, ClusterRequirements, Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode,
 };
 use rhai::{AST, EvalAltResult, Position};
 use serde_json::{Map, Value};
@@ -69,7 +69,8 @@ impl HostFactory for TestRunner {
         // A host without servers only finds out what a file needs.
         #[cfg(feature = "cli")]
         if servers.is_some() {
-            recording.host.enable_pauses(Arc::clone(&recording.output));
+            let output = Arc::clone(&recording.output);
+            recording.host.enable_pauses(move || lock(&output).excerpt());
         }
         Ok(Box::new(recording))
     }
@@ -127,7 +128,7 @@ struct ClusterOrigin {
 /// A host whose output and log messages are recorded.
 struct RecordingHost {
     host: Host,
-    output: Arc<Mutex<String>>,
+    output: Arc<Mutex<CapturedOutput>>,
     /// `None` for a host without servers.
     origin: Option<ClusterOrigin>,
     /// Keeps the secrets of the host masked between its runs, when the runner renders failures and takes dumps.
@@ -151,14 +152,14 @@ impl RecordingHost {
     fn build(mut builder: HostBuilder) -> HostResult<Self> {
         // Warnings are reported with the test results, so the host must not report them too.
         builder.warnings = None;
-        let output = Arc::new(Mutex::new(String::new()));
+        let output = Arc::new(Mutex::new(CapturedOutput::default()));
         let printed = Arc::clone(&output);
         let noted = Arc::clone(&output);
         let logged = Arc::clone(&output);
         let builder = builder
-            .output(move |text| lock(&printed).push_str(text))
-            .notes(move |line| lock(&noted).push_str(&format!("{line}\n")))
-            .log_sink(move |record| lock(&logged).push_str(&format!("{}\n", record.line())));
+            .output(move |text| lock(&printed).push(text))
+            .notes(move |line| lock(&noted).push(&format!("{line}\n")))
+            .log_sink(move |record| lock(&logged).push(&format!("{}\n", record.line())));
 
         let host = builder.build().map_err(to_script_error)?;
         host.context.extension::<TestRegistry>().set_pause(script_stack::pause);
@@ -279,7 +280,7 @@ impl ScriptHost for RecordingHost {
         self.host.cancel.end_test_interrupt();
     }
 
-    fn take_output(&self) -> String {
+    fn take_output(&self) -> CapturedOutput {
         std::mem::take(&mut *lock(&self.output))
     }
 

@@ -16,7 +16,7 @@ use serde_json::Value;
 use crate::isolation::StateSnapshot;
 use crate::script::TestScript;
 use crate::test_host::TestHost;
-use crate::{Failure, HostFactory, Phase, TestSettings, cluster_checks, crash_analysis};
+use crate::{Failure, HostFactory, Phase, TestSettings, cluster_checks, crash_analysis, failure_dump};
 
 /// A host of a file, and the state of its cluster.
 pub(crate) struct FileHost<'a> {
@@ -117,9 +117,17 @@ impl FileHost<'_> {
         self.test_host.context()
     }
 
-    /// Returns the output and log messages since the last call.
+    /// As [`Self::take_output_of`], outside of tests.
     pub(super) fn take_output(&self) -> String {
-        self.test_host.take_output()
+        self.take_output_of("file")
+    }
+
+    /// Returns the output and log messages since the last call. A long output is shortened, and written to a file that
+    /// is named after the test.
+    pub(crate) fn take_output_of(&self, test: &str) -> String {
+        let stem = failure_dump::dump_stem(self.path, test);
+        let output = self.test_host.take_output();
+        output.finish(self.context(), &self.settings.output_directory, &stem)
     }
 
     /// See [`crate::host::ScriptHost::end_test_interrupt`].

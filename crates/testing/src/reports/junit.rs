@@ -4,7 +4,7 @@ use agencysh_os::output_file::OutputKind;
 pub use quick_junit::SerializeError;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestRerun, TestSuite};
 
-use super::{RenderError, failure_text, test_text, unsupported_line, valid_xml_chars};
+use super::{RenderError, failure_text, fit_xml_node, test_text, unsupported_line, valid_xml_chars};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 
 /// The kind of file that holds this report.
@@ -51,7 +51,7 @@ fn suite(file: &FileResult, render: RenderError) -> TestSuite {
     }
 
     if !file.output.is_empty() {
-        suite.set_system_out(file.output.as_str());
+        suite.set_system_out(fit_xml_node(&file.output));
     }
     suite
 }
@@ -67,28 +67,28 @@ fn case(file: &FileResult, test: &TestResult, render: RenderError) -> TestCase {
     };
     if test.verdict == Verdict::Unsupported {
         status.set_type(test.verdict.name());
-        status.set_message(unsupported_line(test));
-        status.set_description(test_text(test, render));
+        status.set_message(fit_xml_node(&unsupported_line(test)));
+        status.set_description(fit_xml_node(&test_text(test, render)));
     }
     if test.verdict == Verdict::Skipped {
-        status.set_message(test.skip_reason.as_deref().unwrap_or_default());
+        status.set_message(fit_xml_node(test.skip_reason.as_deref().unwrap_or_default()));
     }
 
     if test.verdict == Verdict::Flaky {
         status.add_reruns(test.failures.iter().map(|failure| {
             let mut rerun = TestRerun::new(kind(failure));
-            rerun.set_message(failure.error.message.as_str());
-            rerun.set_type(failure.error.kind.as_str());
-            rerun.set_description(failure_text(failure, render));
+            rerun.set_message(fit_xml_node(&failure.error.message));
+            rerun.set_type(fit_xml_node(&failure.error.kind));
+            rerun.set_description(fit_xml_node(&failure_text(failure, render)));
             rerun
         }));
     }
 
-    let mut case = TestCase::new(test.name.as_str(), status);
+    let mut case = TestCase::new(fit_xml_node(&test.name), status);
     case.set_classname(file.display_name());
     case.set_time(test.total_duration());
     if !test.output.is_empty() {
-        case.set_system_out(test.output.as_str());
+        case.set_system_out(fit_xml_node(&test.output));
     }
     case
 }
@@ -98,10 +98,10 @@ fn failed_status(failures: &[Failure], description: String) -> TestCaseStatus {
     let first = failures.first();
     let mut status = TestCaseStatus::non_success(first.map_or(NonSuccessKind::Error, kind));
     if let Some(first) = first {
-        status.set_message(first.error.message.as_str());
-        status.set_type(first.error.kind.as_str());
+        status.set_message(fit_xml_node(&first.error.message));
+        status.set_type(fit_xml_node(&first.error.kind));
     }
-    status.set_description(description);
+    status.set_description(fit_xml_node(&description));
     status
 }
 

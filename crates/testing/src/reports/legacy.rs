@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{RenderError, failure_text, failures_text, unsupported_line, valid_xml_chars};
+use super::{RenderError, failure_text, failures_text, fit_xml_node, unsupported_line, valid_xml_chars};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 
 /// The file that says whether the run has succeeded. It is the last of [`summary_files`].
@@ -293,7 +293,7 @@ fn failed_case(title: &str, time: f64, failure: &str) -> String {
 }
 
 fn escape_attribute(text: &str) -> String {
-    let text = valid_xml_chars(text)
+    let text = valid_xml_chars(&fit_xml_node(text))
         .replace('&', "&amp;")
         .replace('<', "&lt;")
         .replace('>', "&gt;");
@@ -302,7 +302,7 @@ fn escape_attribute(text: &str) -> String {
 
 /// Escapes a string for a CDATA section by splitting the end marker between two sections.
 fn cdata(text: &str) -> String {
-    valid_xml_chars(text).replace("]]>", "]]]]><![CDATA[>")
+    valid_xml_chars(&fit_xml_node(text)).replace("]]>", "]]]]><![CDATA[>")
 }
 
 #[cfg(test)]
@@ -317,5 +317,18 @@ mod tests {
             escape_attribute("<a \"b\" & c>\n"),
             "&lt;a &quot;b&quot; &amp; c&gt;&#10;"
         );
+    }
+
+    #[test]
+    fn no_node_exceeds_a_megabyte_after_escaping() {
+        assert_eq!(cdata(&"x".repeat(1_000_000)).len(), 1_000_000);
+
+        for piece in ["x", "\"", "]]>", "\u{1}", "字"] {
+            let text = format!("first{}last", piece.repeat(1_000_000));
+            for node in [cdata(&text), escape_attribute(&text)] {
+                assert!(node.len() <= 1_000_000, "{piece}: {}", node.len());
+                assert!(node.starts_with("first") && node.ends_with("last"), "{piece}");
+            }
+        }
     }
 }

@@ -9,7 +9,14 @@ pub mod legacy;
 
 use agencysh_runtime::script::ScriptError;
 
+use crate::captured_output::{first_bytes, last_bytes, with_gap};
 use crate::{Failure, TestResult};
+
+/// Maximum size of a text or an attribute in XML. The parsers of many CI systems reject a report with a huge one.
+const MAX_XML_NODE_BYTES: usize = 1_000_000;
+
+/// The most bytes that escaping makes of one, as in `&quot;`.
+const MAX_ESCAPE_BYTES: usize = 6;
 
 /// Turns an error into text without colours, such as [`ScriptError::report`].
 pub type RenderError = fn(&ScriptError) -> String;
@@ -46,6 +53,19 @@ fn test_text(test: &TestResult, render: RenderError) -> String {
         text = format!("{}\nnote: {note}\n", text.trim_end());
     }
     text
+}
+
+/// Leaves out the middle of a text that could be too large for XML once it is escaped.
+fn fit_xml_node(text: &str) -> String {
+    let is_special = |byte: &u8| byte.is_ascii_control() || b"&<>]\"'".contains(byte);
+    let added_bytes = text.bytes().filter(is_special).count() * (MAX_ESCAPE_BYTES - 1);
+    if text.len() + added_bytes <= MAX_XML_NODE_BYTES {
+        return text.to_owned();
+    }
+
+    // Each end gets less than half, which leaves room for the line between them.
+    let kept = MAX_XML_NODE_BYTES / MAX_ESCAPE_BYTES * 9 / 20;
+    with_gap(first_bytes(text, kept), last_bytes(text, kept), text.len() as u64, "")
 }
 
 /// Replaces characters that are invalid in XML.

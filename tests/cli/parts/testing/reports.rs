@@ -636,3 +636,35 @@ fn a_failure_names_the_faults_that_an_earlier_test_has_left() {
         "before this test began, dbserver1 was down, and maintenance mode was set",
     );
 }
+
+#[test]
+fn a_long_output_is_shortened_in_reports_and_does_not_count_as_memory() {
+    let folder = Folder::new();
+    let script = r#"
+        fn test_soak() {
+            let line = "<".repeat(9999);
+            print("first");
+            for n in 0..6000 { print(line); }
+            print("last");
+            throw "&".repeat(300000);
+        }
+        fn test_brief() { print("brief"); }"#;
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
+    let options = ["--no-dump", "--max-memory", "40000000", "--report", "junit=junit.xml"];
+    let result = test(&folder, &options);
+    assert_contains(&result.stdout, "1 passed, 1 failed");
+    assert!(!result.stdout.contains("limit.memory"));
+
+    let whole = folder.read("out/a_test-test_soak.output.txt");
+    assert!(whole.len() > 60_000_000 && whole.contains("first\n") && whole.contains("last\n"));
+    assert!(!folder.path().join("out/a_test-test_brief.output.txt").exists());
+
+    let junit = folder.read("junit.xml");
+    let remark = "the whole output is in out/a_test-test_soak.output.txt";
+    for report in [&result.stdout, &junit] {
+        assert!(report.contains("first\n") && report.contains("last\n") && report.contains(remark));
+    }
+    // Texts end at a tag, and attributes at a quote.
+    assert!(junit.split(['<', '>', '"']).all(|node| node.len() <= 1_000_000));
+}

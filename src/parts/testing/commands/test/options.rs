@@ -100,7 +100,7 @@ pub(crate) struct TestArgs {
     /// Do not dump the agency when a test fails
     #[arg(long)]
     no_dump: bool,
-    /// Directory for dumps and the list of failed tests
+    /// Directory for dumps, long output and the list of failed tests
     #[arg(long, value_name = "DIR", default_value = "out", env = "AGENCYSH_OUTPUT_DIRECTORY")]
     pub(super) output_directory: PathBuf,
     /// Show the output of passed tests, too
