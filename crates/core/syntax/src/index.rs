@@ -109,6 +109,8 @@ pub struct ScriptIndex {
     pub text: String,
     /// Offsets of the lines.
     lines: Vec<usize>,
+    /// The end of each character that is not ASCII, counted in characters and in bytes.
+    wide_ends: Vec<(usize, usize)>,
     /// Tokens without comments and blanks.
     pub code: Vec<Token>,
     /// The comments.
@@ -138,6 +140,11 @@ impl ScriptIndex {
         index.lines = std::iter::once(0)
             .chain(text.match_indices('\n').map(|(at, _)| at + 1))
             .collect();
+        for (letters, (offset, letter)) in (1..).zip(text.char_indices()) {
+            if !letter.is_ascii() {
+                index.wide_ends.push((letters, offset + letter.len_utf8()));
+            }
+        }
         index.text = text;
         scanner::with_names(index)
     }
@@ -151,8 +158,14 @@ impl ScriptIndex {
     /// Offset of a line and a column in characters, both counted from 1 as in Rhai's positions.
     pub fn offset_at(&self, line: usize, column: usize) -> usize {
         let (start, text) = self.line(line.saturating_sub(1));
-        let letter = text.char_indices().nth(column.saturating_sub(1));
-        start + letter.map_or(text.len(), |(offset, _)| offset)
+
+        // Counting the characters of the line would take quadratic time for a long literal on one line.
+        let ends = &self.wide_ends;
+        let last_of = |count: usize| ends[..count].last().copied().unwrap_or_default();
+        let (letters, bytes) = last_of(ends.partition_point(|(_, bytes)| *bytes <= start));
+        let wanted = letters + (start - bytes) + column.saturating_sub(1);
+        let (letters, bytes) = last_of(ends.partition_point(|(letters, _)| *letters <= wanted));
+        (bytes + (wanted - letters)).min(start + text.len())
     }
 
     /// Returns the offset and text of a line, without the line break. Lines are counted from 0.
@@ -160,8 +173,8 @@ impl ScriptIndex {
         let Some(&start) = self.lines.get(line) else {
             return (self.text.len(), "");
         };
-        let text = self.text[start..].split('\n').next().unwrap_or_default();
-        (start, text.trim_end_matches('\r'))
+        let end = self.lines.get(line + 1).map_or(self.text.len(), |next| next - 1);
+        (start, self.text[start..end].trim_end_matches('\r'))
     }
 
     /// Returns the text of a token in `code`, or an empty string if `at` is past the last token.
@@ -437,6 +450,17 @@ mod tests {
     }
 
     proptest::proptest! {
+        #[test]
+        fn columns_count_characters(text in "[aé字😀\r\n]{0,30}", line in 0..8_usize, column in 0..12_usize) {
+            let index = ScriptIndex::new(text.clone());
+            let (start, content) = index.line(line);
+            let expected = text.split('\n').nth(line).unwrap_or_default().trim_end_matches('\r');
+            proptest::prop_assert_eq!(content, expected);
+
+            let before: usize = content.chars().take(column).map(char::len_utf8).sum();
+            proptest::prop_assert_eq!(index.offset_at(line + 1, column + 1), start + before);
+        }
+
         #[test]
         fn any_text_has_an_index(
             parts in proptest::collection::vec(
