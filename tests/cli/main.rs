@@ -15,6 +15,7 @@ mod keys;
 mod output_files;
 mod parts;
 mod repl;
+mod saved_files;
 mod scripting;
 mod support;
 mod terminal;

@@ -57,6 +57,7 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
 
     module.add_function(wrap_pyfunction!(settings::check_launch, module)?)?;
     module.add_function(wrap_pyfunction!(settings::choose_target, module)?)?;
+    module.add_function(wrap_pyfunction!(settings::decode_text, module)?)?;
     module.add_function(wrap_pyfunction!(reference::intended_member, module)?)?;
     module.add_function(wrap_pyfunction!(reference::reference, module)?)?;
     module.add_function(wrap_pyfunction!(test_run::find_tests, module)?)?;

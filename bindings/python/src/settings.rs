@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use agencysh::unstable::target_choice::{self, ArangoshUsage, RunKind, TargetSetting};
-use agencysh::unstable::{ConnectionSettings, share_cluster};
+use agencysh::unstable::{ConnectionSettings, decode_document, share_cluster};
 use agencysh::{HostBuilder, LaunchOptions};
 use pyo3::exceptions::{PyTypeError, PyValueError};
 use pyo3::prelude::*;
@@ -130,6 +130,12 @@ pub(crate) fn check_launch(options: &Bound<'_, PyDict>) -> PyResult<()> {
     checked
         .map(drop)
         .map_err(|error| errors::from_host(options.py(), &error))
+}
+
+/// Decodes the content of a password file. Bytes that are not text are a ValueError.
+#[pyfunction]
+pub(crate) fn decode_text(content: &[u8]) -> PyResult<String> {
+    decode_document(content.to_vec()).map_err(|error| PyValueError::new_err(error.to_string()))
 }
 
 /// Chooses the servers of a pytest session. The settings and the choice are JSON; a conflict is a ValueError.

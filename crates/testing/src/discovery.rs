@@ -340,7 +340,7 @@ fn has_current_translation(source: &Path) -> bool {
         return false;
     };
     #[expect(clippy::disallowed_methods, reason = "the user names the tests")]
-    read_script_bytes(source).is_ok_and(|contents| PortHeader::hash(&contents) == header.source_hash)
+    read_script_bytes(source).is_ok_and(|contents| header.is_port_of(&contents))
 }
 
 #[cfg(test)]

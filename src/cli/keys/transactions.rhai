@@ -207,17 +207,3 @@ private fn save_undo(undo) {
     }
     this.saved = text;
 }
-
-/// Reads all of stdin, without its last line break.
-///
-/// `transactions::read_stdin() -> string`
-///
-/// Errors: those of `term::read_line`.
-fn read_stdin() {
-    let text = term::read_line() ?? "";
-    loop {
-        let line = term::read_line();
-        if line == () { return text; }
-        text += "\n" + line;
-    }
-}

@@ -42,6 +42,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
+use agencysh_os::text::TextReader;
 use clap::Args;
 use command::{ReplAction, ReplCommand};
 use helper::LineHelper;
@@ -368,8 +369,10 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         return Ok(runner.code);
     }
 
+    // As in a file of JavaScript, invalid bytes are replaced.
+    let mut input = TextReader::lossy(std::io::stdin());
     let mut exit_code = ExitCode::OK;
-    while let Some(entry) = read_piped_entry(&session) {
+    while let Some(entry) = read_piped_entry(&mut input, &session) {
         let next = runner.run(&entry);
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
@@ -421,14 +424,13 @@ impl Completeness {
 }
 
 /// Reads lines until they form a complete entry, or stdin ends. Returns `None` if no line is left.
-fn read_piped_entry(session: &RefCell<ReplSession>) -> Option<String> {
+fn read_piped_entry(input: impl BufRead, session: &RefCell<ReplSession>) -> Option<String> {
     // Reading from a pipe may block forever, and no script is running that Ctrl-C could interrupt.
     interrupt::exit_on_next();
 
     let mut entry = String::new();
     let mut completeness = Completeness::Unfinished;
-    for line in std::io::stdin().lock().split(b'\n').map_while(Result::ok) {
-        let line = String::from_utf8_lossy(&line);
+    for line in input.lines().map_while(Result::ok) {
         entry.push_str(&line);
         entry.push('\n');
 

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use agencysh_natives::{escape_within_lines, with_causes};
 use agencysh_os::atomic_file;
 use agencysh_runtime::script::paths::is_javascript;
-use agencysh_runtime::script::read_script_bytes;
 use agencysh_runtime::script::walk::LinkedFolders;
+use agencysh_runtime::script::{decode_script, read_script_bytes, read_script_bytes_from};
 use clap::Args;
 use similar::TextDiff;
 
@@ -88,8 +88,6 @@ fn scripts_to_format(path: &Path) -> io::Result<Vec<PathBuf>> {
 enum FmtError {
     #[error("{}", with_causes(.0))]
     Open(crate::host::ScriptFileError),
-    #[error("cannot read '{0}': {1}")]
-    Read(String, io::Error),
     #[error("{NO_INPUT}")]
     NoInput,
     #[error("'{0}' is not a Rhai script (*.rhai), so it is left as it is; `agencysh port` translates JavaScript")]
@@ -112,13 +110,14 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
         file.to_string_lossy()
     };
 
-    let text = if is_stdin {
-        io::read_to_string(stdin())
+    let shown = Path::new(&*name);
+    let bytes = if is_stdin {
+        read_script_bytes_from(stdin(), shown)
     } else {
-        let bytes = read_script_bytes(file).map_err(FmtError::Open)?;
-        String::from_utf8(bytes).map_err(io::Error::other)
+        read_script_bytes(file)
     };
-    let text = text.map_err(|error| FmtError::Read(name.to_string(), error))?;
+    let text = bytes.and_then(|bytes| decode_script(bytes, shown));
+    let text = text.map_err(FmtError::Open)?;
     // In CI, `fmt --check` without files would pass forever.
     if is_check && args.files.is_empty() && text.is_empty() {
         return Err(FmtError::NoInput);

@@ -80,7 +80,7 @@ fn missing_modules_show_the_searched_paths() {
 
     let importer = folder.file("b.rhai", "import \"bad\" as b;");
 
-    folder.file("bad.rhai", b"\xff\xfe");
+    folder.file("bad.rhai", b"\xff");
     let bad = agencysh(&[&importer]);
     assert_contains(&bad.stderr, "script.not_utf8");
     assert_contains(&bad.stderr, "bad.rhai");

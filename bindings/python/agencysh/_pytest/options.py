@@ -194,6 +194,16 @@ class _Given(NamedTuple):
             raise pytest.UsageError(f"{self.name}: there is no file '{path}'")
         return path
 
+    def file_text(self) -> str:
+        """The text of that file, decoded as the program does it."""
+        from agencysh._agencysh import decode_text
+
+        path = self.file()
+        try:
+            return decode_text(path.read_bytes())
+        except ValueError as error:
+            raise pytest.UsageError(f"{self.name}: '{path}' is {error}") from None
+
     def is_set(self) -> bool:
         """Whether the source has the option. An empty value counts, as it may be meant to name servers."""
         return bool(self.value) or (self.source.origin == "argument" and self.value is not None)
@@ -363,7 +373,7 @@ class PluginOptions:
         if password is not None:
             if "username" not in access:
                 raise password.needs("username")
-            access["password"] = password.file().read_text(encoding="utf-8").rstrip("\r\n")
+            access["password"] = password.file_text().rstrip("\r\n")
 
         for name in ("ca-file", "client-cert", "client-key"):
             given = self._first(name)

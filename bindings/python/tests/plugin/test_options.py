@@ -170,6 +170,13 @@ def test_invalid_options_are_rejected_before_any_test(suite, options, message):
     assert not (suite.path / "ran").exists()
 
 
+def test_a_password_file_that_is_not_text_is_named(suite):
+    suite.python("def test_a(): pass")
+    (suite.path / "password.txt").write_bytes(b"K\xf6ln\r\n")
+    result = suite.run("--agencysh-username=ann", "--agencysh-password-file=password.txt")
+    result.stderr.fnmatch_lines(["ERROR: --agencysh-password-file: '*password.txt' is not UTF-8: *"])
+
+
 def test_errors_of_ini_settings_have_their_names(suite):
     suite.python("def test_a(): pass")
     suite.ini("agencysh_embedded = 4")

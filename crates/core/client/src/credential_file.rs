@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use agencysh_os::lock;
+use agencysh_os::{lock, text};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// The path of a file that is read at most once, because it may be a pipe. Clones share the content.
@@ -27,6 +27,15 @@ impl CredentialFile {
             Some(bytes) => Ok(bytes.clone()),
             None => Ok(content.insert(std::fs::read(&self.path)?).clone()),
         }
+    }
+
+    /// Returns the content as UTF-8, for a parser of PEM. The text around the blocks may be in any encoding.
+    pub(crate) fn read_pem(&self) -> io::Result<Vec<u8>> {
+        let bytes = self.read()?;
+        text::check_encoding(&bytes)?;
+        // Files that were joined have a byte order mark each, which would hide the block after it.
+        let pem = text::decode_lossy(&bytes).replace(text::BYTE_ORDER_MARK, "");
+        Ok(pem.into_bytes())
     }
 }
 

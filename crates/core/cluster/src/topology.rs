@@ -4,14 +4,12 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 
 use agencysh_client::http::{Endpoint, KnownServers};
-use serde::de::DeserializeOwned;
+use agencysh_os::text::decode_document;
+use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Serialize};
 
 use crate::processes::ProcessClusterError;
 use crate::{Role, Server};
-
-/// Some editors write this at the start of a file.
-const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Content of a topology file.
 ///
@@ -129,11 +127,12 @@ impl<S> Topology<S> {
     ///
     /// # Errors
     /// The content is not JSON, or lacks a required field.
-    pub fn parse(text: &[u8]) -> serde_json::Result<Self>
+    pub fn parse(content: &[u8]) -> serde_json::Result<Self>
     where
         S: DeserializeOwned,
     {
-        serde_json::from_slice(text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text))
+        let text = decode_document(content.to_vec()).map_err(serde_json::Error::custom)?;
+        serde_json::from_str(&text)
     }
 
     /// Fails for a single server whose `cluster up` has ended. It has no id that would tell it from a successor at its

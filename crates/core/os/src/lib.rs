@@ -16,6 +16,7 @@ pub mod proc_stat;
 pub mod process_identity;
 pub mod temporary_folder;
 pub mod termination;
+pub mod text;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use agencysh_runtime::library;
 use agencysh_runtime::script::paths::has_extension;
-use agencysh_runtime::script::read_script_bytes;
 use agencysh_runtime::script::walk::{Found, LinkedFolders, Walk};
+use agencysh_runtime::script::{decode_script, read_script_bytes};
 use agencysh_syntax::index::{DeclarationKind, NameTarget, ScriptIndex};
 use lsp_types::Location;
 use url::Url;
@@ -216,7 +216,7 @@ impl Workspace {
 
 /// Reads and indexes a script that is not open, but only if it contains `text`.
 fn read_if_contains(path: PathBuf, text: &str) -> Option<Document> {
-    let content = String::from_utf8(read_script_bytes(&path).ok()?).ok()?;
+    let content = decode_script(read_script_bytes(&path).ok()?, &path).ok()?;
     if !content.contains(text) {
         return None;
     }

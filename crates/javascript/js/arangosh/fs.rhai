@@ -107,7 +107,7 @@ fn listTree(path) { js::list([""] + if fs::is_dir(path) { fs::list_tree(path) } 
 /// Reads a file.
 ///
 /// `fs::read(path: string) -> string`
-fn read(path) { fs::read(path, #{ lossy: true }) }
+fn read(path) { fs::read(path, #{ lossy: true, keep_mark: true }) }
 
 /// Reads a file as a string or as a buffer.
 ///
@@ -135,7 +135,7 @@ fn read64(path) { crypto::base64_encode(fs::read_blob(path)) }
 /// `fs::readGzip(path: string) -> string`
 fn readGzip(path) {
     let is_compressed = crypto::hex_encode(fs::read_blob(path).extract(0, 2)) == "1f8b";
-    if is_compressed { fs::read_gzip(path, #{ lossy: true }) } else { read(path) }
+    if is_compressed { fs::read_gzip(path, #{ lossy: true, keep_mark: true }) } else { read(path) }
 }
 
 /// Writes a file; with `flush` it waits until the data is on disk.

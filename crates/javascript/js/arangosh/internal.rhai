@@ -193,7 +193,8 @@ fn pollStdin() {
 /// Errors: those of `fs::each_csv_row`.
 fn processCsvFile(path, action) { processCsvFile(path, action, ()) }
 fn processCsvFile(path, action, options) {
-    fs::each_csv_row(path, |row, index| js::invoke(action, js::list(row), index), values::members(options));
+    let settings = #{ separator: ",", keep_blank: true } + values::members(options);
+    fs::each_csv_row(path, |row, index| js::invoke(action, js::list(row), index), settings);
 }
 
 /// Calls a function with each value of a JSON Lines file, and with its index.
@@ -202,7 +203,7 @@ fn processCsvFile(path, action, options) {
 ///
 /// Errors: those of `fs::read_lines`; a SyntaxError for a line that is not JSON.
 fn processJsonFile(path, action) {
-    for (line, index) in fs::read_lines(path, #{ lossy: true }).filter(|line| line.trimStart() != "") {
+    for (line, index) in fs::read_lines(path).filter(|line| line.trimStart() != "") {
         js::invoke(action, js::parse(line), index);
     }
 }

@@ -46,7 +46,7 @@ fn main(args) {
 
     let text = args.value;
     if text == "-" {
-        text = transactions::read_stdin();
+        text = term::read_to_end();
         // The program before the pipe has probably failed.
         if text == "" && !args.string { throw errors::of_kind("usage.value", "stdin is empty"); }
     }

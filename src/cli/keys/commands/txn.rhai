@@ -26,7 +26,7 @@ fn command() {
 
 fn main(args) {
     let agency = agency::current();
-    let text = if args.file in [(), "-"] { transactions::read_stdin() } else { fs::read(args.file) };
+    let text = if args.file in [(), "-"] { term::read_to_end() } else { fs::read(args.file) };
     let transactions = parse_transactions(text);
 
     let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };

@@ -44,8 +44,8 @@ fn a_file_that_is_unreadable_or_uncertain_fails_the_run_without_being_executed()
     let writes = "require('fs').write('executed', '');";
     let indirect = format!("const unit = require('jsunity');\nexports.a = 1; {writes} [1].forEach(a => unit.run(a));");
     for (name, contents, cause) in [
-        ("a.js", utf16.clone(), "UTF-16"),
-        ("a.js", [&[0xff, 0xfe][..], &utf16].concat(), "UTF-16"),
+        ("a.js", utf16.clone(), "UTF-16 without a byte order mark"),
+        ("a.rhai", utf16, "UTF-16 without a byte order mark"),
         ("a.rhai", b"// \xe4\nprint(1)".to_vec(), "not UTF-8"),
         (
             "a.js",

@@ -7,11 +7,9 @@ use agencysh_runtime::json_path::{path_segments, value_at};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::stop_error;
 use agencysh_runtime::tree::open_tree;
-use agencysh_store::json::utf16_to_utf8;
 use serde::Serialize;
 
-use crate::data::json_parsing::{parse_text, parse_tree};
-use crate::system::fs;
+use crate::data::json_parsing::{parse_text, parse_tree, read_text};
 
 /// Maximum path length of `json::set`, which is recursive.
 const MAX_PATH_LENGTH: usize = 256;
@@ -130,7 +128,7 @@ pub(crate) mod natives {
     /// assert::equal(json::parse("3"), 3);
     /// ```
     fn parse(run: &Run, text: &str) -> Result<Dynamic> {
-        parse_text(run, text.as_bytes())
+        parse_text(run, text)
     }
 
     /// Parses a JSON string as a read-only tree, for large inputs.
@@ -148,7 +146,7 @@ pub(crate) mod natives {
     /// assert::equal(plan.values().filter(|servers| "DB1" in servers).len(), 1);
     /// ```
     fn tree(run: &Run, text: &str) -> Result<Dynamic> {
-        parse_tree(run, text.as_bytes())
+        parse_tree(run, text)
     }
 
     /// Parses a JSON file as a read-only tree, for large files.
@@ -164,7 +162,7 @@ pub(crate) mod natives {
     /// assert::equal(json::read_tree(path).a[-1], 2);
     /// ```
     fn read_tree(run: &Run, path: &str) -> Result<Dynamic> {
-        parse_tree(run, &utf16_to_utf8(fs::read_blob(run, path)?))
+        parse_tree(run, &read_text(run, path)?)
     }
 
     /// Parses a JSON file.
@@ -181,7 +179,7 @@ pub(crate) mod natives {
     /// assert::equal(json::read(path).a, 1);
     /// ```
     fn read(run: &Run, path: &str) -> Result<Dynamic> {
-        parse_text(run, &utf16_to_utf8(fs::read_blob(run, path)?))
+        parse_text(run, &read_text(run, path)?)
     }
 
     /// Serializes a value as JSON.

@@ -290,7 +290,7 @@ const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
     },
     FunctionGroup {
         namespace: "term",
-        functions: &["poll_input", "read_line", "read_password"],
+        functions: &["poll_input", "read_line", "read_password", "read_to_end"],
         always: &[Files],
         sometimes: &[],
     },

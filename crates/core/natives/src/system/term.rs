@@ -1,17 +1,20 @@
 //! `term`: formatted output, colours, terminal input.
 
+use std::fmt::Display;
 use std::io::{self, IsTerminal, Stdin};
 use std::os::fd::AsFd;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use agencysh_os::POLL_INTERVAL;
+use agencysh_os::text::{TextDecoder, TextError, decode_document};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::printing::{escape_control_characters, escape_within_lines, format_value};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
 use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
 
+use crate::system::fs::reading::MAX_FILE_BYTES;
 use crate::system::poll_files;
 
 /// In the order of their ANSI codes, from [`FIRST_COLOR_CODE`] on.
@@ -21,9 +24,25 @@ const FIRST_COLOR_CODE: usize = 30;
 /// Maximum size of the result of `poll_input`.
 const MAX_POLLED_BYTES: usize = 1023;
 
-fn unreadable(errno: Errno) -> NativeError {
-    let message = format!("cannot read the standard input: {errno}");
+/// Bytes that `read_to_end` asks for at a time: the capacity of a pipe.
+const BLOCK_BYTES: usize = 64 << 10;
+
+/// The standard input belongs to the process, and the byte order mark before its first line applies to all lines.
+static INPUT_DECODER: LazyLock<Mutex<TextDecoder>> = LazyLock::new(Mutex::default);
+
+fn unreadable(reason: impl Display) -> NativeError {
+    let message = format!("cannot read the standard input: {reason}");
     NativeError::arango("term.unreadable", ErrorCode::SysError, message)
+}
+
+fn invalid_input(problem: TextError) -> NativeError {
+    NativeError::plain("term.invalid_text", format!("the standard input is {problem}"))
+}
+
+/// Appends bytes that have been read to `text`. No bytes mean the end of the input.
+fn decode_input(bytes: &[u8], text: &mut String) -> Result<()> {
+    let decoded = lock(&INPUT_DECODER).push(bytes, bytes.is_empty(), text);
+    decoded.map_err(invalid_input)
 }
 
 fn color_code(name: &str) -> Option<usize> {
@@ -37,36 +56,71 @@ fn is_ready(input: &Stdin, timeout: Duration) -> Result<bool> {
     poll_files(&mut watched, timeout).map_err(unreadable)
 }
 
-/// Reads a line from the standard input until the deadline of the run; `None` at the end of the input.
-///
-/// # Errors
-/// `term.unreadable` if the input cannot be read. Also fails if the deadline passes.
-pub fn next_line(run: &Run) -> Result<Option<String>> {
-    let _typing = run.control.hide_waits();
+/// Waits for input until the deadline of the run, and returns the number of bytes that it has read: 0 at the end.
+fn read_input(run: &Run, buffer: &mut [u8]) -> Result<usize> {
     let input = io::stdin();
-    let mut bytes = Vec::new();
     loop {
         run.control.check()?;
         if !is_ready(&input, POLL_INTERVAL)? {
             continue;
         }
+        match nix::unistd::read(&input, buffer) {
+            Err(Errno::EINTR | Errno::EAGAIN) => {}
+            read => return read.map_err(unreadable),
+        }
+    }
+}
 
+/// Reads a line from the standard input until the deadline of the run; `None` at the end of the input.
+///
+/// # Errors
+/// `term.unreadable` if the input cannot be read, and `term.invalid_text`. Also fails if the deadline passes.
+pub fn next_line(run: &Run) -> Result<Option<String>> {
+    let _typing = run.control.hide_waits();
+    let mut line = String::new();
+    // An invalid line is read to its end, or its rest would pass for the next line.
+    let mut validity = Ok(());
+    while !line.ends_with('\n') {
         // Read byte by byte without a buffer, so that the input after the line is left for the next reader.
         let mut byte = [0];
-        match nix::unistd::read(&input, &mut byte) {
-            Ok(0) if bytes.is_empty() => return Ok(None),
-            Ok(0) => break,
-            Ok(_) if byte[0] == b'\n' => break,
-            Ok(_) => bytes.push(byte[0]),
-            Err(Errno::EINTR | Errno::EAGAIN) => {}
-            Err(errno) => return Err(unreadable(errno)),
+        let count = read_input(run, &mut byte)?;
+        validity = validity.and(decode_input(&byte[..count], &mut line));
+        if count == 0 {
+            break;
         }
     }
 
-    if bytes.last() == Some(&b'\r') {
-        bytes.pop();
+    validity?;
+    if line.is_empty() {
+        return Ok(None);
     }
-    Ok(Some(String::from_utf8_lossy(&bytes).into_owned()))
+    Ok(Some(without_line_end(line)))
+}
+
+/// Reads the standard input to its end, in blocks.
+fn remaining_bytes(run: &Run) -> Result<Vec<u8>> {
+    let _typing = run.control.hide_waits();
+    let mut bytes = Vec::new();
+    let mut block = vec![0; BLOCK_BYTES];
+    loop {
+        let count = read_input(run, &mut block)?;
+        if count == 0 {
+            return Ok(bytes);
+        }
+        if (bytes.len() + count) as u64 > MAX_FILE_BYTES {
+            return Err(unreadable(format!("it has more than {MAX_FILE_BYTES} bytes")));
+        }
+        bytes.extend_from_slice(&block[..count]);
+    }
+}
+
+fn without_line_end(mut text: String) -> String {
+    for end in ['\n', '\r'] {
+        if text.ends_with(end) {
+            text.pop();
+        }
+    }
+    text
 }
 
 /// Disables the echo of the terminal until dropped.
@@ -260,8 +314,10 @@ pub(crate) mod natives {
     ///
     /// `term::read_line(prompt?: string) -> string | ()`
     ///
-    /// `prompt` is written to the output first. Returns `()` at the end of the input.
-    /// Errors: `deadline.script` (number 36); `term.unreadable` (number 2); `permission.files` (number 11).
+    /// `prompt` is written to the output first. Returns `()` at the end of the input. The input is decoded as by
+    /// `fs::read`, and what follows the line stays unread.
+    /// Errors: `term.invalid_text`; `deadline.script` (number 36); `term.unreadable` (number 2); `permission.files`
+    /// (number 11).
     /// arangosh equivalent: `SYS_GETLINE`, `console.getline()`.
     ///
     /// ```rhai
@@ -275,12 +331,32 @@ pub(crate) mod natives {
         Ok(next_line(run)?.map_or(Dynamic::UNIT, Into::into))
     }
 
+    /// Reads the whole standard input, at most 1073741824 bytes.
+    ///
+    /// `term::read_to_end() -> string`
+    ///
+    /// The lines are separated by line feeds, and the last one has none.
+    /// Internal: the commands for keys use it.
+    /// Errors: those of `term::read_line`.
+    ///
+    /// ```rhai
+    /// fn piped_value() {
+    ///     json::parse(term::read_to_end())
+    /// }
+    /// ```
+    fn read_to_end(run: &Run) -> Result<String> {
+        run.require(Permission::Files)?;
+        let text = decode_document(remaining_bytes(run)?).map_err(invalid_input)?;
+        Ok(without_line_end(text.replace("\r\n", "\n")))
+    }
+
     /// Reads a line from the standard input without echoing it.
     ///
     /// `term::read_password(prompt: string) -> string`
     ///
     /// `prompt` is written to the output first. Returns `""` at the end of the input.
-    /// Errors: `deadline.script` (number 36); `term.unreadable` (number 2); `permission.files` (number 11).
+    /// Errors: `term.invalid_text`; `deadline.script` (number 36); `term.unreadable` (number 2); `permission.files`
+    /// (number 11).
     ///
     /// ```rhai
     /// fn log_in(endpoint, user) {
@@ -302,7 +378,7 @@ pub(crate) mod natives {
     /// `term::poll_input() -> string`
     ///
     /// At most 1023 bytes; `""` when there is none.
-    /// Errors: `term.unreadable` (number 2); `permission.files` (number 11).
+    /// Errors: `term.invalid_text`; `term.unreadable` (number 2); `permission.files` (number 11).
     /// arangosh equivalent: `SYS_POLLSTDIN`, `internal.pollStdin()`, which returned 0 without input.
     ///
     /// ```rhai
@@ -319,7 +395,9 @@ pub(crate) mod natives {
 
         let mut bytes = [0; MAX_POLLED_BYTES];
         let count = nix::unistd::read(&input, &mut bytes).map_err(unreadable)?;
-        Ok(String::from_utf8_lossy(&bytes[..count]).into_owned())
+        let mut text = String::new();
+        decode_input(&bytes[..count], &mut text)?;
+        Ok(text)
     }
 
     /// Sets whether `print` formats values on several lines.

@@ -64,6 +64,31 @@ fn csv_separator_and_quote_are_configurable() {
 }
 
 #[test]
+fn another_separator_is_an_error_unless_one_is_given() {
+    for (content, advice) in [
+        ("name;price\napples;1,5\n", r#"`separator: ";"`"#),
+        ("\r\n\"apples\";1,5\r\n", r#"`separator: ";"`"#),
+        ("name\tprice\n", r#"`separator: "\t"`"#),
+    ] {
+        let engine = TestEngine::new();
+        std::fs::write(engine.directory.path().join("c"), content).unwrap();
+        let error = engine.error(r#"fs::each_csv_row(dir + "/c", |row| ())"#);
+        assert_eq!(error["kind"].to_string(), "fs.ambiguous_separator");
+        assert!(error["message"].to_string().contains(advice), "{error:?}");
+    }
+
+    assert_eq!(rows("a;b", r#"#{ separator: "," }"#), r#"[["a;b"]]"#);
+    assert_eq!(rows("\"a;b\"\nc;d", "#{}"), r#"[["a;b"],["c;d"]]"#);
+    assert_eq!(rows("a,b,c;d", "#{}"), r#"[["a","b","c;d"]]"#);
+}
+
+#[test]
+fn blank_csv_rows_are_skipped_by_default() {
+    assert_eq!(rows("a,b\n,\n \nc,\n", "#{}"), r#"[["a","b"],["c",""]]"#);
+    assert_eq!(rows("a,b\n,\n", "#{ keep_blank: true }"), r#"[["a","b"],["",""]]"#);
+}
+
+#[test]
 fn json_lines_can_be_any_value_and_blank_lines_are_skipped() {
     TestEngine::new().assert_true(
         r#"

@@ -5,6 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
+use agencysh_os::text::decode_lossy;
 pub use agencysh_syntax::file_kind::{Classification, FileKind, Uncertainty};
 use agencysh_syntax::file_kind::{Origin, classify_rhai};
 
@@ -55,5 +56,5 @@ pub fn text_of(path: &Path) -> Option<String> {
     }
     #[expect(clippy::disallowed_methods, reason = "no script gets the text")]
     let bytes = read_script_bytes(path).ok()?;
-    Some(String::from_utf8_lossy(&bytes).into_owned())
+    Some(decode_lossy(&bytes).into_owned())
 }

@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use agencysh_os::text::{self, TextError};
+
 /// Maximum size of a script. It also stops the reading of endless devices such as `/dev/zero`.
 const MAX_SCRIPT_BYTES: u64 = 64 << 20;
 
@@ -17,11 +19,8 @@ pub enum ScriptFileError {
     Unreadable { path: PathBuf, source: io::Error },
     #[error("the script '{}' is longer than {MAX_SCRIPT_BYTES} bytes", .path.display())]
     TooLong { path: PathBuf },
-    /// The offset counts bytes from 0.
-    #[error("the script '{}' is not UTF-8: invalid byte at offset {offset}", .path.display())]
-    NotUtf8 { path: PathBuf, offset: usize },
-    #[error("the script '{}' is in UTF-16; save it as UTF-8", .path.display())]
-    Utf16 { path: PathBuf },
+    #[error("the script '{}' is {problem}", .path.display())]
+    NotText { path: PathBuf, problem: TextError },
 }
 
 impl ScriptFileError {
@@ -34,7 +33,7 @@ impl ScriptFileError {
             Self::Missing { .. } => Self::MISSING_KIND,
             Self::Unreadable { .. } => "script.unreadable",
             Self::TooLong { .. } => "script.too_long",
-            Self::NotUtf8 { .. } | Self::Utf16 { .. } => "script.not_utf8",
+            Self::NotText { .. } => "script.not_utf8",
         }
     }
 }
@@ -45,7 +44,7 @@ impl ScriptFileError {
 /// [`ScriptFileError`].
 #[expect(clippy::disallowed_methods, reason = "the caller has checked the path")]
 pub fn read(path: &Path) -> Result<String, ScriptFileError> {
-    decode(read_bytes(path)?, path)
+    decode(read_bytes(path)?, path).map(strip_bom_and_shebang)
 }
 
 /// Reads a source file unchanged, up to the size limit of scripts.
@@ -64,7 +63,7 @@ pub fn read_bytes(path: &Path) -> Result<Vec<u8>, ScriptFileError> {
             source,
         },
     })?;
-    read_limited(file, path)
+    read_bytes_from(file, path)
 }
 
 /// Reads a script from `source`; errors name it `path`.
@@ -72,10 +71,14 @@ pub fn read_bytes(path: &Path) -> Result<Vec<u8>, ScriptFileError> {
 /// # Errors
 /// [`ScriptFileError`].
 pub fn read_from(source: impl Read, path: &Path) -> Result<String, ScriptFileError> {
-    decode(read_limited(source, path)?, path)
+    decode(read_bytes_from(source, path)?, path).map(strip_bom_and_shebang)
 }
 
-fn read_limited(source: impl Read, path: &Path) -> Result<Vec<u8>, ScriptFileError> {
+/// As [`read_bytes`], from `source`.
+///
+/// # Errors
+/// [`ScriptFileError`].
+pub fn read_bytes_from(source: impl Read, path: &Path) -> Result<Vec<u8>, ScriptFileError> {
     // One byte more shows whether the limit is exceeded.
     let mut bytes = Vec::new();
     let read = source.take(MAX_SCRIPT_BYTES + 1).read_to_end(&mut bytes);
@@ -97,36 +100,30 @@ fn read_limited(source: impl Read, path: &Path) -> Result<Vec<u8>, ScriptFileErr
 #[expect(clippy::disallowed_methods, reason = "the caller has checked the path")]
 pub fn read_lossy(path: &Path) -> Result<String, ScriptFileError> {
     let bytes = read_bytes(path)?;
-    refuse_utf16(&bytes, path)?;
-    Ok(strip_bom_and_shebang(String::from_utf8_lossy(&bytes).into_owned()))
+    text::check_encoding(&bytes).map_err(not_text(path))?;
+    Ok(strip_bom_and_shebang(text::decode_lossy(&bytes).into_owned()))
 }
 
-/// Without a byte order mark, such a file would even be valid UTF-8.
-fn refuse_utf16(bytes: &[u8], path: &Path) -> Result<(), ScriptFileError> {
-    if let [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [1..=127, 0, 1..=127, 0, ..] | [0, 1..=127, 0, 1..=127, ..] = bytes {
-        return Err(ScriptFileError::Utf16 { path: path.to_owned() });
-    }
-    Ok(())
+/// Decodes a script as an editor shows it, with its shebang line.
+///
+/// # Errors
+/// [`ScriptFileError::NotText`].
+pub fn decode(bytes: Vec<u8>, path: &Path) -> Result<String, ScriptFileError> {
+    text::decode_document(bytes).map_err(not_text(path))
 }
 
-fn decode(bytes: Vec<u8>, path: &Path) -> Result<String, ScriptFileError> {
-    refuse_utf16(&bytes, path)?;
-    let text = String::from_utf8(bytes).map_err(|error| ScriptFileError::NotUtf8 {
+fn not_text(path: &Path) -> impl Fn(TextError) -> ScriptFileError {
+    move |problem| ScriptFileError::NotText {
         path: path.to_owned(),
-        offset: error.utf8_error().valid_up_to(),
-    })?;
-    Ok(strip_bom_and_shebang(text))
+        problem,
+    }
 }
 
 /// Removes a byte order mark, and turns a shebang line into a comment to keep the line numbers.
-pub fn strip_bom_and_shebang(text: String) -> String {
-    let text = match text.strip_prefix('\u{feff}') {
-        Some(rest) => rest.to_owned(),
-        None => text,
-    };
-    if text.starts_with("#!") {
-        format!("//{text}")
-    } else {
-        text
+pub fn strip_bom_and_shebang(script: String) -> String {
+    match text::without_mark(&script) {
+        code if code.starts_with("#!") => format!("//{code}"),
+        code if code.len() < script.len() => code.to_owned(),
+        _ => script,
     }
 }

@@ -11,6 +11,7 @@
 use std::path::{Path, PathBuf};
 
 use agencysh_os::atomic_file::parent_folder;
+use agencysh_os::text::{BYTE_ORDER_MARK, decode_lossy, is_utf16, without_mark};
 use agencysh_runtime::script::paths::{absolute_file, normalized, relative_path, shortest_path};
 use agencysh_runtime::script::{ScriptError, read_script_bytes};
 use agencysh_runtime::with_causes;
@@ -61,14 +62,30 @@ impl PortHeader {
     /// The number of lines that [`Self::prepend`] adds.
     pub const LINES: usize = 3;
 
-    /// Returns the hash of a file's contents. It is the same for both kinds of line endings.
+    /// Returns the hash of a file's contents. It is the same for both kinds of line endings, and UTF-16 counts as its
+    /// text in UTF-8. Other files are hashed as bytes, because JavaScript need not be valid UTF-8.
     pub fn hash(contents: &[u8]) -> String {
+        let converted = is_utf16(contents).then(|| decode_lossy(contents));
+        let contents = converted.as_deref().map_or(contents, str::as_bytes);
+
         let mut hasher = Sha256::new();
         for line in contents.split(|byte| *byte == b'\n') {
             hasher.update(line.strip_suffix(b"\r").unwrap_or(line));
             hasher.update(b"\n");
         }
         hex::encode(&hasher.finalize()[..HASH_BYTES])
+    }
+
+    /// Returns whether a file has the contents that were ported, even if it has been saved in another encoding since.
+    pub fn is_port_of(&self, contents: &[u8]) -> bool {
+        let is_source = |contents: &[u8]| Self::hash(contents) == self.source_hash;
+        if is_source(contents) {
+            return true;
+        }
+
+        // The byte order mark of UTF-8 is a part of the hash.
+        let text = decode_lossy(contents);
+        is_source(text.as_bytes()) || is_source(format!("{BYTE_ORDER_MARK}{text}").as_bytes())
     }
 
     /// Returns the absolute directory of a script. The source path in its header is relative to this directory.
@@ -93,7 +110,7 @@ impl PortHeader {
 
     /// Reads the header in the `text` of the file `script`. It is also found below a licence, for example.
     pub fn read(script: &Path, text: &str) -> Option<Self> {
-        let mut lines: Vec<&str> = text.trim_start_matches('\u{FEFF}').lines().collect();
+        let mut lines: Vec<&str> = without_mark(text).lines().collect();
         let first = lines
             .windows(2)
             .position(|pair| pair[0].starts_with(SOURCE_LINE) && pair[1].starts_with(HASHES_LINE))?;
@@ -140,9 +157,9 @@ impl PortHeader {
             reason = "the contents are only compared, and no script gets them"
         )]
         let problem = match read_script_bytes(&self.source) {
-            Ok(contents) if Self::hash(&contents) == self.source_hash => return None,
+            Ok(contents) if self.is_port_of(&contents) => return None,
             Ok(contents) => {
-                let text = String::from_utf8_lossy(&contents);
+                let text = decode_lossy(&contents);
                 if let Ok(FileKind::Forwarder(port)) = kind_of(&self.source, &text)
                     && port.canonicalize().ok() == script.canonicalize().ok()
                 {
@@ -169,6 +186,13 @@ impl PortHeader {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_hash_of_a_source_is_that_of_its_bytes() {
+        assert_eq!(PortHeader::hash(b"f();\r\n"), "2db587433b862df6");
+        assert_eq!(PortHeader::hash(b"\xef\xbb\xbff();\r\n"), "8fb5311c12b60952");
+        assert_eq!(PortHeader::hash(b"f(); // \xe4\n"), "de0d58360fb018ab");
+    }
 
     #[test]
     fn any_change_but_that_of_line_endings_is_an_edit() {

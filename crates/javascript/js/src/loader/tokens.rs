@@ -3,6 +3,8 @@
 //! The translator's parser is not used for this. The loader asks about every module, also in builds without that
 //! parser, and a file with a syntax error has to give the same tokens as the correct one.
 
+use agencysh_os::text::without_mark;
+
 /// The operators that must not be taken for `=` or `.`.
 const LONG_OPERATORS: [&str; 10] = ["...", "===", "!==", "=>", "==", "!=", "<=", ">=", "++", "--"];
 
@@ -22,7 +24,7 @@ pub fn tokens(source: &str) -> Vec<&str> {
     // For each open parenthesis, whether a statement follows it, as in `if (…)`.
     let mut parentheses = Vec::new();
     let mut is_value_next = true;
-    let mut rest = source.trim_start_matches('\u{FEFF}');
+    let mut rest = without_mark(source);
     if rest.starts_with("#!") {
         rest = after_line(rest);
     }

@@ -21,6 +21,7 @@ use agencysh_js::loader::PortHeader;
 use agencysh_js::loader::lookup::CheckedFiles;
 use agencysh_js::loader::stub::is_stub;
 use agencysh_os::atomic_file;
+use agencysh_os::text::decode_lossy;
 use agencysh_port::{FileToPort, Finding, Translation};
 use agencysh_runtime::script::file_kind::{FileKind, classify};
 use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
@@ -191,8 +192,8 @@ fn port_together(
 /// A file that is about to be translated.
 struct SourceFile {
     path: PathBuf,
-    /// It is taken before the translator reads the file, so that a change in between makes the script outdated.
-    hash: String,
+    /// They are read before the translator does so, so that a change in between makes the script outdated.
+    contents: Vec<u8>,
     kind: FileKind,
     script: PathBuf,
     /// Whether its translation must not replace an existing script, which may be the only copy of the code.
@@ -208,7 +209,7 @@ impl SourceFile {
         }
 
         let contents = read_script_bytes(path).map_err(PortError::Read)?;
-        let text = String::from_utf8_lossy(&contents);
+        let text = decode_lossy(&contents).into_owned();
         let kind = classify(CATALOGUE.language(), path, &text)
             .map_err(PortError::Kind)?
             .kind;
@@ -219,13 +220,17 @@ impl SourceFile {
         let script = layout.script_path(path, module_path)?;
         let source = Self {
             path: path.to_owned(),
-            hash: PortHeader::hash(&contents),
+            contents,
             kind,
             is_stub: script.exists() && is_stub(path, &text, &script),
             script,
         };
         // A wrapper that has been ported as it is now can be ported again.
-        if source.is_stub && source.header().is_none_or(|header| header.source_hash != source.hash) {
+        if source.is_stub
+            && source
+                .header()
+                .is_none_or(|header| !header.is_port_of(&source.contents))
+        {
             return Err(PortError::Stub(shortest_path(&source.script)));
         }
         Ok(Some(source))
@@ -256,7 +261,7 @@ impl SourceFile {
     ) -> Result<(PortedScript, Vec<Finding>), PortError> {
         let header = PortHeader {
             source: self.path.clone(),
-            source_hash: self.hash.clone(),
+            source_hash: PortHeader::hash(&self.contents),
             source_kind: self.kind.clone(),
             is_loaded,
             is_edited: false,
@@ -305,7 +310,7 @@ impl SourceFile {
             return Err(PortError::NotAFile(self.script.clone()));
         }
         let bytes = read_script_bytes(&self.script).map_err(PortError::Read)?;
-        Ok(Some(String::from_utf8_lossy(&bytes).into_owned()))
+        Ok(Some(decode_lossy(&bytes).into_owned()))
     }
 
     /// Decides whether the `new` script replaces an `existing` one.
@@ -326,7 +331,7 @@ impl SourceFile {
 
         // The hash still identifies a source that has been renamed.
         let header = PortHeader::read(&self.script, existing);
-        let header = header.filter(|header| header.source == self.path || header.source_hash == self.hash);
+        let header = header.filter(|header| header.source == self.path || header.is_port_of(&self.contents));
         // A suite that has turned into something else is probably a stub that `is_stub` cannot recognize.
         let had_tests = header
             .as_ref()
@@ -336,10 +341,10 @@ impl SourceFile {
             Some(header) if !header.is_edited && !loses_tests => Ok(ScriptStatus::Translated),
             _ if is_forced => Ok(ScriptStatus::Overwritten),
             Some(_) if loses_tests => Err(PortError::LosesTests(shortest_path(&self.script))),
-            Some(header) if header.source_hash == self.hash => Ok(ScriptStatus::Kept),
+            Some(header) if header.is_port_of(&self.contents) => Ok(ScriptStatus::Kept),
             Some(_) => Err(PortError::Conflict {
                 path: self.script.clone(),
-                source_hash: self.hash.clone(),
+                source_hash: PortHeader::hash(&self.contents),
             }),
             None => Err(PortError::Exists(self.script.clone())),
         }

@@ -49,7 +49,7 @@ pub fn read_certified_key(
         source,
     };
     let read = |file: &CredentialFile| {
-        file.read()
+        file.read_pem()
             .map_err(|error| failed(file, KeyFileProblem::Unreadable(error)))
     };
 
@@ -113,8 +113,12 @@ mod tests {
     }
 
     fn read(text: &str) -> Result<CertifiedKey, KeyFileProblem> {
+        read_bytes(text.as_bytes())
+    }
+
+    fn read_bytes(content: &[u8]) -> Result<CertifiedKey, KeyFileProblem> {
         let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(file.path(), text).unwrap();
+        std::fs::write(file.path(), content).unwrap();
         read_certified_key(&file.path().into(), &file.path().into()).map_err(|error| {
             let name = file.path().display().to_string();
             assert!(error.to_string().contains(&name), "{error}");
@@ -135,6 +139,17 @@ mod tests {
             format!("{other}{key}{own}"),
         ] {
             assert!(read(&text).is_ok(), "{text}");
+        }
+    }
+
+    #[test]
+    fn key_files_are_read_as_editors_save_them() {
+        let (own, key) = pair(&rcgen::KeyPair::generate().unwrap());
+        let marked = format!("\u{feff}{own}\u{feff}{key}").replace('\n', "\r\n");
+        let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let latin1 = [&b"K\xf6ln\n"[..], own.as_bytes(), key.as_bytes()].concat();
+        for content in [marked.into_bytes(), utf16, latin1] {
+            assert_eq!(read_bytes(&content).unwrap().cert.len(), 1);
         }
     }
 

@@ -318,7 +318,7 @@ fn read_ca_file(file: &CredentialFile) -> Result<Vec<CertificateDer<'static>>, H
         path: file.to_path_buf(),
         reason,
     };
-    let pem = file.read().map_err(|error| failed(error.to_string()))?;
+    let pem = file.read_pem().map_err(|error| failed(error.to_string()))?;
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
     let certificates = certificates.map_err(|error| failed(PemError(error).to_string()))?;
     if certificates.is_empty() {

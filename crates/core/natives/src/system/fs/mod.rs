@@ -23,6 +23,7 @@ use std::path::Path;
 use nix::errno::Errno;
 
 use agencysh_control::Stop;
+use agencysh_os::text::TextError;
 use agencysh_runtime::prelude::*;
 
 pub use agencysh_runtime::TempDirectory;
@@ -40,6 +41,14 @@ fn fs_error(kind: &str, code: ErrorCode, action: &str, path: &Path, message: &st
     let path = path.to_string_lossy();
     NativeError::arango(format!("fs.{kind}"), code, format!("{message}: while {action} {path}"))
         .with_context("path", path.into_owned())
+}
+
+/// The error of a function that has the option `lossy`.
+fn invalid_text(path: &str, problem: TextError) -> NativeError {
+    let message = format!(
+        "'{path}' is {problem}; fs::read_blob returns its bytes, and the option `lossy: true` replaces the invalid ones"
+    );
+    NativeError::plain("fs.invalid_text", message).with_context("path", path.to_owned())
 }
 
 fn not_a_file(action: &str, path: &Path) -> NativeError {

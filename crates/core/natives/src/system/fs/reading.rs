@@ -3,15 +3,14 @@
 use std::io::{BufReader, Read};
 use std::path::Path;
 
+use agencysh_os::text::{BYTE_ORDER_MARK, decode, decode_lossy};
 use agencysh_runtime::prelude::*;
-use agencysh_store::json::{utf16_to_utf8, utf16_units};
 
 use super::files::{DeadlineFile, DeadlineReader};
-use super::{BUFFER_BYTES, fs_error, io_error, resolve};
-use crate::system::http::response::lossy_string;
+use super::{BUFFER_BYTES, fs_error, invalid_text, io_error, resolve};
 
 /// Maximum size of a file that is read whole.
-const MAX_FILE_BYTES: u64 = 1 << 30;
+pub(crate) const MAX_FILE_BYTES: u64 = 1 << 30;
 
 fn too_large(action: &str, path: &Path) -> NativeError {
     let message = format!("more than {MAX_FILE_BYTES} bytes");
@@ -35,22 +34,17 @@ fn read_all(action: &str, path: &Path, reader: impl Read, expected_bytes: u64) -
 
 /// Decodes the contents of a file. Replacing invalid bytes would silently change a hash or a copy of the file.
 fn to_text(bytes: Vec<u8>, path: &str, options: &CallOptions) -> Result<String> {
-    if options.is_set("lossy")? {
-        return Ok(lossy_string(utf16_to_utf8(bytes)));
-    }
-    let text = match utf16_units(&bytes) {
-        Some(units) if bytes.len().is_multiple_of(2) => String::from_utf16(&units).ok(),
-        // The last byte is half of a unit.
-        Some(_) => None,
-        None => String::from_utf8(bytes).ok(),
+    let keeps_mark = options.is_set("keep_mark")? && bytes.starts_with(BYTE_ORDER_MARK.as_bytes());
+
+    let mut text = if options.is_set("lossy")? {
+        decode_lossy(&bytes).into_owned()
+    } else {
+        decode(bytes).map_err(|problem| invalid_text(path, problem))?
     };
-    text.ok_or_else(|| {
-        let message = format!(
-            "'{path}' is not valid text: fs::read_blob returns its bytes, and the option `lossy: true` replaces the \
-             invalid ones"
-        );
-        NativeError::plain("fs.invalid_text", message).with_context("path", path.to_owned())
-    })
+    if keeps_mark {
+        text.insert_str(0, BYTE_ORDER_MARK);
+    }
+    Ok(text)
 }
 
 #[natives("fs")]
@@ -59,8 +53,9 @@ pub(crate) mod natives {
     ///
     /// `fs::read(path: string, options?: map) -> string`
     ///
-    /// At most 1073741824 bytes; a larger file is an error. UTF-16 with a byte order mark is converted. Use
-    /// `fs::read_blob` for a file that is not text.
+    /// At most 1073741824 bytes; a larger file is an error. A byte order mark selects UTF-8 or UTF-16, and is dropped;
+    /// without one, the file is UTF-8. Use `fs::read_blob` for a file that is not text.
+    /// Option `keep_mark: boolean = false`: keeps the byte order mark of UTF-8, as arangosh does.
     /// Option `lossy: boolean = false`: replaces invalid text with U+FFFD, as arangosh does.
     /// Errors: `fs.invalid_text`;
     /// `fs.not_found` (14); `fs.failed` (2), also for a directory; `fs.too_large` (2); `deadline.script` (36)

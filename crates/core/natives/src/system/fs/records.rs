@@ -3,11 +3,12 @@
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
+use agencysh_os::text::{TextError, TextReader};
 use agencysh_runtime::prelude::*;
-use csv::{ByteRecord, ReaderBuilder};
+use csv::{ByteRecord, ReaderBuilder, StringRecord};
 
 use super::files::DeadlineFile;
-use super::{BUFFER_BYTES, fs_error, io_error, resolve};
+use super::{BUFFER_BYTES, fs_error, invalid_text, io_error, path_string, resolve};
 use crate::data::json_parsing::parse_text;
 
 /// Calls a script function with a record, and with the record's number if the function takes two parameters.
@@ -20,9 +21,12 @@ fn call_with_record(ctx: &Call, action: &FnPtr, record: Dynamic, number: INT) ->
 
 const MAX_RECORD_BYTES: u64 = 1 << 30;
 
+/// What spreadsheets and databases write in place of a comma.
+const OTHER_SEPARATORS: &[u8] = b";\t|";
+
 /// A reader that rejects records too large for memory. An unclosed quote, for example, turns a whole file into one row.
 struct RecordReader<'d> {
-    file: DeadlineFile<'d>,
+    file: TextReader<DeadlineFile<'d>>,
     /// Bytes read since the end of the last record. Callers reset it after each record.
     record_bytes: u64,
 }
@@ -73,10 +77,45 @@ fn ascii_character(option: &str, text: &str) -> Result<u8> {
     }
 }
 
+/// Fails if another separator fits the first row at least as well as the comma, which would yield wrong fields.
+fn check_separator(path: &Path, start: &[u8], options: &CallOptions) -> Result<()> {
+    let mut builder = reader_builder(options)?;
+    let mut count_fields = |separator: u8| {
+        let mut row = ByteRecord::new();
+        let read = builder
+            .delimiter(separator)
+            .from_reader(start)
+            .read_byte_record(&mut row);
+        read.map_or(0, |_| row.len())
+    };
+
+    let needed_fields = count_fields(b',').max(2);
+    for &separator in OTHER_SEPARATORS {
+        if count_fields(separator) >= needed_fields {
+            let separator = separator.escape_ascii();
+            let message = format!(
+                "the first row of '{}' seems to be separated by \"{separator}\": pass the option \
+                 `separator: \"{separator}\"`, or `separator: \",\"` if that is wrong",
+                path.display()
+            );
+            let error = NativeError::plain("fs.ambiguous_separator", message);
+            return Err(error.with_context("path", path_string(path)));
+        }
+    }
+    Ok(())
+}
+
+fn csv_read_error(path: &Path, error: io::Error) -> NativeError {
+    match error.downcast::<TextError>() {
+        Ok(problem) => invalid_text(&path_string(path), problem),
+        Err(error) => io_error("reading", path)(error),
+    }
+}
+
 fn csv_error(path: &Path, error: csv::Error) -> NativeError {
     let message = error.to_string();
     match error.into_kind() {
-        csv::ErrorKind::Io(error) => io_error("reading", path)(error),
+        csv::ErrorKind::Io(error) => csv_read_error(path, error),
         _ => fs_error("failed", ErrorCode::SysError, "reading", path, &message),
     }
 }
@@ -88,6 +127,13 @@ fn malformed_line(path: &Path, line_number: INT, message: &str) -> NativeError {
         .with_context("line", line_number)
 }
 
+fn line_read_error(path: &Path, line_number: INT, error: io::Error) -> NativeError {
+    match error.downcast::<TextError>() {
+        Ok(problem) => malformed_line(path, line_number, &format!("the text is {problem}")),
+        Err(error) => io_error("reading", path)(error),
+    }
+}
+
 #[natives("fs")]
 pub(crate) mod natives {
     /// Calls a function with each row of a CSV file, which may be larger than memory.
@@ -96,11 +142,15 @@ pub(crate) mod natives {
     ///
     /// `f` receives an array of strings and, if it has a second parameter, the row number from 0; its return value is
     /// ignored. Quoted fields may contain separators and line breaks, and a doubled quote stands for one. Empty lines
-    /// are skipped; the first row is not treated as a header. A row has at most 1073741824 bytes.
-    /// Option `separator: string = ","`.
+    /// are skipped, and so are rows of blank fields. The first row is not treated as a header. The text is decoded as
+    /// by `fs::read`, and a row has at most 1073741824 bytes.
+    /// Option `separator: string`: by default a comma, and it is an error if the first row has as many fields between
+    ///   semicolons, tabs or vertical bars.
     /// Option `quote: string = "\""`: "" disables quoting.
+    /// Option `keep_blank: boolean = false`: does not skip rows of blank fields, such as `,,`.
+    /// Option `lossy: boolean = false`: replaces invalid text with U+FFFD.
     /// Errors: errors of `f`; `fs.bad_separator` (TypeError) for an option that is not one ASCII character;
-    /// `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
+    /// `fs.ambiguous_separator`; `fs.invalid_text`; `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
     /// arangosh equivalent: `SYS_PROCESS_CSV_FILE`, `internal.processCsvFile(path, f, options)`.
     ///
     /// ```rhai
@@ -114,19 +164,33 @@ pub(crate) mod natives {
         let builder = reader_builder(&options)?;
         let path = &resolve(run, path)?;
         let file = DeadlineFile::open(path, &run.control)?;
-        let mut reader = builder.from_reader(RecordReader { file, record_bytes: 0 });
+        let mut file = if options.is_set("lossy")? {
+            TextReader::lossy(file)
+        } else {
+            TextReader::new(file)
+        };
+        if options.string("separator")?.is_none() {
+            let start = file.fill_buf().map_err(|error| csv_read_error(path, error))?;
+            check_separator(path, start, &options)?;
+        }
 
-        let mut record = ByteRecord::new();
+        let keeps_blank = options.is_set("keep_blank")?;
+        let mut reader = builder.from_reader(RecordReader { file, record_bytes: 0 });
+        let mut record = StringRecord::new();
         let mut row_number = 0;
         while reader
-            .read_byte_record(&mut record)
+            .read_record(&mut record)
             .map_err(|error| csv_error(path, error))?
         {
             run.control.check_run()?;
             reader.get_mut().record_bytes = 0;
 
-            let fields = record.iter().map(|field| String::from_utf8_lossy(field).into_owned());
-            let row: Array = fields.map(Dynamic::from).collect();
+            // A spreadsheet saves an empty row as its separators.
+            if !keeps_blank && record.iter().all(|field| field.trim().is_empty()) {
+                continue;
+            }
+
+            let row: Array = record.iter().map(|field| Dynamic::from(field.to_owned())).collect();
             call_with_record(ctx, &f, row.into(), row_number)?;
             row_number += 1;
         }
@@ -153,30 +217,30 @@ pub(crate) mod natives {
     /// ```
     fn each_json_line(ctx: &Call, run: &Run, path: &str, f: FnPtr) -> Result<()> {
         let path = &resolve(run, path)?;
-        let file = DeadlineFile::open(path, &run.control)?;
+        let file = TextReader::new(DeadlineFile::open(path, &run.control)?);
         let reader = RecordReader { file, record_bytes: 0 };
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, reader);
 
-        let mut line = Vec::new();
+        let mut line = String::new();
         // Errors count all lines, from 1. The callback gets a number that skips blank lines and starts at 0.
         let mut line_number: INT = 0;
         let mut value_number: INT = 0;
         loop {
             line.clear();
             reader.get_mut().record_bytes = 0;
-            if reader.read_until(b'\n', &mut line).map_err(io_error("reading", path))? == 0 {
+            line_number += 1;
+            let read = reader.read_line(&mut line);
+            if read.map_err(|error| line_read_error(path, line_number, error))? == 0 {
                 return Ok(());
             }
 
-            line_number += 1;
             run.control.check_run()?;
             if line.trim_ascii().is_empty() {
                 continue;
             }
 
-            let text = str::from_utf8(&line).map_err(|error| malformed_line(path, line_number, &error.to_string()))?;
-            let value = parse_text(run, text.trim_end().as_bytes())
-                .map_err(|error| malformed_line(path, line_number, error.message()))?;
+            let value =
+                parse_text(run, line.trim_end()).map_err(|error| malformed_line(path, line_number, error.message()))?;
             call_with_record(ctx, &f, value, value_number)?;
             value_number += 1;
         }
