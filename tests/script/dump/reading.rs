@@ -174,6 +174,14 @@ fn archives_may_have_a_folder_or_a_single_response() {
             r#"[{"arango":{"a":7}}]"#,
         ),
         (
+            &["dump\\notes.txt", "dump\\agencyPlan_7.json"],
+            r#"[{"arango":{"a":7}}]"#,
+        ),
+        (
+            &["saved\\response.json", "__MACOSX\\._response.json"],
+            r#"{"agency":{"arango":{"a":7}}}"#,
+        ),
+        (
             &["response.json", "__MACOSX/._response.json"],
             r#"{"agency":{"arango":{"a":7}}}"#,
         ),
@@ -214,6 +222,39 @@ fn other_files_are_rejected_with_the_reason() {
     let other = folder.path().join("other");
     std::fs::create_dir(&other).unwrap();
     assert_eq!(open_error_kind(&other), "dump.malformed");
+}
+
+#[test]
+fn a_file_in_another_format_is_described_but_not_quoted() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("dump.json");
+    let gzip = |content: &[u8]| {
+        let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        encoder.write_all(content).unwrap();
+        encoder.finish().unwrap()
+    };
+
+    for (content, description) in [
+        (&b"HTTP/1.1 200 OK\r\nSet-Cookie: hidden\r\n\r\n{}"[..], "HTTP headers"),
+        (b"* Connected to hidden\n< HTTP/2 200\n{}", "HTTP headers"),
+        (b"\xff\xfeH\0T\0T\0P\0/\0", "HTTP headers"),
+        (b"\n<!DOCTYPE html><title>hidden</title>", "HTML"),
+        (b"Defaulted container hidden\n{}", "text that is not a JSON object"),
+        (b"\xfd7zXZ\0hidden", "compressed with xz"),
+        (b"\x28\xb5\x2f\xfdhidden", "compressed with zstd"),
+        (b"BZh9hidden", "compressed with bzip2"),
+        (b"\x0b\x02\0hidden", "binary data"),
+        (b"{\0}\0", "UTF-16 without a byte order mark"),
+        (b"{\"hidden\":\n\"K\xf6ln\"}", "not UTF-8: invalid byte in line 2"),
+        (b"\r\n", "it is empty"),
+    ] {
+        for content in [content.to_vec(), gzip(content)] {
+            std::fs::write(&path, content).unwrap();
+            let error = Dump::open(&path, &keep_going).unwrap_err().to_string();
+            assert!(error.contains(description) && error.contains("gzip or zip"), "{error}");
+            assert!(!error.contains("hidden"), "{error}");
+        }
+    }
 }
 
 #[test]

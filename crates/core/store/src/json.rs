@@ -16,6 +16,7 @@ pub(crate) const MAX_DEPTH: usize = 200;
 /// in the text.
 pub const MAX_VALUES: usize = 1 << 24;
 
+/// The agency's protocol allows this before a body.
 const UTF8_BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// 2^53. Above this limit, doubles cannot represent every integer.
@@ -99,23 +100,6 @@ pub fn parse_ordered(text: &[u8]) -> serde_json::Result<serde_json::Value> {
         return Err(serde::de::Error::custom(message));
     }
     deserialize(text, std::marker::PhantomData)
-}
-
-/// Converts UTF-16 with a byte order mark, which PowerShell writes, to UTF-8; returns other text unchanged.
-pub fn utf16_to_utf8(text: Vec<u8>) -> Vec<u8> {
-    utf16_units(&text).map_or(text, |units| String::from_utf16_lossy(&units).into_bytes())
-}
-
-/// Returns the code units after the byte order mark of UTF-16, or `None` for a text without that mark.
-pub fn utf16_units(text: &[u8]) -> Option<Vec<u16>> {
-    let decode = match text.get(..2) {
-        Some([0xff, 0xfe]) => u16::from_le_bytes,
-        Some([0xfe, 0xff]) => u16::from_be_bytes,
-        _ => return None,
-    };
-
-    let (pairs, _) = text[2..].as_chunks();
-    Some(pairs.iter().map(|pair| decode(*pair)).collect())
 }
 
 /// Size of a JSON text that has not been parsed.
@@ -312,8 +296,6 @@ mod tests {
     #[test]
     fn a_byte_order_mark_is_skipped_and_invalid_json_is_rejected() {
         assert_eq!(parse(b"\xef\xbb\xbf[]").unwrap(), Value::from(vec![]));
-        assert_eq!(utf16_to_utf8(b"\xff\xfe[\0\xfc\0]\0".to_vec()), "[ü]".as_bytes());
-        assert_eq!(utf16_to_utf8(b"\xfe\xff\0[\0]".to_vec()), b"[]");
 
         for text in [
             &b""[..],

@@ -1,6 +1,6 @@
 //! Reads dumps of any origin, and recorded responses of agents.
 //!
-//! * `source`: the files of a dump in any format; `content`: one of them
+//! * `source`: the files of a dump in any format; `content`: one of them; `beginning`: what it is instead of JSON
 //! * `debug_package`: the archive of the Kubernetes operator
 //! * `log`: finds the log in a recorded value, and reads its entries
 //! * `snapshot`: the dump as a model of its cluster
@@ -9,6 +9,7 @@
 //! which despite its name has the whole tree. A *recorded response* is a single JSON value without agents. Where a
 //! method takes an `agent`, `None` selects the default one, as `Dump::agent` describes.
 
+mod beginning;
 mod content;
 mod debug_package;
 mod log;

@@ -4,21 +4,26 @@
 //! directory, a zip archive or one JSON object, `DumpFiles` offers its files by name. Any other JSON object or array
 //! counts as a *recorded response*, such as the saved body of `GET /_api/agency/state`.
 
+use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, Cursor, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use agencysh_store::{CancelCheck, LenientParseError, Value, json};
+use agencysh_os::text::decode_document;
+use agencysh_store::{CancelCheck, LenientParseError, Value};
 use flate2::read::MultiGzDecoder;
 use zip::ZipArchive;
 use zip::result::ZipResult;
 
 use super::super::{DumpError, Result, filter, manifest};
 use super::content::{GZIP_MAGIC, not_a_dump, parse, read_all, unreadable};
-use super::{PathCheck, debug_package};
+use super::{PathCheck, beginning, debug_package};
 
 const NO_DUMP_FILES: &str = "it contains no dump files";
+
+const FORMATS: &str = "a dump is a JSON file, which may be compressed with gzip or zip, a zip archive or directory of \
+                       `agencysh dump`, or a debug package (tar.gz)";
 
 /// The first bytes of a zip archive with files, and of an empty one.
 const ZIP_MAGICS: [&[u8]; 2] = [b"PK\x03\x04", b"PK\x05\x06"];
@@ -43,8 +48,8 @@ type MemoryZip = ZipArchive<Cursor<Arc<[u8]>>>;
 enum SourceContent {
     Zip {
         archive: MemoryZip,
-        /// The directory in the archive that has the dump, such as `dump/`.
-        folder: String,
+        /// The index in the archive for each of the dump's file names.
+        indexes: Vec<usize>,
     },
     Folder,
     /// A JSON object with a member for each file.
@@ -64,7 +69,7 @@ impl DumpFiles {
         if let SourceContent::Response(response) = &content
             && !matches!(response, Value::Object(_) | Value::Array(_))
         {
-            return Err(not_a_dump(path)(NO_DUMP_FILES));
+            return Err(unknown_format(path, NO_DUMP_FILES));
         }
 
         Ok(Self {
@@ -96,7 +101,7 @@ impl DumpFiles {
         }
 
         match &find_dumps(path, &names)[..] {
-            [] => Err(not_a_dump(path)(NO_DUMP_FILES)),
+            [] => Err(unknown_format(path, NO_DUMP_FILES)),
             [only] => Self::open(&path.join(only), may_read, cancel),
             several => Err(not_a_dump(path)(format!(
                 "it is a directory of {} dumps; name one of them: {}",
@@ -123,19 +128,25 @@ impl DumpFiles {
         }
     }
 
-    /// Content of a file; `None` if it does not exist.
+    /// Content of a file in UTF-8; `None` if it does not exist.
     pub(super) fn text(&self, name: &str, cancel: CancelCheck<'_>) -> Result<Option<Vec<u8>>> {
-        if !self.names.iter().any(|known| known == name) {
+        let bytes = self.bytes(name, cancel)?;
+        bytes.map(|bytes| to_utf8(&self.path, name, bytes)).transpose()
+    }
+
+    /// Decompressed content of a file; `None` if it does not exist.
+    fn bytes(&self, name: &str, cancel: CancelCheck<'_>) -> Result<Option<Vec<u8>>> {
+        let Some(position) = self.names.iter().position(|known| known == name) else {
             return Ok(None);
-        }
+        };
 
         Ok(match &self.content {
-            SourceContent::Zip { archive, folder } => {
-                Some(zip_member(&self.path, archive, &format!("{folder}{name}"), cancel)?)
+            SourceContent::Zip { archive, indexes } => {
+                Some(zip_member(&self.path, archive, indexes[position], cancel)?)
             }
             SourceContent::Folder => {
                 let path = self.path.join(name);
-                Some(decode(&path, read_path(&path, &self.may_read, cancel)?, cancel)?)
+                Some(decompress(&path, read_path(&path, &self.may_read, cancel)?, cancel)?)
             }
             SourceContent::Members(members) => {
                 let text = members.get(name).map(serde_json::to_vec);
@@ -150,8 +161,10 @@ impl DumpFiles {
         let value = if let SourceContent::Members(members) = &self.content {
             members.get(name).cloned()
         } else {
-            let text = self.text(name, cancel)?;
-            text.map(|text| parse(&self.path, name, text, cancel)).transpose()?
+            let bytes = self.bytes(name, cancel)?;
+            bytes
+                .map(|bytes| parse_file(&self.path, name, bytes, cancel))
+                .transpose()?
         };
 
         match value {
@@ -187,39 +200,84 @@ fn open_file(path: &Path, bytes: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Ope
 
 /// Parses a file that is not an archive. If it is not JSON either, it is not a dump.
 fn parse_whole_file(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
-    match parse(path, "content", decode(path, content, cancel)?, cancel) {
+    match parse_file(path, "content", decompress(path, content, cancel)?, cancel) {
         Err(DumpError::Malformed {
             source: LenientParseError::Malformed(error),
             ..
-        }) => Err(not_a_dump(path)(error)),
+        }) => Err(unknown_format(path, error)),
         parsed => parsed,
     }
+}
+
+/// Parses a decompressed file. If it is something other than JSON, the error says what.
+fn parse_file(path: &Path, part: &str, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
+    let description = beginning::describe(&content);
+    let parsed = to_utf8(path, part, content).and_then(|text| parse(path, part, text, cancel));
+
+    let is_malformed = matches!(
+        &parsed,
+        Err(DumpError::Malformed {
+            source: LenientParseError::Malformed(_),
+            ..
+        })
+    );
+    match description {
+        Some(description) if is_malformed => Err(malformed(path, part, description)),
+        _ => parsed,
+    }
+}
+
+fn to_utf8(path: &Path, part: &str, content: Vec<u8>) -> Result<Vec<u8>> {
+    let text = decode_document(content).map_err(|problem| malformed(path, part, &format!("it is {problem}")))?;
+    Ok(text.into_bytes())
+}
+
+fn malformed(path: &Path, part: &str, reason: &str) -> DumpError {
+    DumpError::Malformed {
+        path: path.to_owned(),
+        part: part.to_owned(),
+        source: LenientParseError::Malformed(serde::de::Error::custom(reason)),
+    }
+}
+
+fn unknown_format(path: &Path, reason: impl Display) -> DumpError {
+    not_a_dump(path)(format!("{reason}; {FORMATS}"))
 }
 
 /// The files of a dump in an archive, or the response in its only JSON file.
 fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<OpenedFile> {
     let archive: MemoryZip = ZipArchive::new(Cursor::new(content.into())).map_err(not_a_dump(path))?;
-    let names: ZipResult<Vec<String>> = archive.file_names().map(|name| name.map(String::from)).collect();
+    // PowerShell separates the directories with backslashes.
+    let with_slashes = archive
+        .file_names()
+        .map(|name| name.map(|name| name.replace('\\', "/")));
+    let names: ZipResult<Vec<String>> = with_slashes.collect();
     let names = names.map_err(not_a_dump(path))?;
 
     if let Some(first) = names.iter().find(|name| is_dump_file(file_name(name))) {
         // The first dump file determines the directory. Files outside of it are ignored.
-        let folder = first[..first.len() - file_name(first).len()].to_owned();
-        let inside = names.iter().filter_map(|name| name.strip_prefix(&folder));
-        let names = inside.map(str::to_owned).collect();
+        let folder = &first[..first.len() - file_name(first).len()];
+        let (indexes, names): (Vec<usize>, Vec<String>) = names
+            .iter()
+            .enumerate()
+            .filter_map(|(index, name)| Some((index, name.strip_prefix(folder)?.to_owned())))
+            .unzip();
         return Ok(OpenedFile {
             names,
-            content: SourceContent::Zip { archive, folder },
+            content: SourceContent::Zip { archive, indexes },
         });
     }
 
-    let mut texts = names.iter().filter(|name| is_json_file(file_name(name)));
+    let mut texts = names
+        .iter()
+        .enumerate()
+        .filter(|(_, name)| is_json_file(file_name(name)));
     match (texts.next(), texts.next()) {
-        (Some(only), None) => {
-            let text = zip_member(path, &archive, only, cancel)?;
-            Ok(json_content(parse(path, only, text, cancel)?))
+        (Some((index, only)), None) => {
+            let bytes = zip_member(path, &archive, index, cancel)?;
+            Ok(json_content(parse_file(path, only, bytes, cancel)?))
         }
-        _ => Err(not_a_dump(path)(NO_DUMP_FILES)),
+        _ => Err(unknown_format(path, NO_DUMP_FILES)),
     }
 }
 
@@ -272,11 +330,11 @@ fn json_content(content: Value) -> OpenedFile {
     }
 }
 
-fn zip_member(path: &Path, archive: &MemoryZip, name: &str, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+fn zip_member(path: &Path, archive: &MemoryZip, index: usize, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
     // Reading moves the archive's cursor. The clone has its own, and shares the bytes.
     let mut archive = archive.clone();
-    let file = archive.by_name(name).map_err(not_a_dump(path))?;
-    decode(path, read_all(path, file, cancel)?, cancel)
+    let file = archive.by_index(index).map_err(not_a_dump(path))?;
+    decompress(path, read_all(path, file, cancel)?, cancel)
 }
 
 /// Reads a file, a pipe, or the standard input for `-`.
@@ -298,12 +356,11 @@ fn read_path(path: &Path, may_read: &PathCheck, cancel: CancelCheck<'_>) -> Resu
     read_all(path, stdin.lock(), cancel)
 }
 
-/// Decompresses a file if necessary, and converts it to UTF-8.
-fn decode(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
-    let text = if content.starts_with(GZIP_MAGIC) {
-        read_all(path, MultiGzDecoder::new(&*content), cancel)?
+/// Decompresses a file if necessary.
+fn decompress(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+    if content.starts_with(GZIP_MAGIC) {
+        read_all(path, MultiGzDecoder::new(&*content), cancel)
     } else {
-        content
-    };
-    Ok(json::utf16_to_utf8(text))
+        Ok(content)
+    }
 }

@@ -51,6 +51,19 @@ fn falsify_sizes(archive: &Path, size: u32) {
     std::fs::write(archive, bytes).unwrap();
 }
 
+#[test]
+fn backslashes_in_names_are_separators() {
+    let engine = TestEngine::new();
+    craft(&engine.directory.path().join("z"), |writer| {
+        add(writer, "a\\b\\x", b"1")
+    });
+    engine.assert_true(r#"fs::unzip(dir + "/z", dir + "/o"); fs::list_tree(dir + "/o") == ["a", "a/b", "a/b/x"]"#);
+
+    craft(&engine.directory.path().join("y"), |writer| add(writer, "..\\x", b"1"));
+    let error = engine.error(r#"fs::unzip(dir + "/y", dir + "/p")"#);
+    assert_eq!(error["kind"].to_string(), "fs.outside_base");
+}
+
 /// Spec: F17
 #[test]
 fn nested_names_round_trip() {

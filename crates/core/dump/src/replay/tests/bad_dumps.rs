@@ -51,7 +51,7 @@ fn invalid_json_is_rejected_with_its_position() {
     let file = folder.path().join("made.json");
     for (text, part) in [
         (b"{\"log\": [\xff]}".to_vec(), "line 1"),
-        (Vec::new(), "line 1"),
+        (Vec::new(), "it is empty"),
         (b"{\"log\": [\n".to_vec(), "line 2"),
         (b"[".repeat(100_000), "Too deep nesting in Array"),
         (b"{\"a\":".repeat(100_000), "Too deep nesting in Object"),

@@ -47,7 +47,8 @@ fn members(run: &Run, archive: &mut ArchiveReader<'_>, source: &Path, flatten: b
     for index in 0..archive.len() {
         run.control.check_run()?;
         let entry = archive.by_index_data(index).map_err(failed)?;
-        let name = entry.name().map_err(failed)?.into_owned();
+        // PowerShell separates the directories with backslashes.
+        let name = entry.name().map_err(failed)?.replace('\\', "/");
 
         let file_type = entry.unix_mode().unwrap_or(0) & FILE_TYPE_MASK;
         if entry.is_symlink() || !ALLOWED_FILE_TYPES.contains(&file_type) {
@@ -203,7 +204,7 @@ pub(crate) mod natives {
     ///
     /// An archive that contains a link or a name that is not below `out_dir` is rejected before anything is unpacked,
     /// as is one whose stated size does not fit on the disk. Links in `out_dir` are not followed. If unpacking fails
-    /// later, complete files are kept and partial ones are not.
+    /// later, complete files are kept and partial ones are not. Backslashes in names separate directories, too.
     /// Option `flatten: boolean = false`: drops the directories in the archive.
     /// Option `overwrite: boolean = false`: replaces existing files.
     /// Option `password: string`.
