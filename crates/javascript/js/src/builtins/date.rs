@@ -1,8 +1,8 @@
-//! `Date`: milliseconds since 1970. The local time zone is UTC.
+//! `Date`: milliseconds since 1970. The local time zone is that of the machine.
 
 use agencysh_macros::natives;
 use rhai::Dynamic;
-use time::{Date, Month, OffsetDateTime};
+use time::{Date, Month, OffsetDateTime, UtcOffset};
 
 use crate::builtins::date_parser::parse;
 use crate::objects::object::{JsObject, ObjectKind};
@@ -35,6 +35,57 @@ const MILLISECOND: usize = 6;
 /// The calendar repeats after this time, including the days of the week.
 const CYCLE_YEARS: f64 = 400.0;
 const CYCLE_MILLIS: f64 = 146_097.0 * DAY_MILLIS;
+
+/// The time zone in which the components of a date are meant.
+#[derive(Clone, Copy)]
+pub(crate) enum DateZone {
+    Utc,
+    Local,
+}
+
+impl DateZone {
+    /// The zone of a method such as `getHours` or `toUTCString`.
+    fn of_method(name: &str) -> Self {
+        if name.contains("UTC") || name.contains("GMT") {
+            Self::Utc
+        } else {
+            Self::Local
+        }
+    }
+
+    /// The milliseconds by which the clocks of this zone are ahead of UTC at a time.
+    fn offset_at(self, time: f64) -> f64 {
+        if matches!(self, Self::Utc) {
+            return 0.0;
+        }
+
+        // The crate `time` has fewer years. No zone changes before 1570, and the rules of the far future repeat.
+        let time = if time > CYCLE_MILLIS {
+            CYCLE_MILLIS + time % CYCLE_MILLIS
+        } else {
+            time.max(-CYCLE_MILLIS)
+        };
+        let moment = OffsetDateTime::from_unix_timestamp((time / SECOND_MILLIS).floor() as i64).ok();
+        let offset = moment.and_then(|moment| UtcOffset::local_offset_at(moment).ok());
+        f64::from(offset.map_or(0, UtcOffset::whole_seconds)) * SECOND_MILLIS
+    }
+
+    /// What the clocks of this zone show at a time.
+    fn clock_at(self, time: f64) -> f64 {
+        time + self.offset_at(time)
+    }
+
+    /// The inverse of [`Self::clock_at`]. For a `clock` that is skipped or repeated, the earlier offset counts.
+    fn time_at(self, clock: f64) -> f64 {
+        let earlier = clock - self.offset_at(clock - DAY_MILLIS);
+        let later = clock - self.offset_at(clock + DAY_MILLIS);
+        if self.clock_at(earlier) != clock && self.clock_at(later) == clock {
+            later
+        } else {
+            earlier
+        }
+    }
+}
 
 /// The time of a date; `None` for other objects.
 ///
@@ -75,8 +126,8 @@ fn clip(time: f64) -> f64 {
 }
 
 /// Year, month (from 0), day, hour, minute, second, millisecond, day of the week (from Sunday).
-fn components(time: f64) -> Option<[f64; 8]> {
-    let (year, time) = to_date_time(time)?;
+fn components(time: f64, zone: DateZone) -> Option<[f64; 8]> {
+    let (year, time) = to_date_time(zone.clock_at(time))?;
     Some([
         f64::from(year),
         f64::from(u8::from(time.month())) - 1.0,
@@ -90,7 +141,7 @@ fn components(time: f64) -> Option<[f64; 8]> {
 }
 
 /// The inverse of [`components`]. Values out of range carry over, so January 32 is February 1.
-pub(crate) fn from_components(components: &[f64]) -> f64 {
+pub(crate) fn from_components(components: &[f64], zone: DateZone) -> f64 {
     let component = |index: usize, default: f64| components.get(index).map_or(default, |number| number.trunc());
 
     let months = component(YEAR, f64::NAN) * 12.0 + component(MONTH, 0.0);
@@ -98,7 +149,7 @@ pub(crate) fn from_components(components: &[f64]) -> f64 {
     let time = component(HOUR, 0.0) * HOUR_MILLIS
         + component(MINUTE, 0.0) * MINUTE_MILLIS
         + component(SECOND, 0.0) * SECOND_MILLIS;
-    clip(day + (time + component(MILLISECOND, 0.0)))
+    clip(zone.time_at(day + (time + component(MILLISECOND, 0.0))))
 }
 
 /// The time at which a month begins; `months` counts from January of the year 0.
@@ -118,7 +169,7 @@ pub(crate) fn current_time(ctx: &Call) -> Result<f64> {
 }
 
 /// Converts the arguments of `new Date(year, month, …)` and `Date.UTC(year, month, …)`.
-fn from_arguments(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
+fn from_arguments(ctx: &Call, args: &[Dynamic], zone: DateZone) -> Result<f64> {
     let components = args.iter().map(|argument| to_number(ctx, argument));
     let mut components = components.collect::<Result<Vec<f64>>>()?;
     // Two digits mean the 20th century.
@@ -127,7 +178,7 @@ fn from_arguments(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
     {
         *year += 1900.0;
     }
-    Ok(from_components(&components))
+    Ok(from_components(&components, zone))
 }
 
 /// The time of `new Date(...args)`.
@@ -138,7 +189,7 @@ pub(crate) fn construct(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
             text if text.is_string() => parse(ctx, &coercion::to_string(ctx, &text)?),
             timestamp => to_number(ctx, &timestamp).map(clip),
         },
-        _ => from_arguments(ctx, args),
+        _ => from_arguments(ctx, args, DateZone::Local),
     }
 }
 
@@ -168,9 +219,27 @@ pub(crate) fn to_string(time: f64) -> String {
     format(time, "toString")
 }
 
+/// The offset of local time in whole minutes, positive west of UTC.
+fn timezone_offset(time: f64) -> i64 {
+    (-DateZone::Local.offset_at(time) / MINUTE_MILLIS) as i64
+}
+
+/// `GMT+0200 (GMT+02:00)`. This is V8's form for a zone whose name it does not know, and we know none but UTC.
+fn zone_text(time: f64) -> String {
+    let offset = timezone_offset(time);
+    if offset == 0 {
+        return "GMT+0000 (Coordinated Universal Time)".to_owned();
+    }
+
+    let sign = if offset < 0 { '+' } else { '-' };
+    let hours = offset.abs() / 60;
+    let minutes = offset.abs() % 60;
+    format!("GMT{sign}{hours:02}{minutes:02} (GMT{sign}{hours:02}:{minutes:02})")
+}
+
 /// Formats a date as the method of this name does.
 fn format(time: f64, method: &str) -> String {
-    let Some((year, date_time)) = to_date_time(time) else {
+    let Some((year, date_time)) = to_date_time(DateZone::of_method(method).clock_at(time)) else {
         return "Invalid Date".to_owned();
     };
 
@@ -183,9 +252,7 @@ fn format(time: f64, method: &str) -> String {
 
     match method {
         "toDateString" => format!("{weekday} {month} {day:02} {year:0width$}"),
-        "toTimeString" => {
-            format!("{hour:02}:{minute:02}:{second:02} GMT+0000 (Coordinated Universal Time)")
-        }
+        "toTimeString" => format!("{hour:02}:{minute:02}:{second:02} {}", zone_text(time)),
         "toUTCString" | "toGMTString" => {
             format!("{weekday}, {day:02} {month} {year:0width$} {hour:02}:{minute:02}:{second:02} GMT")
         }
@@ -230,7 +297,8 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
 
     Ok(Some(match name {
         "getTime" | "valueOf" => from_number(time),
-        "getTimezoneOffset" => from_number(if time.is_nan() { time } else { 0.0 }),
+        "getTimezoneOffset" if time.is_nan() => from_number(time),
+        "getTimezoneOffset" => from_number(timezone_offset(time) as f64),
         "toISOString" => to_iso_string(time)
             .ok_or_else(|| error::range_error(ctx, "Invalid time value"))?
             .into(),
@@ -252,20 +320,22 @@ fn call_accessor(ctx: &Call, date: &JsObject, time: f64, name: &str, args: &[Dyn
     let Some(index) = component_index(name) else {
         return Ok(None);
     };
+    let zone = DateZone::of_method(name);
     if name.starts_with("get") {
-        let component = components(time).map_or(f64::NAN, |components| components[index]);
+        let component = components(time, zone).map_or(f64::NAN, |components| components[index]);
         return Ok(Some(from_number(component)));
     }
 
-    let new_time = with_components(ctx, time, index, args)?;
+    let new_time = with_components(ctx, time, zone, index, args)?;
     Ok(Some(set_time(date, new_time)))
 }
 
 /// Replaces the components from `first` on. A setter also takes the smaller units of the date, or those of the time.
-fn with_components(ctx: &Call, time: f64, first: usize, args: &[Dynamic]) -> Result<f64> {
+fn with_components(ctx: &Call, time: f64, zone: DateZone, first: usize, args: &[Dynamic]) -> Result<f64> {
     // Only a new year makes an invalid date valid.
-    let time = if time.is_nan() && first == YEAR { 0.0 } else { time };
-    let mut components = components(time).unwrap_or([f64::NAN; 8]);
+    let is_revived = time.is_nan() && first == YEAR;
+    let time = if is_revived { zone.time_at(0.0) } else { time };
+    let mut components = components(time, zone).unwrap_or([f64::NAN; 8]);
 
     let last = if first <= DAY { DAY } else { MILLISECOND };
     // The first argument is required. If it is missing, it converts to NaN and makes the date invalid.
@@ -273,7 +343,7 @@ fn with_components(ctx: &Call, time: f64, first: usize, args: &[Dynamic]) -> Res
     for (index, component) in components[first..=last].iter_mut().take(count).enumerate() {
         *component = to_number(ctx, arg(args, index))?;
     }
-    Ok(from_components(&components))
+    Ok(from_components(&components, zone))
 }
 
 #[natives("js")]
@@ -283,7 +353,7 @@ pub mod natives {
     /// `js::date(value…: any) -> Date`
     ///
     /// `value` is a number of milliseconds since 1970, a string or another date; by default, the date is the current
-    /// time. Several values give the year, month (from 0), day, hour, minute, second and millisecond. Times are in UTC.
+    /// time. Several values give the year, month (from 0), day, hour, minute, second and millisecond in local time.
     /// arangosh equivalent: `new Date(value)`.
     ///
     /// ```rhai
@@ -304,7 +374,7 @@ pub mod natives {
     /// assert::equal(js::date_utc(1970, 0, 2), 86400000);
     /// ```
     fn date_utc(ctx: &Call, args: Rest) -> Result {
-        from_arguments(ctx, &args.0).map(from_number)
+        from_arguments(ctx, &args.0, DateZone::Utc).map(from_number)
     }
 
     /// Returns the current time in milliseconds since 1970.
@@ -324,7 +394,8 @@ pub mod natives {
     ///
     /// `js::parse_date(text: any) -> number`
     ///
-    /// Accepts ISO 8601 and forms such as `2024-5-1 10:00 UTC` and `May 1, 2024`. Dates without a time zone are in UTC.
+    /// Accepts ISO 8601 and forms such as `2024-5-1 10:00 UTC` and `May 1, 2024`. A date without a time zone is in
+    /// local time, except for an ISO date without a time, which is in UTC.
     /// Returns NaN if a component is out of range, or if the text has no digit.
     /// Errors: `port.unsupported` for other text, from which JavaScript may guess a date.
     /// arangosh equivalent: `Date.parse(text)`.

@@ -3,12 +3,13 @@
 //! Each form is a regular expression, and the first that matches the whole text wins. All forms use the same names for
 //! their groups, so one function computes the time. `name` is the name of a month, and `half` is `am` or `pm`. `hour`
 //! and `minute` are the time of day, whereas `sign`, `hours` and `minutes` are the offset from UTC.
+//! `z` and `utc` stand for UTC itself, and `date_only` is an empty group that marks an ISO date without a time.
 
 use std::sync::LazyLock;
 
 use regress::Regex;
 
-use crate::builtins::date::from_components;
+use crate::builtins::date::{DateZone, from_components};
 use crate::{Call, Result, error};
 
 const MONTHS: &[&str] = &[
@@ -25,15 +26,15 @@ static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     let seconds = r"(?::(?<second>\d\d?)(?<fraction>\.\d+)?)?";
     let offset = r"(?<sign>[+-])(?<hours>\d\d?)(?::?(?<minutes>\d\d))?";
     let time = format!(r"(?<hour>\d\d?):(?<minute>\d\d?){seconds}(?: (?<half>am|pm))?");
-    let zone = format!(r"(?:z| (?<zone>[a-z]+))?(?: ?{offset})?");
+    let zone = format!(r"(?:(?<z>z)| (?<zone>[a-z]+))?(?: ?{offset})?");
     // The name of the time zone in parentheses repeats the offset.
-    let rest = format!(r"(?:,? {time}{zone}| utc| gmt| ?z)?(?: \([^()]*\))?");
+    let rest = format!(r"(?:,? {time}{zone}|(?<utc> utc| gmt| ?z))?(?: \([^()]*\))?");
 
     let iso_date = r"(?!-0{6})(?<year>\d{4}|[+-]\d{6})(?:-(?<month>\d\d)(?:-(?<day>\d\d))?)?";
     let iso_offset = r"(?<sign>[+-])(?<hours>[01]\d|2[0-3]):?(?<minutes>[0-5]\d)";
     let forms = [
         // 2024-05-01t10:00:00z
-        format!(r"{iso_date}(?:t(?<hour>\d\d):(?<minute>\d\d){seconds}(?:z|{iso_offset})?)?"),
+        format!(r"{iso_date}(?:t(?<hour>\d\d):(?<minute>\d\d){seconds}(?:(?<z>z)|{iso_offset})?|(?<date_only>))"),
         // 2024/5/1 10:00
         format!("{weekday}{year}[-/.]{month}[-/.]{day}{rest}"),
         // 5/1/2024, 10:00 am
@@ -67,7 +68,16 @@ pub(crate) fn parse(ctx: &Call, text: &str) -> Result<f64> {
         let message = format!("the form of the date '{text}' is not supported: write it as 2024-05-01T10:00:00Z");
         return Err(error::unsupported(ctx, &message));
     };
-    Ok(time_of(|name| normalized.get(found.named_group(name)?)).unwrap_or(f64::NAN))
+
+    let has_group = |name: &str| found.named_group(name).is_some();
+    // With spaces around it, V8 no longer takes a date for ISO.
+    let is_iso_date = has_group("date_only") && text.trim() == text;
+    let zone = if is_iso_date || ["z", "utc", "zone", "sign"].into_iter().any(has_group) {
+        DateZone::Utc
+    } else {
+        DateZone::Local
+    };
+    Ok(time_of(|name| normalized.get(found.named_group(name)?), zone).unwrap_or(f64::NAN))
 }
 
 /// Returns whether a word without a meaning follows the first number, as in an id. V8 rejects such a string.
@@ -82,8 +92,9 @@ fn has_unknown_word(text: &str) -> bool {
         })
 }
 
-/// Computes the time from the named groups of a form; `None` if one of them is out of range.
-fn time_of<'a>(group: impl Fn(&str) -> Option<&'a str>) -> Option<f64> {
+/// Computes the time from the named groups of a form; `None` if one of them is out of range. `base` is the zone
+/// to which their offset is relative.
+fn time_of<'a>(group: impl Fn(&str) -> Option<&'a str>, base: DateZone) -> Option<f64> {
     let number = |name: &str| group(name).and_then(|digits| digits.parse::<i32>().ok());
 
     let month = match group("name") {
@@ -129,7 +140,7 @@ fn time_of<'a>(group: impl Fn(&str) -> Option<&'a str>) -> Option<f64> {
         second,
         millisecond,
     ];
-    Some(from_components(&components.map(f64::from)))
+    Some(from_components(&components.map(f64::from), base))
 }
 
 /// The offset of a time zone that V8 knows by name.
