@@ -68,7 +68,7 @@ pub(crate) fn with_value(source: JsSource, outer: &[String]) -> Result<JsSource,
         edits.push(outer_declarations(&source, outer));
     }
 
-    let last = source.program.body.iter().rfind(|stmt| !stmt.is_empty());
+    let last = last_executed(&source.program.body);
     // If the script ends with a wrapper, `(function () { … })()`, its value is the result of that call.
     match source.wrapper {
         Some(wrapper) if last.is_none_or(|last| last.span.end <= wrapper.end) => {
@@ -92,14 +92,15 @@ fn outer_declarations(source: &JsSource, outer: &[String]) -> SourceEdit {
     insertion(source.text.len(), declarations.collect())
 }
 
+/// The last statement other than the declaration of a function, which has no effect on the value of a script.
+fn last_executed(body: &[Stmt]) -> Option<&Stmt> {
+    body.iter()
+        .rfind(|stmt| !stmt.is_empty() && !matches!(stmt.kind, StmtKind::Function(_)))
+}
+
 /// Puts `return` before each expression whose value may be that of `body`.
 fn return_last_value(body: &[Stmt], edits: &mut Vec<SourceEdit>) {
-    let Some(last) = body
-        .iter()
-        .rfind(|stmt| !stmt.is_empty() && !matches!(stmt.kind, StmtKind::Function(_)))
-    else {
-        return;
-    };
+    let Some(last) = last_executed(body) else { return };
     match &last.kind {
         StmtKind::Debugger => return_after_pause(body, last, edits),
         StmtKind::Block(body) => return_last_value(body, edits),

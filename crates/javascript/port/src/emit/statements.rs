@@ -28,7 +28,7 @@ impl<'a> Emitter<'a> {
     /// Adds the statements of a block.
     pub(super) fn statements(&mut self, body: &'a [Stmt], tail: Tail) {
         self.declare_groups(body);
-        let hoisting = self.hoisting(body);
+        let mut hoisting = self.hoisting(body);
         self.out
             .declared
             .extend(hoisting.variables.iter().map(|variable| variable.id));
@@ -38,11 +38,21 @@ impl<'a> Emitter<'a> {
             .iter()
             .rposition(|stmt| !matches!(stmt.kind, StmtKind::Function(_) | StmtKind::Empty));
         let last = last_code.filter(|last| hoisting.is_last(*last));
+        let is_top_level = std::ptr::eq(body, self.source.program.body.as_slice());
+        if is_top_level
+            && tail == Tail::Function
+            && let Some(last) = last
+        {
+            // The value of a script has no semicolon, so not even a `fn` may follow it.
+            for position in &mut hoisting.positions[last..] {
+                *position = last.min(*position);
+            }
+        }
+
         let mut parts: Vec<Block> = Vec::with_capacity(body.len());
         for (at, stmt) in body.iter().enumerate() {
             let tail = if Some(at) == last { tail } else { Tail::Nothing };
             let mut part = self.block(|this| this.statement(stmt, tail));
-            let is_top_level = std::ptr::eq(body, self.source.program.body.as_slice());
             if is_top_level {
                 // The functions that were lifted out of this statement go before it.
                 part.splice(0..0, std::mem::take(&mut self.out.lifted));
