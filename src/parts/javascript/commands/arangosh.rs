@@ -146,7 +146,7 @@ fn run_unit_tests(options: &GlobalOptions, files: &[&str], filters: &[String], a
 
     let files = serde_json::json!(files);
     let filters = serde_json::json!(filters);
-    let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
+    let code = format!("require('arangosh/unit_tests').run({files}, {filters}).status ? 0 : 1");
     let host = options.script_host()?;
     let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
     let result = read_and_run(options, &host, || Ok(code), run);

@@ -20,6 +20,26 @@ use agencysh_syntax::file_kind::FileKind;
 use super::cache::{FoundModules, RequireKey};
 use super::kind::kind_of;
 
+/// The modules below `@arangodb/` that we have. Our other files, such as `graph`, are not what their names mean there.
+const ARANGODB_MODULES: [&str; 16] = [
+    "analyzers",
+    "aql/queries",
+    "arango-collection",
+    "arango-statement",
+    "arango-transaction",
+    "arangosh",
+    "cluster-info",
+    "crypto",
+    "general-graph",
+    "mocha-runner",
+    "request",
+    "satellite-graph",
+    "smart-graph",
+    "tasks",
+    "test-helper",
+    "users",
+];
+
 /// Path prefixes of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
 const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
 
@@ -180,7 +200,10 @@ impl ShellModule {
             // `module` is a reserved word of Rhai, so it could not be the name of an import.
             "module" => "loader",
             "buffer" | "chai" | "fs" | "internal" | "jsunity" | "mocha" | "path" | "process" | "semver" => &name,
-            _ => name.strip_prefix("@arangodb/")?.trim_end_matches(".js"),
+            _ => {
+                let rest = name.strip_prefix("@arangodb/")?.trim_end_matches(".js");
+                ARANGODB_MODULES.into_iter().find(|known| *known == rest)?
+            }
         };
 
         let path = format!("arangosh/{}", module.replace('-', "_"));
