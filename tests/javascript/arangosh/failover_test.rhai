@@ -36,3 +36,12 @@ fn test_a_shard_is_moved_and_a_job_awaited() {
     assert(!instanceManager::waitForAgencyJob(job.id, 600, "a failure", "Failed"));
     db::drop("moved");
 }
+
+fn test_a_move_takes_the_id_of_a_collection_and_need_not_be_awaited() {
+    let shard = db::create("started", #{ replicationFactor: 2 }).shard("key");
+    let follower = shard.followers()[0];
+    let id = instanceManager::moveShard("_system", shard.collection_id, shard.name, shard.leader(), follower, -1);
+    assert(instanceManager::waitForAgencyJob(id));
+    assert::equal(shard.leader(), follower);
+    db::drop("started");
+}

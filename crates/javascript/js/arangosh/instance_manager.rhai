@@ -191,19 +191,27 @@ fn unsetLeader(database, logId) { logs::request_leader(logs::at(database, logId)
 /// Errors: `jobs.failed`; `wait.timeout`.
 fn resignLeaderShip(server) { jobs::resign_leadership(servers::instance_of(server)).wait_until_finished(); }
 
-/// Moves a replica of a shard of the collection `name`, and waits until it has moved. Returns true.
+/// Moves a replica of a shard, and waits until it has moved. Returns true.
 ///
-/// `instance_manager::moveShard(db: string, name: string, shard: string, from: any, to: any, seconds?: any) -> boolean`
+/// `instance_manager::moveShard(db: string, name: any, shard: string, from: any, to: any, seconds?: any) -> any`
 ///
+/// `name` is the name or the id of the collection. With negative `seconds`, this returns the id of the job at once.
 /// Errors: `cluster.unknown_shard`; `change.refused`; `jobs.failed`; `wait.timeout`.
 fn moveShard(db, name, shard, from, to) { moveShard(db, name, shard, from, to, ()) }
 fn moveShard(db, name, shard, from, to, seconds) {
-    let moved = cluster::shards(name, db).find(|candidate| candidate.name == shard);
+    let collection = `${name}`;
+    if regex::is_match(collection, "^[0-9]+$") {
+        collection = agency::get(`Plan/Collections/${db}/${collection}/name`) ?? collection;
+    }
+    let moved = cluster::shards(collection, db).find(|candidate| candidate.name == shard);
     if moved == () {
         throw errors::of_kind("cluster.unknown_shard", `${db}/${name} has no shard ${shard}`);
     }
 
     let job = jobs::move_shard(moved, #{ from: servers::instance_of(from), to: servers::instance_of(to) });
+    if seconds != () && seconds < 0 {
+        return job.id;
+    }
     job.wait_until_finished(#{ timeout: seconds });
     true
 }
