@@ -154,13 +154,33 @@ fn without_collections(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Pro
     Some(Degraded.at(&entry.node, UNUSABLE, cause).fix(deletion(tree, entry)))
 }
 
+/// The system collections of Foxx and of user-defined AQL functions.
+const JAVASCRIPT_COLLECTIONS: [&str; 5] = ["_appbundles", "_apps", "_aqlfunctions", "_jobs", "_queues"];
+
+/// ArangoDB 4.0 has no JavaScript, and does not create its collections.
+const FIRST_VERSION_WITHOUT_JAVASCRIPT: u64 = 40_000;
+
+/// Returns whether every database needs the [`JAVASCRIPT_COLLECTIONS`]. During an upgrade, a new one may lack them.
+fn has_javascript(tree: &Tree) -> bool {
+    let servers = tree.node("Current/ServersRegistered").unrecorded();
+    let running = servers
+        .children()
+        .filter_map(|(_, server)| server.at("version").number());
+    let upgraded = tree.node("ClusterUpgradeVersion").number();
+    let newest = running.max().or(upgraded);
+    newest.is_none_or(|version| version < FIRST_VERSION_WITHOUT_JAVASCRIPT)
+}
+
 fn system_collection_missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let name = entry.key;
     let present: Vec<_> = tree.collections_of(name).map(|collection| collection.name()).collect();
     // `_frontend` only keeps the settings of the web interface.
     let required = system_collection_names(name).filter(|required| *required != "_frontend");
-    let missing: Vec<_> = required.filter(|required| !present.contains(&Some(required))).collect();
+    let mut missing: Vec<_> = required.filter(|required| !present.contains(&Some(required))).collect();
+    if !missing.is_empty() && !has_javascript(tree) {
+        missing.retain(|collection| !JAVASCRIPT_COLLECTIONS.contains(collection));
+    }
     // A database without any collection is a finding of its own.
     if missing.is_empty() || present.is_empty() || !tree.node("SystemCollectionsCreated").is_true() {
         return None;
@@ -170,7 +190,7 @@ fn system_collection_missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Opti
     let node = tree.node("Plan/Collections").child(name);
     let problem = Degraded.at(
         &node,
-        "cannot serve the features that need them, such as graphs or Foxx",
+        "cannot serve the features that need them, such as graphs or analyzers",
         cause,
     );
     Some(problem.next("start a coordinator once with --database.auto-upgrade"))

@@ -320,6 +320,22 @@ fn a_server_that_was_shut_down_has_no_other_version() {
 }
 
 #[test]
+fn version_4_needs_no_system_collections_for_foxx() {
+    // Collection 106 is `_apps`, and 100 is `_graphs`.
+    for (version, dropped, is_reported) in [(31206, 106, true), (40000, 106, false), (40000, 100, true)] {
+        let mut cluster = TestCluster::new();
+        cluster
+            .system_collections()
+            .set("SystemCollectionsCreated", json!(true))
+            .set("Current/ServersRegistered/CRDN-1/version", json!(version))
+            .set(&format!("Plan/Collections/d/{dropped}"), Json::Null);
+
+        let findings = diagnose(&cluster.snapshot(), &["system-collection-missing"]);
+        assert_eq!(!findings.is_empty(), is_reported, "{version} {dropped}");
+    }
+}
+
+#[test]
 fn both_edge_indexes_are_named_edge() {
     let mut cluster = healthy();
     cluster.set("Plan/Collections/d/30/type", json!(3));
