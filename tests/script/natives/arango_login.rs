@@ -1,5 +1,6 @@
 //! Authentication of connections, which never ask for a password (A12) (host-natives.md).
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use agencysh::Host;
@@ -105,7 +106,7 @@ fn a_login_response_without_a_token_is_an_error() {
 }
 
 #[test]
-fn after_a_401_the_next_request_logs_in_again() {
+fn a_request_is_repeated_only_once_after_a_401() {
     let server = MockServer::start(|request| match request.target.as_str() {
         "/_open/auth" => respond_json(200, r#"{"jwt":"a.b.c"}"#),
         "/_db/_system/forgotten" => respond_json(401, "{}"),
@@ -113,6 +114,29 @@ fn after_a_401_the_next_request_logs_in_again() {
     });
     let engine = connected_engine(&server);
     engine.assert_true("arango::response(`GET`, `/forgotten`).code == 401 && arango::get(`/x`) == 1");
+    let requests = server.requests();
+    let attempts = requests.iter().filter(|request| request.target.ends_with("/forgotten"));
+    assert_eq!(attempts.count(), 2);
+}
+
+#[test]
+fn a_forgotten_session_is_renewed() {
+    let starts = AtomicUsize::new(0);
+    let server = MockServer::start(move |request| {
+        let token = format!("a.b.{}", starts.load(Ordering::SeqCst));
+        if request.target == "/_open/auth" {
+            return respond_json(200, &json!({ "jwt": token }).to_string());
+        }
+        if request.header("authorization") != Some(format!("bearer {token}").as_str()) {
+            return respond_json(401, "{}");
+        }
+        if request.target.ends_with("/restart") {
+            starts.fetch_add(1, Ordering::SeqCst);
+        }
+        respond_json(200, if request.body.is_empty() { "1" } else { &request.body })
+    });
+
+    connected_engine(&server).assert_true("arango::get(`/restart`) == 1 && arango::post(`/x`, 7) == 7");
     assert_eq!(logins(&server).len(), 2);
 }
 

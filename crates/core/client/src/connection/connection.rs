@@ -117,9 +117,10 @@ impl Connection {
 
     /// Sends a request and returns the response, whatever its status.
     ///
-    /// If the request needs a login that fails, this is the response to the login. There are no retries, because a
-    /// request that was sent may have been executed. Instead, a pooled socket is checked right before use, and replaced
-    /// if the server has closed it.
+    /// If the request needs a login that fails, this is the response to the login. If the server rejects the token of
+    /// an earlier login, the request is repeated once after a new one. There are no other retries, because a request
+    /// that was sent may have been executed. Instead, a pooled socket is checked right before use, and replaced if the
+    /// server has closed it.
     ///
     /// # Errors
     /// [`ConnectionError`].
@@ -132,12 +133,27 @@ impl Connection {
         control.check().map_err(HttpError::Stopped)?;
         let start = control.environment().now();
         let remaining = || settings.timeout.saturating_sub(control.environment().since(start));
+        let path = self.full_path(&request.path);
+        let given = self.auth().header().map_err(ConnectionError::Credentials)?;
 
         // A header set by the caller replaces the connection's credentials.
-        let has_auth_header = request.headers.iter().any(|(name, _)| name == "authorization");
-        let given = self.auth().header().map_err(ConnectionError::Credentials)?;
-        if !has_auth_header
-            && let Some(user @ Auth::Basic { username, password }) = &given
+        if request.headers.iter().any(|(name, _)| name == "authorization") {
+            let no_auth = None;
+            return self.exchange(request, &path, no_auth, remaining(), settings, control);
+        }
+
+        // The server may have forgotten an earlier session, as it does when it restarts with a new secret.
+        let mut rejection = None;
+        if let Some(session @ Auth::Bearer(_)) = self.credentials.current() {
+            let response = self.exchange(request.clone(), &path, Some(session), remaining(), settings, control)?;
+            if response.status != 401 {
+                return Ok(response);
+            }
+            self.credentials.forget();
+            rejection = Some(response);
+        }
+
+        if let Some(user @ Auth::Basic { username, password }) = &given
             && self.credentials.current().is_none()
         {
             let body = json!({ "username": username, "password": password });
@@ -146,18 +162,17 @@ impl Connection {
             let response = self.exchange(login, LOGIN_PATH, no_auth, remaining(), settings, control)?;
             let is_logged_in = self.credentials.store_login(&response, user, self.endpoint())?;
             if !is_logged_in {
-                return Ok(response);
+                // If the password is no longer valid either, the response to the request itself says more.
+                return Ok(match rejection {
+                    Some(rejection) if response.status == 401 => rejection,
+                    _ => response,
+                });
             }
         }
-        let auth = if has_auth_header {
-            None
-        } else {
-            Some(self.auth_to_send(given))
-        };
 
-        let path = self.full_path(&request.path);
+        let auth = Some(self.auth_to_send(given));
         let response = self.exchange(request, &path, auth, remaining(), settings, control)?;
-        // The token may no longer be valid, so the next request logs in again.
+        // The next request logs in again, instead of being sent twice.
         if response.status == 401 {
             self.credentials.forget();
         }

@@ -275,7 +275,9 @@ pub mod natives {
     /// `path` is relative to the current database unless it begins with `/_db/`. A `body` that is a string or a blob is
     /// sent as it is, and any other value but `()` as JSON. The result is the parsed value for JSON and VelocyPack,
     /// `()` for an empty body, and else a string or a blob. A number without a fraction is an integer. Without
-    /// credentials, the user is `root` with an empty password. The request is never retried.
+    /// credentials, the user is `root` with an empty password. The request is repeated only if the server has forgotten
+    /// the session of a user with a password: once, after a new login.
+    /// Binary data within VelocyPack is a blob.
     /// A body that could be the options, such as `#{ database: "shop" }`, is refused unless options follow it.
     /// Option `database: string`: the current one by default.
     /// Option `transaction: string`: the id of a stream transaction.
