@@ -214,7 +214,8 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
     let words = tokens::words(&command.args);
     let matches = program
         .try_get_matches_from_mut(&words)
-        .map_err(|error| command.explain(help::with_suggestion(error, &words), &program))?;
+        .map_err(|error| command.explain(help::with_suggestion(error, &words), &program))
+        .map_err(|error| rewritten.origins.rename_in_error(error))?;
 
     let mut cli = Cli::from_arg_matches(&matches)?;
     cli.options.complete(&matches, &rewritten);
@@ -229,6 +230,8 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         return Ok(code_or_report(&cli.options, Err(error)));
     }
     cli.options.target_option = line.typed_target_option();
+    // Only from here on, since the checks above also name options that are arguments of the script.
+    cli.options.origins.clone_from(&rewritten.origins);
 
     let log_outputs = cli.options.log_output.clone();
     let log_json = cli.options.log_json;
@@ -408,7 +411,12 @@ fn paused_failures(command: &Command) -> Option<PausedFailures> {
 /// Returns the exit code of a command. If its options were invalid, reports that first.
 pub(crate) fn code_or_report(options: &GlobalOptions, result: CommandResult) -> ExitCode {
     result.unwrap_or_else(|error| {
-        options.reporter().usage_error(&error.to_string());
+        let message = match &error {
+            // The options in this message are advice, and not its cause.
+            UsageError::NoAgency { .. } => error.to_string(),
+            _ => options.origins.rename_in(&error.to_string()),
+        };
+        options.reporter().usage_error(&message);
         options.profile.exit_code(ExitCode::USAGE)
     })
 }

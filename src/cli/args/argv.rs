@@ -17,9 +17,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use super::config_file::ConfigFiles;
+use super::config_file::{AllowedNames, ConfigFiles, ConfiguredOption};
+use super::origins::OptionOrigins;
 use super::profile::{Profile, VERSION_OPTIONS};
 use super::tokens::{ArgToken, long_names, words};
+use super::values::ValueKind;
 use crate::cli::{CommandResult, UsageError};
 use crate::host::target_choice::ArangoshUsage;
 
@@ -65,6 +67,17 @@ const IGNORED_VALUE: ArangoshOption = Value(None);
 /// The options for which 0 means no limit, and the number of seconds that stands for that: ten years.
 const TIMEOUTS: [&str; 2] = ["--server.request-timeout", "--server.connection-timeout"];
 const NO_LIMIT: &str = "315360000";
+
+/// The options whose value is a number.
+const NUMERIC_OPTIONS: [(&str, ValueKind); 7] = [
+    (COMPRESS_THRESHOLD, ValueKind::Integer),
+    ("javascript.execution-deadline", ValueKind::Decimal),
+    ("server.connection-timeout", ValueKind::Decimal),
+    ("server.jwt-renewal-threshold", ValueKind::Decimal),
+    ("server.max-packet-size", ValueKind::Integer),
+    ("server.request-timeout", ValueKind::Decimal),
+    ("ssl.protocol", ValueKind::Integer),
+];
 
 const ENDPOINT: &str = "--server.endpoint";
 const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
@@ -227,6 +240,10 @@ pub(crate) struct RewrittenArgs {
     pub(crate) arangosh: ArangoshUsage,
     /// The values of [`ARANGOSH_OPTIONS`] by name, except for the scripts. Booleans are `true` or `false`.
     settings: BTreeMap<&'static str, Vec<String>>,
+    /// How a message names each of the `settings`, by the same name and in the order of the values.
+    setting_origins: BTreeMap<&'static str, Vec<String>>,
+    /// How the options of `args` were written.
+    pub(crate) origins: OptionOrigins,
     /// The subset of `args` that comes from configuration files.
     configured: Vec<ArgToken>,
     /// The configuration file that is read although the command line names none.
@@ -298,32 +315,38 @@ impl RewrittenArgs {
         members.collect()
     }
 
-    /// Records one of [`ARANGOSH_OPTIONS`]. Returns false for other options.
-    fn record(&mut self, name: &str, value: &str) -> CommandResult<bool> {
+    /// Records one of [`ARANGOSH_OPTIONS`], which a message calls `origin`. Returns false for other options.
+    fn record(&mut self, name: &str, value: &str, origin: &str) -> CommandResult<bool> {
         let Some((name, option)) = arangosh_option(name) else {
             return Ok(false);
         };
 
-        // An empty value stands for the default.
-        let values = if value.is_empty() { None } else { Some(value.to_owned()) };
-        match option {
-            Script(action) => self.steps.push(action(value.to_owned())),
-            Flag(..) | FixedFlag(..) => {
-                let Some(is_set) = parse_bool(value) else {
-                    return Err(UsageError::option(&format!("--{name}"), "expected true or false"));
-                };
-                self.settings.insert(name, vec![is_set.to_string()]);
+        let value = value_kind(name).normalize(value);
+        let value = match option {
+            Script(action) => {
+                self.steps.push(action(value));
+                return Ok(true);
             }
+            Flag(..) | FixedFlag(..) => match parse_bool(&value) {
+                Some(is_set) => is_set.to_string(),
+                None => return Err(UsageError::option(origin, "expected true or false")),
+            },
             Value(Some("--deadline=")) if value.is_empty() => {
-                return Err(UsageError::option(
-                    &format!("--{name}"),
-                    "expected seconds, or 0 for no deadline",
-                ));
+                return Err(UsageError::option(origin, "expected seconds, or 0 for no deadline"));
             }
-            List(_) | Refused(_) => self.settings.entry(name).or_default().extend(values),
-            Value(_) | Fixed(..) => {
-                self.settings.insert(name, Vec::from_iter(values));
-            }
+            _ => value,
+        };
+
+        let values = self.settings.entry(name).or_default();
+        let origins = self.setting_origins.entry(name).or_default();
+        if !matches!(option, List(_) | Refused(_)) {
+            values.clear();
+            origins.clear();
+        }
+        // An empty value stands for the default.
+        if !value.is_empty() {
+            values.push(value);
+            origins.push(origin.to_owned());
         }
         Ok(true)
     }
@@ -332,8 +355,12 @@ impl RewrittenArgs {
     fn translated_settings(&self) -> CommandResult<Vec<ArgToken>> {
         let mut args = Vec::new();
         for (name, option) in ARANGOSH_OPTIONS {
-            for value in self.values(name) {
-                args.extend(translate_option(name, *option, value)?);
+            let origins = self.setting_origins.get(*name).into_iter().flatten();
+            for (value, origin) in self.values(name).iter().zip(origins) {
+                if let Some(mut token) = translate_option(name, *option, value, origin)? {
+                    token.origin = Some(origin.clone());
+                    args.push(token);
+                }
             }
         }
         Ok(args)
@@ -379,10 +406,10 @@ impl RewrittenArgs {
             }
             (_, Some(definition)) if token.option == DEFINE => config.define(definition),
             (Some((name, _)), Some(value)) => {
-                self.record(name, &config.expand(value))?;
+                self.record(name, &config.expand(value), &token.option)?;
             }
             (Some((name, Flag(..) | FixedFlag(..))), None) => {
-                self.record(name, "true")?;
+                self.record(name, "true", &token.option)?;
             }
             // clap gets the token's normalised name, without the doubled dashes.
             _ if token.words[0].as_encoded_bytes().starts_with(b"----") => {
@@ -444,15 +471,32 @@ impl RewrittenArgs {
         }
     }
 
-    /// Replaces a timeout of 0, which means no limit in arangosh, because our options only accept positive values.
-    fn replace_zero_timeouts(&mut self) {
+    /// Rewrites the numbers of options in arangosh's spelling as clap expects them.
+    fn normalize_numbers(&mut self) {
         for token in &mut self.args {
-            let is_zero = token
-                .value
-                .as_ref()
-                .is_some_and(|value| value.trim().parse() == Ok(0.0));
-            if is_zero && TIMEOUTS.contains(&token.option.as_str()) {
-                *token = token.replaced(&token.option, Some(NO_LIMIT));
+            let kind = value_kind(&token.option);
+            if kind != ValueKind::Text
+                && let Some(value) = &token.value
+            {
+                let number = kind.normalize(value);
+                // A timeout of 0 means no limit in arangosh, but our options only accept positive values.
+                let is_unlimited = is_zero(&number) && TIMEOUTS.contains(&token.option.as_str());
+                let number = if is_unlimited { NO_LIMIT } else { number.as_str() };
+                *token = token.replaced(&token.option, Some(number));
+            }
+        }
+    }
+
+    /// Records how each of our options with a value was written.
+    fn collect_origins(&mut self, program: &clap::Command) {
+        for token in self.args.iter().filter(|token| token.value.is_some()) {
+            let Some(name) = token.declared_in(program).and_then(clap::Arg::get_long) else {
+                continue;
+            };
+            let origin = token.origin.as_ref().unwrap_or(&token.option);
+            // A short name, such as `-o`, would not explain a message.
+            if origin.len() > 2 {
+                self.origins.add(format!("--{name}"), origin.clone());
             }
         }
     }
@@ -521,6 +565,7 @@ impl RewrittenArgs {
         }
         self.configured.clone_from(&from_files.args);
         self.settings.extend(from_files.settings);
+        self.setting_origins.extend(from_files.setting_origins);
         self.prepend_options(from_files.args);
         Ok(())
     }
@@ -613,7 +658,8 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
     if profile.is_arangosh() {
         result.keep_last_endpoint();
     }
-    result.replace_zero_timeouts();
+    result.normalize_numbers();
+    result.collect_origins(command);
     Ok(result)
 }
 
@@ -621,6 +667,17 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
 fn arangosh_option(name: &str) -> Option<&'static (&'static str, ArangoshOption)> {
     let name = name.trim_start_matches("--");
     ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)
+}
+
+/// Returns how the value of an option of arangosh is read. The name may have its dashes.
+fn value_kind(name: &str) -> ValueKind {
+    let name = name.trim_start_matches("--");
+    let numeric = NUMERIC_OPTIONS.into_iter().find(|(known, _)| *known == name);
+    numeric.map_or(ValueKind::Text, |(_, kind)| kind)
+}
+
+fn is_zero(number: &str) -> bool {
+    number.parse::<f64>() == Ok(0.0)
 }
 
 /// Returns whether `word` is the value of the option of arangosh before it. That of a boolean option is optional.
@@ -654,8 +711,8 @@ fn is_option_of_run(token: &ArgToken, program: &clap::Command) -> bool {
 }
 
 /// Returns the agencysh option, if any, that a setting of arangosh stands for.
-fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandResult<Option<ArgToken>> {
-    let refuse = |problem: String| Err(UsageError::option(&format!("--{name}"), problem));
+fn translate_option(name: &str, option: ArangoshOption, value: &str, origin: &str) -> CommandResult<Option<ArgToken>> {
+    let refuse = |problem: String| Err(UsageError::option(origin, problem));
     match option {
         Flag(if_true, _) if value == "true" => Ok(if_true.map(ArgToken::new)),
         Flag(_, if_false) => Ok(if_false.map(ArgToken::new)),
@@ -663,7 +720,7 @@ fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandR
             "'{value}' is not a size; give a number of bytes, or 0 for no compression"
         )),
         // 0 seconds mean no deadline
-        Value(Some("--deadline=")) if value == "0" => Ok(None),
+        Value(Some("--deadline=")) if is_zero(value) => Ok(None),
         Value(ours) | List(ours) => Ok(ours.map(|ours| ArgToken::new(format!("{ours}{value}")))),
         Fixed(values, reason) if !values.contains(&value) => {
             let values = values.join(" or ");
@@ -701,21 +758,30 @@ fn configured_options(
         .chain(ARANGOSH_OPTIONS.iter().map(|(name, _)| *name))
         .collect();
 
+    let names = AllowedNames {
+        known: &known,
+        is_tolerated: |_, _| false,
+    };
+    let defaults = defaults.iter().map(|(name, value)| ConfiguredOption {
+        name: (*name).to_owned(),
+        value: (*value).to_owned(),
+        origin: format!("--{name}"),
+    });
+
     let mut result = RewrittenArgs::default();
-    let defaults = defaults
-        .iter()
-        .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-    for (name, value) in defaults.chain(config.read(&known)?) {
+    for ConfiguredOption { name, value, origin } in defaults.chain(config.read(names)?) {
         result.arangosh.options.push(format!("--{name}"));
         let is_replaced = typed.settings.contains_key(name.as_str()) || is_overridden(&name, &typed.args, command);
         if is_replaced {
             continue;
         }
 
-        let was_recorded = result.record(&name, &value)?;
+        let was_recorded = result.record(&name, &value, &origin)?;
         if !was_recorded {
             // The name is an alias of one of our options, so clap understands it.
-            result.args.push(ArgToken::new(format!("--{name}={value}")));
+            let mut token = ArgToken::new(format!("--{name}={value}"));
+            token.origin = Some(origin);
+            result.args.push(token);
         }
     }
 
@@ -889,6 +955,9 @@ mod tests {
             ("a --log.file /tmp/x", "a --log-output=file:///tmp/x"),
             ("a --javascript.execution-deadline 0", "a"),
             ("a --javascript.execution-deadline 7", "a --deadline=7"),
+            ("a --javascript.execution-deadline 0.0#none", "a"),
+            ("a --server.request-timeout 7#s", "a --server.request-timeout 7"),
+            ("a --server.max-packet-size 1GiB", "a"),
             ("a -c none --ssl.protocol 5", "a"),
             ("a --define T=/tmp --temp.path @T@/x", "a --temp-dir=/tmp/x"),
             (

@@ -15,6 +15,8 @@ use std::{fs, io};
 
 use agencysh_runtime::did_you_mean;
 
+use super::values::built_in_placeholder;
+
 /// Nesting limit of `@include`.
 const MAX_INCLUDES: usize = 10;
 
@@ -29,6 +31,25 @@ pub(crate) struct ConfigFiles {
     definitions: BTreeMap<String, String>,
     /// `enterprise` or `community`. It is only determined if a section asks for it.
     edition: OnceCell<&'static str>,
+}
+
+/// An option in a configuration file.
+#[derive(Debug)]
+pub(crate) struct ConfiguredOption {
+    /// The name with its section, and without dashes.
+    pub(crate) name: String,
+    /// The value with its placeholders replaced.
+    pub(crate) value: String,
+    /// How a message names the option: `server.endpoint (arangosh.conf:3)`.
+    pub(crate) origin: String,
+}
+
+/// The names that a configuration file may use.
+#[derive(Clone, Copy)]
+pub(crate) struct AllowedNames<'a> {
+    pub(crate) known: &'a [&'a str],
+    /// Returns whether a name is accepted although it is not among the known ones, which are the second argument.
+    pub(crate) is_tolerated: fn(&str, &[&str]) -> bool,
 }
 
 /// A configuration file that cannot be used.
@@ -65,17 +86,17 @@ impl ConfigFiles {
         self.definitions.insert(key.to_owned(), value.to_owned());
     }
 
-    /// Returns the name and value of the options in all files. A name that is not in `known` is an error.
-    pub(crate) fn read(&self, known: &[&str]) -> Result<Vec<(String, String)>, ConfigFileError> {
+    /// Returns the options in all files. A name that is not allowed is an error.
+    pub(crate) fn read(&self, names: AllowedNames<'_>) -> Result<Vec<ConfiguredOption>, ConfigFileError> {
         let mut options = Vec::new();
         for file in &self.files {
-            self.read_file(file, known, 0, &mut options)?;
+            self.read_file(file, names, 0, &mut options)?;
 
             let local = file.with_added_extension("local");
             if self.reads_local && local.is_file() {
                 let mut own = Vec::new();
-                self.read_file(&local, known, 0, &mut own)?;
-                options.retain(|(earlier, _)| own.iter().all(|(name, _)| name != earlier));
+                self.read_file(&local, names, 0, &mut own)?;
+                options.retain(|earlier| own.iter().all(|option| option.name != earlier.name));
                 options.append(&mut own);
             }
         }
@@ -87,9 +108,9 @@ impl ConfigFiles {
     fn read_file(
         &self,
         path: &Path,
-        known: &[&str],
+        names: AllowedNames<'_>,
         depth: usize,
-        options: &mut Vec<(String, String)>,
+        options: &mut Vec<ConfiguredOption>,
     ) -> Result<(), ConfigFileError> {
         if depth > MAX_INCLUDES {
             return Err(ConfigFileError::TooManyIncludes { file: path.to_owned() });
@@ -116,7 +137,7 @@ impl ConfigFiles {
             }
             if let Some(file) = line.strip_prefix("@include") {
                 let file = included_file(self.expand(file.trim()).into(), path);
-                self.read_file(&file, known, depth + 1, options)?;
+                self.read_file(&file, names, depth + 1, options)?;
                 continue;
             }
 
@@ -134,8 +155,8 @@ impl ConfigFiles {
                 name if section.is_empty() || name.contains('.') => name.to_owned(),
                 name => format!("{section}.{name}"),
             };
-            if !known.contains(&name.as_str()) {
-                let hint = did_you_mean(&name, known).map(|hint| format!(", {hint}"));
+            if !names.known.contains(&name.as_str()) && !(names.is_tolerated)(&name, names.known) {
+                let hint = did_you_mean(&name, names.known).map(|hint| format!(", {hint}"));
                 return Err(ConfigFileError::UnknownOption {
                     file: path.to_owned(),
                     line: number,
@@ -143,12 +164,16 @@ impl ConfigFiles {
                     hint: hint.unwrap_or_default(),
                 });
             }
-            options.push((name, self.expand(value.trim())));
+            options.push(ConfiguredOption {
+                origin: format!("{name} ({}:{number})", path.display()),
+                value: self.expand(value.trim()),
+                name,
+            });
         }
         Ok(())
     }
 
-    /// Replaces `@NAME@` by a definition or an environment variable, and `@@` by `@`. Unknown names stay.
+    /// Replaces `@NAME@` by a definition, a variable or a built-in value, and `@@` by `@`. Unknown names stay.
     pub(crate) fn expand(&self, mut text: &str) -> String {
         let mut expanded = String::new();
         while let Some((before, after)) = text.split_once('@') {
@@ -168,7 +193,11 @@ impl ConfigFiles {
         if name.is_empty() {
             return Some("@".to_owned());
         }
-        self.definitions.get(name).cloned().or_else(|| std::env::var(name).ok())
+        let given = self.definitions.get(name).cloned().or_else(|| std::env::var(name).ok());
+        match given {
+            Some(value) if !value.is_empty() => Some(value),
+            empty => built_in_placeholder(name).or(empty),
+        }
     }
 }
 
@@ -204,7 +233,17 @@ mod tests {
         let mut config = ConfigFiles::default();
         config.add(file.path().to_owned());
 
-        assert_eq!(config.read(&["a.x"]).unwrap(), [("a.x".to_owned(), "2".to_owned())]);
+        let names = AllowedNames {
+            known: &["a.x"],
+            is_tolerated: |_, _| false,
+        };
+        let values: Vec<_> = config
+            .read(names)
+            .unwrap()
+            .into_iter()
+            .map(|option| option.value)
+            .collect();
+        assert_eq!(values, ["2"]);
     }
 
     #[test]

@@ -23,7 +23,7 @@ use clap::{ArgMatches, Args, ValueHint};
 
 use super::argv::RewrittenArgs;
 use super::cluster_size::{AGENTS_ONLY, ClusterSize, DEFAULT_SIZE, parse_servers, servers_json};
-use super::password::read_password;
+use super::password::{read_password, read_token};
 use super::seconds::parse_seconds;
 use super::secrets::without_credentials;
 use crate::cli::parent;
@@ -81,10 +81,16 @@ pub(crate) struct ConnectionArgs {
     #[arg(alias = "server.jwt-secret-keyfile")]
     #[arg(value_parser = credential_file(), value_hint = ValueHint::AnyPath)]
     pub(crate) jwt_secret_file: Option<CredentialFile>,
-    /// Signed JWT
+    /// Signed JWT; - reads it from the terminal, or from the first line of stdin
     #[arg(long, value_name = "TOKEN", env = "AGENCYSH_JWT_TOKEN", hide_env_values = true)]
     #[arg(alias = "server.jwt-token")]
     jwt_token: Option<String>,
+    /// The token that was read for `--jwt-token -`
+    #[arg(skip)]
+    typed_token: OnceLock<String>,
+    /// Whether the tokens that the secret signs have no end
+    #[arg(skip)]
+    pub(crate) omits_expiry: bool,
     /// User name, for a coordinator; agents have no users
     #[arg(long, value_name = "NAME", env = "AGENCYSH_USERNAME", alias = "server.username")]
     username: Option<String>,
@@ -276,8 +282,7 @@ impl ConnectionArgs {
     fn announce_route(&self, choice: &TargetChoice) {
         self.announced_route.call_once(|| {
             if let Some(setting) = &choice.setting
-                && setting.origin == SettingOrigin::Variable
-                && !TARGET_VARIABLES.contains(&setting.name.as_str())
+                && is_from_default_file(setting)
             {
                 announce(&setting.name);
             }
@@ -472,10 +477,15 @@ impl ConnectionArgs {
 
     /// Completes the chosen servers with the other options. This reads the files that they name.
     pub(crate) fn target_of(&self, choice: TargetChoice) -> CommandResult<Target> {
-        let option = choice
-            .setting
-            .as_ref()
-            .map_or("--server.endpoint", |setting| &setting.name);
+        // This also happens if the servers need no token, which would otherwise be taken for a line of the script.
+        self.ask_for_token()?;
+
+        let option = match &choice.setting {
+            // The report of the error adds the file and the line.
+            Some(setting) if is_from_default_file(setting) => "--endpoint",
+            Some(setting) => setting.name.as_str(),
+            None => "--server.endpoint",
+        };
         let size = self.script_size().unwrap_or(DEFAULT_SIZE);
         if matches!(choice.servers, Servers::Endpoints(_) | Servers::Topology(_)) {
             self.announce_route(&choice);
@@ -515,6 +525,18 @@ impl ConnectionArgs {
             Servers::None => Ok(Target::None),
             Servers::Missing(message) => Ok(Target::Missing(message)),
         }
+    }
+
+    /// Reads the token if it is given as `-`. It is kept, because a run may select its target several times.
+    fn ask_for_token(&self) -> CommandResult<()> {
+        if self.jwt_token.as_deref() != Some("-") || self.typed_token.get().is_some() {
+            return Ok(());
+        }
+
+        let token = read_token().map_err(|error| UsageError::option("--jwt-token", error))?;
+        agencysh_logging::secrets::register(&token);
+        self.typed_token.get_or_init(|| token);
+        Ok(())
     }
 
     fn processes_target(&self, size: ClusterSize) -> CommandResult<Target> {
@@ -603,7 +625,7 @@ impl ConnectionArgs {
             // A secret on the command line would be visible in the process list.
             jwt_secret: None,
             jwt_secret_file: self.jwt_secret_file.clone(),
-            jwt_token: self.jwt_token.clone(),
+            jwt_token: self.typed_token.get().or(self.jwt_token.as_ref()).cloned(),
             username: self.username.clone(),
             password: self.password.clone(),
             ca_file: self.ca_file.clone(),
@@ -615,6 +637,7 @@ impl ConnectionArgs {
             timeout: self.timeout,
             connect_timeout: self.connect_timeout,
             discovery: Some(!self.no_discovery),
+            omits_expiry: self.omits_expiry,
         }
     }
 
@@ -716,6 +739,11 @@ pub(crate) struct TargetSummary {
 
 fn credential_file() -> impl TypedValueParser<Value = CredentialFile> {
     PathBufValueParser::new().map(CredentialFile::from)
+}
+
+/// Returns whether this is the endpoint of a configuration file that no option has named.
+fn is_from_default_file(setting: &TargetSetting) -> bool {
+    setting.origin == SettingOrigin::Variable && !TARGET_VARIABLES.contains(&setting.name.as_str())
 }
 
 /// The variable that has named the chosen servers, as `NAME=VALUE`.

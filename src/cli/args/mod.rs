@@ -11,6 +11,7 @@ pub(crate) mod config_file;
 pub(crate) mod connection;
 pub(crate) mod option_checks;
 pub(crate) mod options;
+pub(crate) mod origins;
 mod password;
 pub(crate) mod profile;
 pub(crate) mod project;
@@ -21,6 +22,7 @@ pub(crate) mod shared_options;
 pub(crate) mod source;
 pub(crate) mod tokens;
 pub(crate) mod usage;
+pub(crate) mod values;
 
 /// Makes a path on the command line absolute, for a process that has another working directory.
 pub(crate) fn absolute_path(path: &std::path::Path) -> std::path::PathBuf {

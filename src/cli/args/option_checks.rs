@@ -127,8 +127,9 @@ impl ParsedCommandLine<'_> {
         };
         match self.first_typed(&targets_without_secret) {
             Some(name) => Err(UsageError::Other(format!(
-                "--jwt-secret-file has no effect on the servers of --{name}; set jwt_secret_file in [cluster] of \
-                 agencysh.toml, or start the servers with `agencysh cluster up`"
+                "{} has no effect on the servers of --{name}; set jwt_secret_file in [cluster] of agencysh.toml, or \
+                 start the servers with `agencysh cluster up`",
+                self.rewritten.origins.rename_in("--jwt-secret-file")
             ))),
             None => Ok(()),
         }

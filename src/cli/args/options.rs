@@ -21,6 +21,7 @@ use rhai::Dynamic;
 use super::advised::advised_options;
 use super::argv::{self, RewrittenArgs};
 use super::connection::{ConnectionArgs, announce};
+use super::origins::OptionOrigins;
 use super::profile::Profile;
 use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
@@ -94,6 +95,9 @@ pub(crate) struct GlobalOptions {
     /// The option that selects servers, if it was typed rather than configured
     #[arg(skip)]
     pub(crate) target_option: Option<&'static str>,
+    /// How the options were written, for usage errors
+    #[arg(skip)]
+    pub(crate) origins: OptionOrigins,
     /// What the commands in advice need from this command line
     #[arg(skip)]
     advised: Arc<AdvisedOptions>,
@@ -138,6 +142,7 @@ impl GlobalOptions {
         if is_arangosh {
             self.arangosh_settings.insert("as-arangosh".to_owned(), true.into());
             self.connection.asks_for_root = rewritten.flag(argv::AUTHENTICATION) != Some(false);
+            self.connection.omits_expiry = true;
             self.connection.trust_like_arangosh();
         }
     }
@@ -158,7 +163,9 @@ impl GlobalOptions {
     }
 
     pub(crate) fn reporter(&self) -> Reporter {
-        Reporter::new(self.colors_stderr())
+        let mut reporter = Reporter::new(self.colors_stderr());
+        reporter.has_expiring_tokens = self.connection.jwt_secret_file.is_some() && !self.connection.omits_expiry;
+        reporter
     }
 
     /// Reports an error and returns the exit code.

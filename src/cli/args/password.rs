@@ -1,8 +1,14 @@
-//! The prompt for a password.
+//! The prompts for a password and for a token.
 
-use std::io::IsTerminal;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, IsTerminal, Read};
+use std::os::fd::AsFd;
 
+use agencysh_os::text::decode_document;
 use nix::sys::termios::{FlushArg, tcflush};
+
+/// Far more than a server accepts in a header.
+const MAX_TOKEN_BYTES: u64 = 64 * 1024;
 
 /// Asks for the password of a user. Returns `None` without a terminal, and if the user gives no answer.
 ///
@@ -13,11 +19,37 @@ pub(super) fn read_password(user: &str) -> Option<String> {
         return None;
     }
 
-    // Earlier input must not be sent as the password, and a password that is typed twice must not reach the shell.
+    prompt(&format!("password of {user}: ")).ok()
+}
+
+/// Asks the terminal for a token, or takes the first line of stdin.
+pub(super) fn read_token() -> io::Result<String> {
+    let line = if io::stdin().is_terminal() {
+        prompt("JWT token: ")?
+    } else {
+        first_line_of_stdin()?
+    };
+
+    match line.trim() {
+        "" => Err(io::Error::other("'-' asks for a token, but stdin has none")),
+        token => Ok(token.to_owned()),
+    }
+}
+
+/// Reads without a buffer, since the rest of the input belongs to the script.
+fn first_line_of_stdin() -> io::Result<String> {
+    let input = File::from(io::stdin().as_fd().try_clone_to_owned()?);
+    let mut line = Vec::new();
+    BufReader::with_capacity(1, input.take(MAX_TOKEN_BYTES)).read_until(b'\n', &mut line)?;
+    Ok(decode_document(line)?)
+}
+
+fn prompt(text: &str) -> io::Result<String> {
+    // Earlier input must not be sent as the secret, and a secret that is typed twice must not reach the shell.
     discard_pending_input();
-    let password = rpassword::prompt_password(format!("password of {user}: "));
+    let answer = rpassword::prompt_password(text);
     discard_pending_input();
-    password.ok()
+    answer
 }
 
 fn discard_pending_input() {

@@ -449,7 +449,8 @@ impl SelectedCommand {
         let message = if self.shared.unenforceable.contains(&name) {
             self.refusal(&format!("--{name}"))
         } else {
-            format!("--{name} has no effect on `{path}`; {remedy}, or see `agencysh {path} --help`")
+            let typed = ArgToken::new(word).option;
+            format!("{typed} has no effect on `{path}`; {remedy}, or see `agencysh {path} --help`")
         };
         clap::Error::raw(ErrorKind::UnknownArgument, format!("{message}\n"))
     }

@@ -16,6 +16,8 @@ pub(crate) struct ArgToken {
     pub(crate) value: Option<String>,
     /// One word, or two if the value follows the option.
     pub(crate) words: Vec<OsString>,
+    /// How a message names the option if it was translated, or comes from a configuration file.
+    pub(crate) origin: Option<String>,
 }
 
 impl ArgToken {
@@ -43,6 +45,7 @@ impl ArgToken {
             option: option.to_owned(),
             value: value.map(str::to_owned),
             words: vec![word],
+            origin: None,
         }
     }
 
@@ -51,6 +54,7 @@ impl ArgToken {
             option: String::new(),
             value: None,
             words: vec![word],
+            origin: None,
         }
     }
 
@@ -87,11 +91,13 @@ impl ArgToken {
 
     /// Returns a token of the same form with another name and value.
     pub(crate) fn replaced(&self, option: &str, value: Option<&str>) -> Self {
-        match value {
+        let mut token = match value {
             Some(value) if self.words.len() == 1 => Self::new(format!("{option}={value}")),
             Some(value) => Self::new(option).followed_by(value.into()),
             None => Self::new(option),
-        }
+        };
+        token.origin.clone_from(&self.origin);
+        token
     }
 
     fn followed_by(mut self, value: OsString) -> Self {

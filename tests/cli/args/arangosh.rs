@@ -1,5 +1,6 @@
 //! Options of arangosh.
 
+use crate::server::{MockServer, json};
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit, assert_prints, output_of, program};
 
 /// Spec: SH2
@@ -387,4 +388,140 @@ fn a_lost_response_throws_if_the_server_is_gone() {
     let code = "try { arango.PUT_RAW('/crash', ''); } catch (error) { print(error.errorNum); }";
     assert_prints(&agencysh(&[&endpoint, "--javascript.execute-string", code]), "2001\n");
     assert_contains(&server.join().unwrap()[0], "/crash");
+}
+
+#[test]
+fn numbers_may_have_a_comment_and_a_unit() {
+    let folder = Folder::new();
+    folder.file(
+        "a.conf",
+        "compress-request-threshold = 4KB # small\n[server]\nendpoint = none\nrequest-timeout = 45 # seconds\n",
+    );
+    let code = r#"print(env::options().timeout == 45.0, env::options()["compress-request-threshold"])"#;
+    assert_prints(&agencysh_in(&folder, &["-c", "a.conf", "eval", code]), "true 4000\n");
+}
+
+#[test]
+fn the_process_id_and_a_temporary_directory_are_built_in() {
+    let folder = Folder::new();
+    let log = "@TEMP_BASE_DIR@/@PID@.log";
+    let args = ["--server.endpoint", "none", "--log.file", log, "eval", "print(1)"];
+    assert_prints(&output_of(program().env("TMPDIR", folder.path()).args(args)), "1\n");
+
+    let only_entry = |parent: &std::path::Path| std::fs::read_dir(parent).unwrap().next().unwrap().unwrap().path();
+    let file = only_entry(&only_entry(folder.path()));
+    let stem = file.file_stem().unwrap().to_str().unwrap();
+    assert!(stem.parse::<u32>().is_ok(), "{stem}");
+}
+
+#[test]
+fn an_error_names_the_option_as_it_was_written() {
+    let folder = Folder::new();
+    for (name, value) in [
+        ("server.request-timeout", "soon"),
+        ("server.endpoint", "ftp://h"),
+        ("javascript.execution-deadline", "soon"),
+        ("console.history", "maybe"),
+        ("log.level", "loud"),
+        ("log.file", "/no/such/log"),
+    ] {
+        folder.file("a.conf", &format!("\n{name} = {value}\n"));
+        let configured = agencysh_in(&folder, &["-c", "a.conf", "eval", "1"]);
+        assert_exit(&configured, 2, &format!("{name} (a.conf:2)"));
+
+        let typed = agencysh_in(&folder, &[&format!("--{name}={value}"), "eval", "1"]);
+        assert_exit(&typed, 2, &format!("--{name}"));
+    }
+
+    for value in ["many", "2 # even"] {
+        folder.file("a.conf", &format!("[agency]\nactivate = true\nsize = {value}\n"));
+        let result = agencysh_in(&folder, &["arangod", "-c", "a.conf"]);
+        assert_exit(&result, 2, "agency.size (a.conf:3)");
+    }
+}
+
+/// The token of the last request to a server.
+fn last_token(server: &MockServer) -> String {
+    let request = server.requests().pop().unwrap();
+    request.header("authorization").unwrap().replace("bearer ", "")
+}
+
+#[test]
+fn a_dash_takes_the_token_from_the_first_line_of_stdin() {
+    let server = MockServer::start(|_| json(200, "1"));
+    let code = "arango::get(`/x`); print(term::read_line())";
+    let args = ["--endpoint", &server.url, "--server.jwt-token", "-", "eval", code];
+    let run = |input: &'static str| output_of(program().args(args).write_stdin(input));
+
+    assert_prints(&run("a.b.c\r\nrest\n"), "rest\n");
+    assert_eq!(last_token(&server), "a.b.c");
+    assert_exit(&run(""), 2, "--server.jwt-token: '-' asks for a token");
+}
+
+#[test]
+fn a_token_of_arangosh_has_no_end_and_any_other_depends_on_the_clock() {
+    let folder = Folder::new();
+    let secret = folder.file("secret", "a-long-secret");
+    let server = MockServer::start(|_| json(401, "{}"));
+
+    for (name, expires) in [("agencysh", true), ("arangosh", false)] {
+        let mut command = assert_cmd::Command::new(folder.install_program(name));
+        command.args(["-c", "none", "--endpoint", &server.url, "--jwt-secret-file", &secret]);
+        let result = output_of(command.args(["eval", "arango::get(`/x`)"]));
+
+        let lifetime = agencysh_client::auth::remaining_lifetime(&last_token(&server));
+        assert_eq!(lifetime.is_some(), expires, "{name}");
+        assert_eq!(result.stderr.contains("clock"), expires, "{}", result.stderr);
+    }
+}
+
+#[test]
+fn dates_are_in_the_time_zone_of_the_machine() {
+    let rows = [
+        (
+            "new Date('2024-06-01T00:00:00').toISOString()",
+            "2024-05-31T22:00:00.000Z",
+        ),
+        ("new Date('2024-06-01').toISOString()", "2024-06-01T00:00:00.000Z"),
+        ("new Date('Jan 2, 2024').toISOString()", "2024-01-01T23:00:00.000Z"),
+        ("new Date('Jan 2, 2024 UTC').toISOString()", "2024-01-02T00:00:00.000Z"),
+        // The first time is skipped, and the second occurs twice.
+        ("new Date(2024, 2, 31, 2, 30).toISOString()", "2024-03-31T01:30:00.000Z"),
+        ("new Date(2024, 9, 27, 2, 30).toISOString()", "2024-10-27T00:30:00.000Z"),
+        ("new Date(2024, 2, 31, 12).toISOString()", "2024-03-31T10:00:00.000Z"),
+        (
+            "[d.getHours(), d.getUTCHours(), d.getTimezoneOffset()].join()",
+            "1,23,-120",
+        ),
+        ("d.toString()", "Sun Jun 02 2024 01:00:00 GMT+0200 (GMT+02:00)"),
+        ("d.toUTCString()", "Sat, 01 Jun 2024 23:00:00 GMT"),
+        ("new Date(d.setMonth(0)).toISOString()", "2024-01-02T00:00:00.000Z"),
+    ];
+    let prints = rows.map(|(code, _)| format!("print({code});")).concat();
+    let code = format!("const d = new Date(Date.UTC(2024, 5, 1, 23)); {prints}");
+    let args = ["--server.endpoint", "none", "--javascript.execute-string", &code];
+
+    let result = output_of(program().env("TZ", "CET-1CEST,M3.5.0,M10.5.0/3").args(args));
+    assert_prints(&result, &rows.map(|(_, expected)| format!("{expected}\n")).concat());
+}
+
+#[test]
+fn functions_may_follow_the_last_statement() {
+    let code = "f();\n\n// Prints.\nfunction f() { print(g()); };\nfunction g() { return 7; }\n";
+    let no_server = ["--server.endpoint", "none"];
+    let run = |code: &str| output_of(program().args(no_server).args(["--javascript.execute-string", code]));
+
+    assert_prints(&run(code), "7\n");
+    assert_prints(&output_of(program().args(no_server).write_stdin(code)), "7\n");
+    assert_prints(&run("print(eval('f(); function f() { return 2; }'))"), "2\n");
+    assert_eq!(run("f(); function f() { return 3; }").code, Some(3));
+}
+
+#[test]
+fn our_own_files_are_no_modules_of_arangodb() {
+    for name in ["org/arangodb/graph", "@arangodb/db", "@arangodb/support/api"] {
+        let code = format!("try {{ require('{name}'); }} catch (error) {{ print(error.errorNum); }}");
+        let result = agencysh(&["--server.endpoint", "none", "--javascript.execute-string", &code]);
+        assert_prints(&result, "3100\n");
+    }
 }

@@ -73,7 +73,7 @@ fn an_option_without_an_effect_is_refused() {
         ("doc fs --endpoint h:1", "--endpoint has no effect on `doc`"),
         ("--read-only fmt .", "--read-only has no effect on `fmt`"),
         ("cluster kill agent1 --database shop", "no effect on `cluster kill`"),
-        ("shards --server.database shop", "--database has no effect"),
+        ("shards --server.database shop", "--server.database has no effect"),
         ("--prompt x get a", "--prompt has no effect"),
         ("test --json", "use --report"),
         ("test --embedded --backend simulated", "cannot be used with --embedded"),
@@ -89,9 +89,9 @@ fn an_option_without_an_effect_is_refused() {
         ("--javascript.harden eval 1", "'true' is not supported"),
         ("--quiet=maybe eval 1", "expected true or false"),
         ("--server.max-packet-size 1048576 eval 1", "size limit"),
-        ("-c tls.conf eval 1", "--ssl.protocol: '6'"),
+        ("-c tls.conf eval 1", "ssl.protocol (tls.conf:2): '6'"),
         ("--endpoint vst://h:1 eval 1", "VelocyStream"),
-        ("--compress-request-threshold 1k eval 1", "number of bytes"),
+        ("--compress-request-threshold 1x eval 1", "number of bytes"),
     ] {
         let (code, output) = run_line(&folder, line);
         assert_eq!(code, Some(2), "{line}: {output}");

@@ -58,6 +58,9 @@ pub struct ConnectionSettings {
     pub connect_timeout: Option<Duration>,
     /// Whether the client learns further servers from the given ones.
     pub discovery: Option<bool>,
+    /// Whether the tokens that the secret signs have no end. This is no setting of users, but arangosh's behaviour.
+    #[serde(skip)]
+    pub omits_expiry: bool,
 }
 
 /// Why [`ConnectionSettings`] cannot be used.
@@ -220,10 +223,15 @@ impl ConnectionSettings {
     pub fn auth(&self) -> Result<Option<ClientAuth>> {
         self.check_credentials()?;
 
+        let signing: fn(JwtSecret) -> ClientAuth = if self.omits_expiry {
+            ClientAuth::secret_without_expiry
+        } else {
+            ClientAuth::secret
+        };
         let auth = if let Some(secret) = &self.jwt_secret {
-            ClientAuth::secret(JwtSecret::new(secret.as_bytes())?)
+            signing(JwtSecret::new(secret.as_bytes())?)
         } else if let Some(file) = &self.jwt_secret_file {
-            ClientAuth::secret(JwtSecret::from_path(file.clone())?)
+            signing(JwtSecret::from_path(file.clone())?)
         } else if let Some(username) = &self.username {
             ClientAuth::basic(username.clone(), self.password.clone().unwrap_or_default())
         } else {

@@ -30,6 +30,7 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use options::ArangodOptions;
 pub(crate) use options::supported_command;
 
+use crate::cli::args::origins::OptionOrigins;
 use crate::cli::exit::ExitCode;
 use crate::cli::output;
 use crate::cli::output::report::Reporter;
@@ -72,11 +73,13 @@ fn move_to_background() -> StartupResult<()> {
 
 /// Runs a server until it is stopped.
 pub(crate) fn run(args: Vec<OsString>) -> ExitCode {
+    let mut origins = OptionOrigins::default();
     let result = options::parse(args).and_then(|(options, ignored)| {
+        origins.clone_from(&options.origins);
         serve(&options, &ignored).inspect_err(|error| {
             if options.daemon {
                 // In the background, stderr is closed.
-                tracing::error!("{}", with_causes(&**error));
+                tracing::error!("{}", options.origins.rename_in(&with_causes(&**error)));
             }
         })
     });
@@ -89,7 +92,7 @@ pub(crate) fn run(args: Vec<OsString>) -> ExitCode {
     }
 
     let is_colored = output::is_colored(ColorChoice::Auto, &std::io::stderr());
-    Reporter::new(is_colored).message(&with_causes(&*error), None);
+    Reporter::new(is_colored).message(&origins.rename_in(&with_causes(&*error)), None);
     if error.is::<ServerProcessError>() || error.is::<ListenError>() {
         ExitCode::FAILED
     } else {

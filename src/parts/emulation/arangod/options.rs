@@ -3,6 +3,7 @@
 //! An ignored option is also recorded as an unsupported feature, since a test may rely on its effect. The exceptions
 //! are listed in `ROUTINE_OPTIONS` and `LOG_FORMAT_OPTIONS`.
 
+use std::any::TypeId;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,7 +14,9 @@ use clap::{Arg, ArgAction, Args, Command, FromArgMatches, value_parser};
 
 use super::StartupResult;
 use super::arguments::{OptionNames, normalize_args};
+use crate::cli::args::origins::OptionOrigins;
 use crate::cli::args::seconds::parse_seconds;
+use crate::cli::args::values::ValueKind;
 
 /// The options of arangod, one per line. The first line describes the table.
 const KNOWN_OPTIONS: &str = include_str!("known_options.txt");
@@ -77,6 +80,9 @@ pub(super) struct ArangodOptions {
     /// The names of the ignored options that are not routine.
     #[arg(skip)]
     pub(super) unsupported: Vec<String>,
+    /// How the options were written.
+    #[arg(skip)]
+    pub(super) origins: OptionOrigins,
     /// Run an agent
     #[arg(long = "agency.activate")]
     pub(super) agency_activate: bool,
@@ -301,8 +307,26 @@ pub(crate) fn supported_command() -> Command {
         .mut_args(with_boolean_value)
 }
 
-fn may_omit_value(arg: &Arg) -> bool {
-    arg.get_num_args().is_some_and(|number| number.min_values() == 0)
+/// Derives the kind of a supported option from the type of its field.
+fn value_kind(arg: &Arg) -> ValueKind {
+    let integers = [
+        TypeId::of::<u8>(),
+        TypeId::of::<u16>(),
+        TypeId::of::<u64>(),
+        TypeId::of::<usize>(),
+    ];
+    let decimals = [TypeId::of::<f64>(), TypeId::of::<Duration>()];
+    let parsed = arg.get_value_parser().type_id();
+
+    if parsed == TypeId::of::<bool>() {
+        ValueKind::Boolean
+    } else if integers.into_iter().any(|integer| parsed == integer) {
+        ValueKind::Integer
+    } else if decimals.into_iter().any(|decimal| parsed == decimal) {
+        ValueKind::Decimal
+    } else {
+        ValueKind::Text
+    }
 }
 
 /// Parses the arguments after `arangod`; returns the options and the names of ignored ones.
@@ -310,24 +334,30 @@ pub(super) fn parse(args: Vec<OsString>) -> StartupResult<(ArangodOptions, Vec<S
     let mut command = supported_command();
     let mut names: OptionNames = command
         .get_arguments()
-        .filter_map(|arg| Some((arg.get_long()?.to_owned(), may_omit_value(arg))))
+        .filter_map(|arg| Some((arg.get_long()?.to_owned(), value_kind(arg))))
         .collect();
 
     // arangod's other options are accepted as hidden arguments, so that its command lines work unchanged.
     let mut ignored = Vec::new();
     for line in KNOWN_OPTIONS.lines().skip(1) {
-        let (name, is_flag) = line.strip_suffix(" flag").map_or((line, false), |name| (name, true));
+        let (name, kind) = match line.strip_suffix(" flag") {
+            Some(name) => (name, ValueKind::Boolean),
+            None => (line, ValueKind::Text),
+        };
         if !names.contains_key(name) {
-            names.insert(name.to_owned(), is_flag);
+            names.insert(name.to_owned(), kind);
             ignored.push(name);
             let argument = Arg::new(name).long(name).action(ArgAction::Append).hide(true);
             command = command.arg(argument.allow_hyphen_values(true));
         }
     }
 
-    let matches = command.try_get_matches_from(normalize_args(args, &names)?)?;
+    let given = normalize_args(args, &names)?;
+    let matches = command
+        .try_get_matches_from(&given.args)
+        .map_err(|error| given.origins.rename_in_error(error))?;
     ignored.retain(|name| matches.value_source(name) == Some(ValueSource::CommandLine));
-    let ignored: Vec<String> = ignored.into_iter().map(str::to_owned).collect();
+    let mut ignored: Vec<String> = ignored.into_iter().map(str::to_owned).collect();
 
     let mut options = ArangodOptions::from_arg_matches(&matches)?;
     for name in &ignored {
@@ -336,6 +366,10 @@ pub(super) fn parse(args: Vec<OsString>) -> StartupResult<(ArangodOptions, Vec<S
             options.unsupported.push(name.clone());
         }
     }
+
+    options.unsupported.extend(given.unlisted.iter().cloned());
+    ignored.extend(given.unlisted);
+    options.origins = given.origins;
     Ok((options, ignored))
 }
 
@@ -390,6 +424,41 @@ mod tests {
         let line = "--javascript.allow-admin-execute true --javascript.allow-port-testing false \
                     --network.compression-method auto";
         assert_eq!(parsed(line).unwrap().0.unsupported, ["javascript.allow-port-testing"]);
+    }
+
+    #[test]
+    fn numbers_and_placeholders_follow_the_conventions_of_arangod() {
+        let line = "--agency.compaction-keep-size 2KiB --agency.size 3#odd --agency.supervision-frequency 0.5#s \
+                    --agency.election-timeout-min 2#s --log.file a@PID@.log --server.jwt-secret 1k#2";
+        let (options, _) = parsed(line).unwrap();
+
+        assert_eq!((options.compaction_keep_size, options.agency_size), (2048, 3));
+        assert_eq!(options.supervision_frequency, 0.5);
+        assert_eq!(options.election_timeout_min, Duration::from_secs(2));
+        let log_file = PathBuf::from(format!("a{}.log", std::process::id()));
+        assert_eq!(options.log_file, Some(log_file));
+        assert_eq!(options.jwt_secret.as_deref(), Some("1k#2"));
+    }
+
+    #[test]
+    fn an_unlisted_option_is_ignored_unless_it_is_a_typo_or_protects() {
+        let (options, ignored) = parsed("--rocksdb.invented 3 --brand-new.flag --agency.size 3 data").unwrap();
+        assert_eq!(ignored, ["brand-new.flag", "rocksdb.invented"]);
+        assert_eq!(options.unsupported, ignored);
+        assert_eq!(options.agency_size, 3);
+        assert_eq!(options.database_directory, Some(PathBuf::from("data")));
+
+        for name in [
+            "--agncy.sise",
+            "--ssl.invented",
+            "--tls.invented",
+            "--server.jwt-invented",
+            "--server.authorize-nobody",
+            "--invented",
+        ] {
+            let error = parsed(&format!("{name} 1")).unwrap_err().to_string();
+            assert!(error.contains(name), "{error}");
+        }
     }
 
     #[test]

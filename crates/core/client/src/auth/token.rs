@@ -63,7 +63,7 @@ pub enum TokenError {
 /// # Errors
 /// [`TokenError::NotSigned`] for a public or unusable key.
 pub fn sign(secret: &JwtSecret, server_id: &str, lifetime: Duration) -> Result<String, TokenError> {
-    sign_claims(secret, json!({"server_id": server_id}), lifetime)
+    sign_claims(secret, json!({"server_id": server_id}), Some(lifetime))
 }
 
 /// Signs a session token of a user, which is valid for an hour.
@@ -71,15 +71,17 @@ pub fn sign(secret: &JwtSecret, server_id: &str, lifetime: Duration) -> Result<S
 /// # Errors
 /// As [`sign`].
 pub fn sign_session(secret: &JwtSecret, user: &str) -> Result<String, TokenError> {
-    sign_claims(secret, json!({"preferred_username": user}), TOKEN_LIFETIME)
+    sign_claims(secret, json!({"preferred_username": user}), Some(TOKEN_LIFETIME))
 }
 
 /// Adds the issuer and the timestamps to the object `claims`, and encodes it as `header.claims.signature`.
-fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Duration) -> Result<String, TokenError> {
+fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Option<Duration>) -> Result<String, TokenError> {
     let now = unix_now().as_secs();
     claims["iss"] = ISSUER.into();
     claims["iat"] = now.into();
-    claims["exp"] = now.saturating_add(lifetime.as_secs()).into();
+    if let Some(lifetime) = lifetime {
+        claims["exp"] = now.saturating_add(lifetime.as_secs()).into();
+    }
 
     let key = secret.key.signing.as_ref().ok_or(TokenError::NotSigned)?;
     let header = json!(Header::new(secret.key.algorithm));
@@ -193,6 +195,8 @@ fn unix_now() -> Duration {
 pub struct TokenSource {
     secret: JwtSecret,
     server_id: String,
+    /// The lifetime of a token; `None` if it has no end.
+    lifetime: Option<Duration>,
     /// The last token, with the time at which it expires. A monotonic clock would stand still while the machine sleeps.
     current: Mutex<Option<(String, SystemTime)>>,
 }
@@ -203,8 +207,18 @@ impl TokenSource {
         Self {
             secret,
             server_id: server_id.into(),
+            lifetime: Some(TOKEN_LIFETIME),
             current: Mutex::default(),
         }
+    }
+
+    /// Sets the lifetime of the tokens: [`TOKEN_LIFETIME`], or `None` for no end.
+    pub(crate) fn with_lifetime(self, lifetime: Option<Duration>) -> Self {
+        Self { lifetime, ..self }
+    }
+
+    pub(crate) fn lifetime(&self) -> Option<Duration> {
+        self.lifetime
     }
 
     /// The secret that signs the tokens.
@@ -230,7 +244,7 @@ impl TokenSource {
             return Ok(token.clone());
         }
 
-        let token = sign(&self.secret, &self.server_id, TOKEN_LIFETIME)?;
+        let token = sign_claims(&self.secret, json!({"server_id": self.server_id}), self.lifetime)?;
         *current = Some((token.clone(), SystemTime::now() + TOKEN_LIFETIME));
         Ok(token)
     }

@@ -6,11 +6,14 @@ use std::time::Duration;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{AgencyClient, Result};
-use crate::auth::{TokenError, token_problem};
+use crate::auth::{TOKEN_LIFETIME, TokenError, token_problem};
 use crate::http::{AllowedHosts, Auth, Endpoint};
 use crate::{JwtSecret, ServerAccess, TokenSource};
 use agencysh_control::RunControl;
 use agencysh_logging::secrets;
+
+/// The `server_id` claim of a client that is no server.
+const NO_SERVER_ID: &str = "none";
 
 /// Credentials for the agents.
 #[derive(Clone, Default, derive_more::Debug)]
@@ -33,7 +36,16 @@ pub enum ClientAuth {
 impl ClientAuth {
     /// JWTs signed with `secret`.
     pub fn secret(secret: JwtSecret) -> Self {
-        let auth = Self::Signed(Arc::new(TokenSource::new(secret, "none")));
+        Self::signed(secret, NO_SERVER_ID, Some(TOKEN_LIFETIME))
+    }
+
+    /// As [`Self::secret`], but the tokens have no end, like those of arangosh.
+    pub(crate) fn secret_without_expiry(secret: JwtSecret) -> Self {
+        Self::signed(secret, NO_SERVER_ID, None)
+    }
+
+    fn signed(secret: JwtSecret, server_id: &str, lifetime: Option<Duration>) -> Self {
+        let auth = Self::Signed(Arc::new(TokenSource::new(secret, server_id).with_lifetime(lifetime)));
         auth.register_secret();
         auth
     }
@@ -62,7 +74,7 @@ impl ClientAuth {
     /// Sets the `server_id` claim of signed tokens.
     pub fn with_server_id(self, server_id: &str) -> Self {
         match self {
-            Self::Signed(source) => Self::Signed(Arc::new(TokenSource::new(source.secret().clone(), server_id))),
+            Self::Signed(source) => Self::signed(source.secret().clone(), server_id, source.lifetime()),
             other => other,
         }
     }
@@ -71,7 +83,8 @@ impl ClientAuth {
     pub fn rejection_reason(&self) -> &'static str {
         match self {
             Self::None => "no token or secret was given",
-            Self::Signed(_) => "the JWT secret is wrong",
+            Self::Signed(source) if source.lifetime().is_none() => "the JWT secret is wrong",
+            Self::Signed(_) => "the JWT secret is wrong, or this machine's clock is an hour or more behind",
             Self::Token(token) => match token_problem(token) {
                 Some(TokenError::Expired) => "the token has expired",
                 Some(_) => "the token is malformed",
@@ -101,7 +114,11 @@ impl ClientAuth {
 /// The form in which a child process gets the credentials.
 #[derive(Serialize, Deserialize)]
 enum SerializedAuth {
-    Secret { bytes: Vec<u8>, server_id: String },
+    Secret {
+        bytes: Vec<u8>,
+        server_id: String,
+        lifetime: Option<Duration>,
+    },
     Header(Option<Auth>),
 }
 
@@ -111,6 +128,7 @@ impl Serialize for ClientAuth {
             Self::Signed(source) => SerializedAuth::Secret {
                 bytes: source.secret().source.to_vec(),
                 server_id: source.server_id().to_owned(),
+                lifetime: source.lifetime(),
             },
             _ => SerializedAuth::Header(self.header().map_err(serde::ser::Error::custom)?),
         };
@@ -121,9 +139,13 @@ impl Serialize for ClientAuth {
 impl<'de> Deserialize<'de> for ClientAuth {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         Ok(match SerializedAuth::deserialize(deserializer)? {
-            SerializedAuth::Secret { bytes, server_id } => {
+            SerializedAuth::Secret {
+                bytes,
+                server_id,
+                lifetime,
+            } => {
                 let secret = JwtSecret::new(&bytes).map_err(serde::de::Error::custom)?;
-                Self::secret(secret).with_server_id(&server_id)
+                Self::signed(secret, &server_id, lifetime)
             }
             SerializedAuth::Header(None) => Self::None,
             SerializedAuth::Header(Some(Auth::Bearer(token))) => Self::token(token),

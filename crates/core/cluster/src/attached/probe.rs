@@ -335,7 +335,8 @@ impl HarnessProbe {
         match response.status {
             200 => Ok(serde_json::from_slice(&response.body).unwrap_or_default()),
             401 => {
-                Err("rejects our credentials: the JWT secret, the token or the password is missing or wrong".to_owned())
+                let cause = "the JWT secret, the token or the password is missing or wrong, or the clocks differ";
+                Err(format!("rejects our credentials: {cause}"))
             }
             status => Err(format!("responds to {path} with status {status}")),
         }

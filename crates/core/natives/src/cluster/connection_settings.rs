@@ -81,6 +81,7 @@ pub fn permitted(run: &Run, mut settings: ConnectionSettings) -> Result<Connecti
     permit_pem_file(run, &mut settings.ca_file, "ca_file", "http.ca_file")?;
     permit_pem_file(run, &mut settings.client_cert, "client_cert", "http.client_cert")?;
     permit_pem_file(run, &mut settings.client_key, "client_key", "http.client_cert")?;
+    settings.omits_expiry = run.is_arangosh;
     Ok(settings)
 }
 
