@@ -26,6 +26,8 @@ pub(super) const SMALL_NEGATIVE_INT: u8 = 0x3a;
 pub(super) const STRING: u8 = 0x40;
 pub(super) const LONG_STRING: u8 = 0xbf;
 pub(super) const SHORT_STRING_MAX: usize = 126;
+/// Binary data with a length of one byte; the next codes have lengths of two to eight bytes.
+pub(super) const BINARY: u8 = 0xc0;
 
 // The last code of each range that begins above.
 pub(super) const LAST_ARRAY: u8 = 0x09;
@@ -34,6 +36,7 @@ pub(super) const LAST_INT: u8 = 0x27;
 pub(super) const LAST_UINT: u8 = 0x2f;
 pub(super) const LAST_SMALL_INT: u8 = 0x39;
 pub(super) const LAST_SMALL_NEGATIVE_INT: u8 = 0x3f;
+pub(super) const LAST_BINARY: u8 = 0xc7;
 
 /// Maximum size of the header of an array or object, and offset of the members after padding.
 pub(super) const MAX_HEADER_BYTES: usize = 9;
@@ -59,7 +62,7 @@ pub(super) fn describe(byte: Option<u8>) -> String {
         0x1f => "the greatest key",
         INT..=LAST_SMALL_NEGATIVE_INT => "an integer",
         STRING..=LONG_STRING => "a string",
-        0xc0..=0xc7 => "binary data",
+        BINARY..=LAST_BINARY => "binary data",
         0xc8..=0xd7 => "a packed decimal",
         0xee | 0xef => "a tagged value",
         0xf0..=0xff => "a custom type",

@@ -6,6 +6,7 @@
 //!
 //! Types without a JSON equivalent are errors: binary data, packed decimals, tagged values, custom and external types,
 //! min and max key. Exceptions: a date becomes milliseconds since 1970, a double that is not finite becomes null.
+//! [`decode_document`] also reads binary data.
 //!
 //! [`encode`] writes the shortest integers, keeps whole doubles as doubles, does not translate attribute names, and
 //! gives objects a sorted index table.
@@ -30,5 +31,5 @@ mod memory_tests;
 mod tests;
 
 pub use error::{VpackError, VpackProblem};
-pub use reader::{decode, decode_lenient};
+pub use reader::{Document, decode, decode_document, decode_lenient};
 pub use writer::{encode, encode_ordered};

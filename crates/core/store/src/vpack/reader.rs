@@ -34,12 +34,28 @@ pub fn decode(bytes: &[u8]) -> Result<Value> {
 /// # Errors
 /// Otherwise as [`decode`].
 pub fn decode_lenient(bytes: &[u8]) -> Result<serde_json::Value> {
-    let reader = VpackReader {
-        max_depth: MAX_LENIENT_DEPTH,
-        skips_none: true,
-        ..VpackReader::new(bytes, MAX_VALUES)
-    };
-    reader.read_to_end()
+    VpackReader::lenient(bytes).read_to_end()
+}
+
+/// A value that may contain binary data, which drivers can store in a document.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Document {
+    /// Null, a boolean, a number or a string.
+    Scalar(serde_json::Value),
+    /// Binary data.
+    Binary(Vec<u8>),
+    /// An array.
+    Array(Vec<Document>),
+    /// The attributes in their stored order. If one is repeated, the last value counts.
+    Object(Vec<(Arc<str>, Document)>),
+}
+
+/// Like [`decode_lenient`], and accepts binary data.
+///
+/// # Errors
+/// Otherwise as [`decode_lenient`].
+pub fn decode_document(bytes: &[u8]) -> Result<Document> {
+    VpackReader::lenient(bytes).read_to_end()
 }
 
 /// [`decode`] with another maximum number of values.
@@ -51,6 +67,9 @@ type Result<T> = std::result::Result<T, VpackError>;
 
 /// A type that the reader can produce.
 trait Decoded: From<Value> + From<Vec<Self>> {
+    /// Builds binary data, if the type can hold it.
+    const BINARY: Option<fn(Vec<u8>) -> Self> = None;
+
     /// Builds an object; the error is the name of a duplicate attribute.
     fn object(attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>>;
 }
@@ -68,6 +87,26 @@ impl Decoded for serde_json::Value {
     fn object(attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>> {
         let attributes = attributes.into_iter().map(|(name, value)| (name.to_string(), value));
         Ok(Self::Object(attributes.collect()))
+    }
+}
+
+impl From<Value> for Document {
+    fn from(value: Value) -> Self {
+        Self::Scalar(value.into())
+    }
+}
+
+impl From<Vec<Self>> for Document {
+    fn from(elements: Vec<Self>) -> Self {
+        Self::Array(elements)
+    }
+}
+
+impl Decoded for Document {
+    const BINARY: Option<fn(Vec<u8>) -> Self> = Some(Self::Binary);
+
+    fn object(attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>> {
+        Ok(Self::Object(attributes))
     }
 }
 
@@ -124,6 +163,15 @@ impl<'a> VpackReader<'a> {
         }
     }
 
+    /// A reader for what a server has written.
+    fn lenient(bytes: &'a [u8]) -> Self {
+        Self {
+            max_depth: MAX_LENIENT_DEPTH,
+            skips_none: true,
+            ..Self::new(bytes, MAX_VALUES)
+        }
+    }
+
     /// Decodes the one value that the input consists of.
     fn read_to_end<T: Decoded>(mut self) -> Result<T> {
         let value = self.value()?;
@@ -141,8 +189,17 @@ impl<'a> VpackReader<'a> {
         match header.head {
             head::EMPTY_ARRAY..=head::LAST_ARRAY | head::COMPACT_ARRAY => self.array(header),
             head::EMPTY_OBJECT..=head::LAST_OBJECT | head::COMPACT_OBJECT => self.object(header),
+            head::BINARY..=head::LAST_BINARY => self.binary(header),
             _ => self.scalar(header).map(T::from),
         }
+    }
+
+    fn binary<T: Decoded>(&mut self, header: ValueHead) -> Result<T> {
+        let Some(build) = T::BINARY else {
+            return Err(header.error(VpackProblem::NoJsonForm));
+        };
+        let length = self.uint(header, header.head - head::BINARY + 1)?;
+        Ok(build(self.take(header, to_size(length))?.to_vec()))
     }
 
     fn array<T: Decoded>(&mut self, header: ValueHead) -> Result<T> {

@@ -503,6 +503,20 @@ fn a_response_keeps_the_order_of_its_attributes_and_loses_those_without_a_value(
 }
 
 #[test]
+fn a_document_may_have_binary_data_with_any_width_of_its_length() {
+    for width in 1..=8_u8 {
+        let mut bytes = vec![0xbf + width, 2];
+        bytes.resize(1 + usize::from(width), 0);
+        bytes.extend([7, 255]);
+        assert_eq!(decode_document(&bytes), Ok(Document::Binary(vec![7, 255])));
+
+        bytes.pop();
+        assert_eq!(decode_document(&bytes).unwrap_err().kind(), "vpack.truncated");
+        assert_eq!(decode_lenient(&bytes).unwrap_err().kind(), "vpack.no_json_form");
+    }
+}
+
+#[test]
 fn bytes_that_are_not_utf8_are_replaced() {
     assert_eq!(decode(b"\x42a\xff").unwrap(), Value::from("a\u{fffd}"));
 }
