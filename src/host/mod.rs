@@ -214,6 +214,9 @@ impl Host {
         } else {
             self.interpreter.resolver.begin_run(script);
         }
+        if let Some(language) = self.context.catalogue.language() {
+            language.refresh_environment(&self.context, agencysh_natives::system::env::readable_variables);
+        }
         self.reset_limits(timeout);
     }
 

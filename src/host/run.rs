@@ -369,8 +369,17 @@ impl Host {
         };
 
         let ast = Arc::clone(&script);
+        let is_translated = self.interpreter.sources.is_translated(ast.source().unwrap_or_default());
         let result = match callee {
-            Callee::Name(_) => self.run_on_script_stack(move |Interpreter { engine, .. }| {
+            Callee::Name(_) => self.run_on_script_stack(move |Interpreter { engine, context, .. }| {
+                let arguments: Vec<Dynamic> = match context.catalogue.language() {
+                    Some(language) if is_translated => {
+                        let values = arguments.into_iter();
+                        values.map(|value| language.convert_data(context, value)).collect()
+                    }
+                    _ => arguments,
+                };
+
                 let options = CallFnOptions::new().eval_ast(true).in_all_namespaces(false);
                 let result = engine.call_fn_with_options(options, &mut Scope::new(), &ast, function, arguments);
                 result.map(without_objects)

@@ -35,27 +35,68 @@ impl Variables {
         }
     }
 
-    /// Runs JavaScript, for which the variables are members of the global object, and takes the values that it leaves.
+    /// Runs JavaScript, for which the variables are members of the global object, and takes the changes that it makes.
     pub(super) fn as_globals(
         &mut self,
         interpreter: &Interpreter,
         run: impl FnOnce() -> Result<Dynamic, Box<EvalAltResult>>,
     ) -> Result<Dynamic, Box<EvalAltResult>> {
+        let context = &interpreter.context;
+        let mut before = BTreeMap::new();
         for (name, value) in &self.0 {
+            let value = match context.catalogue.language() {
+                Some(language) => language.convert_data(context, value.clone()),
+                None => value.clone(),
+            };
+            before.insert(name.clone(), without_objects(value.clone()));
+
             let mut scope = Scope::new();
-            scope.push("name", name.clone()).push_dynamic("value", value.clone());
+            scope.push("name", name.clone()).push_dynamic("value", value);
             let assignment =
                 interpreter.compile(&scope, "<variables>", "js::set_member(js::globals(), name, value)")?;
             interpreter.engine.run_ast_with_scope(&mut scope, &assignment)?;
         }
 
         let result = run();
-        for (name, changed) in crate::parts::assigned_globals(&interpreter.context) {
-            if let Some(value) = self.0.get_mut(&name) {
-                *value = without_objects(changed);
+        for (name, global) in crate::parts::assigned_globals(context) {
+            if let (Some(value), Some(before)) = (self.0.get_mut(&name), before.get(&name)) {
+                let mut after = without_objects(global);
+                restore_unchanged(&mut after, before, value);
+                *value = after;
             }
         }
         result
+    }
+}
+
+/// Gives the parts of a variable that JavaScript has not changed their original form back.
+///
+/// The way there and back makes an integer of `2.0`, rounds a large integer, and drops a member that is a function.
+/// `before` is `original` after that way alone, and `after` is what the script has made of it.
+fn restore_unchanged(after: &mut Dynamic, before: &Dynamic, original: &Dynamic) {
+    if let (Ok(mut after), Ok(before), Ok(original)) = (after.as_map_mut(), before.as_map_ref(), original.as_map_ref())
+    {
+        for (key, member) in original.iter() {
+            if let Some(unchanged) = before.get(key) {
+                if let Some(changed) = after.get_mut(key) {
+                    restore_unchanged(changed, unchanged, member);
+                }
+            } else {
+                after.entry(key.clone()).or_insert_with(|| member.clone());
+            }
+        }
+    }
+    if let (Ok(mut after), Ok(before), Ok(original)) =
+        (after.as_array_mut(), before.as_array_ref(), original.as_array_ref())
+    {
+        for ((changed, unchanged), element) in after.iter_mut().zip(before.iter()).zip(original.iter()) {
+            restore_unchanged(changed, unchanged, element);
+        }
+    }
+
+    let is_scalar = before.is_int() || before.is_float() || before.is_string();
+    if is_scalar && before.type_name() == after.type_name() && before.to_string() == after.to_string() {
+        *after = original.clone();
     }
 }
 

@@ -24,6 +24,7 @@ mod settings;
 mod shared;
 mod testing;
 mod threads;
+mod values;
 mod velocypack;
 mod verdicts;
 mod waits;

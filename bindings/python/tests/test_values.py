@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 import copy
+import json
 import math
+import os
 import pickle
+import random
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -17,6 +21,7 @@ VALUES = [
     False,
     0,
     2**63 - 1,
+    2**64 - 1,
     -(2**63),
     1.5,
     -0.0,
@@ -44,6 +49,56 @@ def test_values_pass_through_the_agency(agency: agencysh.Agency, value: Any) -> 
     result = agency.get("value", agencysh.ABSENT)
     assert result == value
     assert type(result) is type(value)
+
+
+def random_value(generator: random.Random, levels: int) -> Any:
+    """A value that has the same form in all languages."""
+    size = generator.randrange(4)
+    kind = generator.randrange(3 if levels else 1)
+    if kind == 1:
+        return [random_value(generator, levels - 1) for _ in range(size)]
+    if kind == 2:
+        return {"".join(generator.choices("ab01 é/", k=2)): random_value(generator, levels - 1) for _ in range(size)}
+    number = generator.randint(-(2**40), 2**40)
+    text = "".join(generator.choices('a"\\\né\U0001f600', k=size))
+    return generator.choice([None, True, False, number, number + 0.5, text])
+
+
+def test_random_values_pass_through_every_language(shell: agencysh.Shell, tmp_path: Path) -> None:
+    script = tmp_path / "functions.js"
+    script.write_text("function kept(value) { return value; } function text(value) { return JSON.stringify(value); }")
+    shell.run(str(script))
+    shell.eval("fn packed(value) { vpack::decode(vpack::encode(value)) }")
+
+    generator = random.Random(int(os.environ["AGENCYSH_TEST_SEED"]))
+    for _ in range(200):
+        value = random_value(generator, 4)
+        results = [shell.call("kept", value), json.loads(shell.call("text", value)), shell.call("packed", value)]
+        # Unlike `==`, the text tells 1 from True and 1.0.
+        assert {json.dumps(result, sort_keys=True) for result in results} == {json.dumps(value, sort_keys=True)}
+
+
+def test_none_is_null_in_javascript() -> None:
+    with agencysh.Shell() as shell:
+        shell.set_variable("owner", None)
+        shell.set_variable("find", lambda key: {"desk": {"owner": None}}.get(key))
+        code = 'JSON.stringify([owner === null, find("desk"), find("chair") === null])'
+        assert shell.run_text(code, name="none.js") == '[true,{"owner":null},true]'
+
+
+def test_javascript_results_arrive_whole_or_are_refused(shell: agencysh.Shell) -> None:
+    assert shell.run_text('[new Set(["a"]), new Map([["a", 1]])]', name="result.js") == [["a"], {"a": 1}]
+    with pytest.raises(TypeError) as raised:
+        shell.run_text("({ a: [/x/] })", name="result.js")
+    assert str(raised.value).endswith('["a"][0]: a regular expression cannot be converted to Python')
+
+
+def test_each_run_of_javascript_has_the_current_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+    code = 'require("internal").executeExternalAndWait("true"); process.env.TENANT'
+    with agencysh.Shell(permissions="all") as shell:
+        for tenant in ("north", "south"):
+            monkeypatch.setenv("TENANT", tenant)
+            assert shell.run_text(code, name="tenant.js") == tenant
 
 
 def test_blobs_are_bytes(shell: agencysh.Shell) -> None:
@@ -90,7 +145,7 @@ class Thing:
         ({1, 2}, "argument 1: set is not None, bool, int, float, str, bytes, list, tuple or dict"),
         (Thing(), "argument 1: Thing is not None, bool"),
         ({"a": [0, {"b": {1}}]}, 'argument 1["a"][1]["b"]: set is not None, bool'),
-        (2**63, "argument 1: 9223372036854775808 exceeds 64 bits"),
+        (2**64, "argument 1: 18446744073709551616 exceeds 64 bits"),
         ([-(2**63) - 1], "argument 1[0]: -9223372036854775809 exceeds 64 bits"),
         ({"a": {1: 2}}, 'argument 1["a"]: keys must be of type str, not int: 1'),
     ],

@@ -91,6 +91,37 @@ fn a_response_has_the_parsed_and_the_original_body() {
     engine.assert_true("arango::get(`/empty`) == ()");
 }
 
+#[test]
+fn a_binary_attribute_is_a_blob_in_rhai_and_undefined_in_arangosh() {
+    let with_attribute = |value: &'static [u8; 4]| {
+        server(move |request| {
+            if !request.target.contains("/_api/cursor") {
+                return respond_json(200, r#"{"role":"COORDINATOR"}"#);
+            }
+            // {"result": [{"photo": VALUE}, 7], "hasMore": false}
+            let before = b"\x14\x24\x46result\x13\x11\x14\x0d\x45photo";
+            let after = b"\x01\x37\x02\x47hasMore\x19\x02";
+            velocypack_response(&[before.as_slice(), value.as_slice(), after.as_slice()].concat())
+        })
+    };
+    let eval = |server: &MockServer, code: &str| {
+        let host = Host::builder().permissions(Permissions::all()).build().unwrap();
+        let connect = format!("arango::reconnect(`{}`, #{{ username: `root` }})", server.url);
+        host.eval(&format!("{connect}; {code}"))?.to_json()
+    };
+
+    let binary = with_attribute(b"\xc0\x02\x01\xff");
+    let code = "let rows = db::query(`RETURN 1`);
+        let in_js = js::require(`arangosh/db`)._query(`RETURN 1`).toArray();
+        [rows, type_of(rows[0].photo), js::typeof(in_js[0].photo), in_js[1]]";
+    let expected = json!([[{"photo": [1, 255]}, 7], "blob", "undefined", 7]);
+    assert_eq!(eval(&binary, code).unwrap(), expected);
+
+    let custom = with_attribute(b"\xf4\x02\x01\xff");
+    let error = eval(&custom, "db::query(`RETURN 1`)").unwrap_err();
+    assert!(error.message().contains("a custom type"), "{error}");
+}
+
 const CONFLICT: &str = r#"{"error":true,"code":412,"errorNum":1200,"errorMessage":"conflict"}"#;
 
 /// Spec: A2

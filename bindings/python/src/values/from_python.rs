@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh::unstable::{handle, to_json};
+use agencysh::unstable::{LargeInteger, handle, null, to_json};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyByteArray, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString, PyTuple};
@@ -17,7 +17,7 @@ use crate::handles::ScriptValue;
 /// Converts an object that is not plain data, such as a handle; returns `None` if it has no equivalent.
 type Fallback<'a, T> = &'a dyn Fn(&Bound<'_, PyAny>) -> PyResult<Option<T>>;
 
-/// Reason why a Python object cannot be converted.
+/// Reason why a value cannot be converted, in either direction.
 pub(crate) enum ConversionError {
     /// The object or a part of it has no equivalent.
     Unsupported {
@@ -35,7 +35,7 @@ impl From<PyErr> for ConversionError {
 }
 
 impl ConversionError {
-    fn unsupported(problem: impl Into<String>) -> Self {
+    pub(super) fn unsupported(problem: impl Into<String>) -> Self {
         Self::Unsupported {
             problem: problem.into(),
             path: String::new(),
@@ -43,7 +43,7 @@ impl ConversionError {
     }
 
     /// Adds the index or key that leads to the unsupported part, on the way out of the recursion.
-    fn at(mut self, step: impl std::fmt::Debug) -> Self {
+    pub(super) fn at(mut self, step: impl std::fmt::Debug) -> Self {
         if let Self::Unsupported { path, .. } = &mut self {
             path.insert_str(0, &format!("[{step:?}]"));
         }
@@ -60,7 +60,8 @@ impl ConversionError {
 }
 
 /// Type of converted values.
-trait FromPython: Sized + From<()> + From<bool> + for<'a> From<&'a str> + From<Vec<Self>> {
+trait FromPython: Sized + From<bool> + for<'a> From<&'a str> + From<Vec<Self>> {
+    fn null() -> Self;
     fn integer(number: &Bound<'_, PyInt>) -> Result<Self, ConversionError>;
     fn float(number: f64) -> Result<Self, ConversionError>;
     fn bytes(bytes: &[u8]) -> Result<Self, ConversionError>;
@@ -111,7 +112,7 @@ fn convert<T: FromPython>(
         return Ok(T::from(&*text.to_cow()?));
     }
     if object.is_none() {
-        return Ok(T::from(()));
+        return Ok(T::null());
     }
     // This is checked before `int`, of which `bool` is a subclass.
     if let Ok(flag) = object.cast::<PyBool>() {
@@ -211,8 +212,16 @@ fn too_large(number: &Bound<'_, PyInt>) -> ConversionError {
 }
 
 impl FromPython for Dynamic {
+    fn null() -> Self {
+        null()
+    }
+
     fn integer(number: &Bound<'_, PyInt>) -> Result<Self, ConversionError> {
-        number.extract::<i64>().map(Self::from).map_err(|_| too_large(number))
+        if let Ok(signed) = number.extract::<i64>() {
+            return Ok(signed.into());
+        }
+        let unsigned = number.extract::<u64>().map_err(|_| too_large(number))?;
+        Ok(Self::from(LargeInteger(unsigned)))
     }
 
     fn float(number: f64) -> Result<Self, ConversionError> {
@@ -230,6 +239,10 @@ impl FromPython for Dynamic {
 }
 
 impl FromPython for Value {
+    fn null() -> Self {
+        Self::Null
+    }
+
     fn integer(number: &Bound<'_, PyInt>) -> Result<Self, ConversionError> {
         if let Ok(signed) = number.extract::<i64>() {
             return Ok(signed.into());

@@ -1,4 +1,4 @@
-//! Direct conversion between Python objects, values of scripts and JSON.
+//! Direct conversion between Python objects, values of scripts and JSON, as in docs/reference/values.md.
 
 mod from_python;
 mod to_python;

@@ -4,13 +4,13 @@ use std::time::Instant;
 
 use agencysh::unstable::handle::HandleType;
 use agencysh::unstable::{DataHandle, LargeInteger, of_tree, to_plain};
-use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString};
 use rhai::{Array, Blob, Dynamic, ImmutableString, Map};
 use serde_json::Value;
 
 use super::MAX_DEPTH;
+use super::from_python::ConversionError;
 use crate::handles::Handles;
 
 /// Converts JSON.
@@ -44,14 +44,14 @@ pub(crate) fn from_json<'py>(py: Python<'py>, value: &Value) -> PyResult<Bound<'
 /// Converts a value of a script. `deadline` applies to the methods of the handles in it.
 ///
 /// # Errors
-/// The value contains a function.
+/// The value contains a function, or something else that Python cannot hold. The TypeError has its path.
 pub(crate) fn from_dynamic<'py>(
     py: Python<'py>,
     value: &Dynamic,
     handles: &Handles,
     deadline: Option<Instant>,
 ) -> PyResult<Bound<'py, PyAny>> {
-    convert(py, value, handles, deadline, MAX_DEPTH)
+    convert(py, value, handles, deadline, MAX_DEPTH).map_err(|error| error.into_error("the script's value"))
 }
 
 /// `levels` is the nesting that is still allowed.
@@ -61,7 +61,7 @@ fn convert<'py>(
     handles: &Handles,
     deadline: Option<Instant>,
     levels: usize,
-) -> PyResult<Bound<'py, PyAny>> {
+) -> Result<Bound<'py, PyAny>, ConversionError> {
     if let Ok(number) = value.as_int() {
         return Ok(PyInt::new(py, number).into_any());
     }
@@ -85,14 +85,15 @@ fn convert<'py>(
     }
 
     let Some(inner_levels) = levels.checked_sub(1) else {
-        let problem = format!("the script's value nests deeper than {MAX_DEPTH} levels");
-        return Err(PyTypeError::new_err(problem));
+        let problem = format!("values nest at most {MAX_DEPTH} levels deep");
+        return Err(ConversionError::unsupported(problem));
     };
 
     if let Some(items) = value.read_lock::<Array>() {
         let list = PyList::empty(py);
-        for item in items.iter() {
-            list.append(convert(py, item, handles, deadline, inner_levels)?)?;
+        for (index, item) in items.iter().enumerate() {
+            let item = convert(py, item, handles, deadline, inner_levels).map_err(|error| error.at(index))?;
+            list.append(item)?;
         }
         return Ok(list.into_any());
     }
@@ -100,7 +101,9 @@ fn convert<'py>(
     if let Some(members) = value.read_lock::<Map>() {
         let dict = PyDict::new(py);
         for (key, value) in members.iter() {
-            dict.set_item(key.as_str(), convert(py, value, handles, deadline, inner_levels)?)?;
+            let key = key.as_str();
+            let value = convert(py, value, handles, deadline, inner_levels).map_err(|error| error.at(key))?;
+            dict.set_item(key, value)?;
         }
         return Ok(dict.into_any());
     }
@@ -108,16 +111,17 @@ fn convert<'py>(
     if let Some(bytes) = value.read_lock::<Blob>() {
         return Ok(PyBytes::new(py, &bytes).into_any());
     }
+    if let Some(noun) = DataHandle::of(value).and_then(|handle| handle.opaque_noun()) {
+        let problem = format!("{noun} cannot be converted to Python");
+        return Err(ConversionError::unsupported(problem));
+    }
     if value.is::<DataHandle>() || of_tree(value).is_some() {
         return convert(py, &to_plain(value), handles, deadline, inner_levels);
     }
     if let Some(handle_type) = HandleType::of(value) {
-        return handles.wrap(py, handle_type, value.flatten_clone(), deadline);
+        return Ok(handles.wrap(py, handle_type, value.flatten_clone(), deadline)?);
     }
 
-    let problem = format!(
-        "a value of the script's type {} cannot be converted to Python",
-        value.type_name()
-    );
-    Err(PyTypeError::new_err(problem))
+    let problem = format!("a value of type {} cannot be converted to Python", value.type_name());
+    Err(ConversionError::unsupported(problem))
 }

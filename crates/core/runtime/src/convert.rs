@@ -1,7 +1,8 @@
-//! Conversion between Rhai values and JSON.
+//! Conversion between Rhai values and JSON or VelocyPack, as in the table of docs/reference/values.md.
 
 use std::cell::RefCell;
 
+use agencysh_store::vpack::Document;
 use serde::ser::Error;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -14,6 +15,23 @@ use crate::prelude::*;
 
 /// Maximum nesting depth of converted values.
 const MAX_DEPTH: usize = 256;
+
+/// The tag of [`null`]. Positive tags are the numbers of errors.
+const NULL_TAG: i32 = -1;
+
+/// Returns the `()` that stands for null in data.
+///
+/// Rhai has the same `()` for null and for a missing value. JavaScript tells them apart, so this one has a tag.
+pub fn null() -> Dynamic {
+    let mut value = Dynamic::UNIT;
+    value.set_tag(NULL_TAG);
+    value
+}
+
+/// Returns whether a value is the result of [`null`], rather than any other `()`.
+pub fn is_null(value: &Dynamic) -> bool {
+    value.is_unit() && value.tag() == NULL_TAG
+}
 
 /// Creates a map with the given members.
 pub fn map_of<const N: usize>(members: [(&str, Dynamic); N]) -> Map {
@@ -58,17 +76,74 @@ pub fn from_json(value: Value) -> Dynamic {
     }
 }
 
+/// Converts VelocyPack to a script value. Binary data becomes a blob, and `scalar` converts what JSON has too.
+pub fn from_vpack(document: Document, scalar: fn(Value) -> Dynamic) -> Dynamic {
+    match document {
+        Document::Scalar(value) => scalar(value),
+        Document::Binary(bytes) => Dynamic::from_blob(bytes),
+        Document::Array(elements) => {
+            let elements = elements.into_iter().map(|element| from_vpack(element, scalar));
+            elements.collect::<Array>().into()
+        }
+        Document::Object(members) => {
+            let mut map = Map::new();
+            for (key, value) in members {
+                map.insert((&*key).into(), from_vpack(value, scalar));
+            }
+            map.into()
+        }
+    }
+}
+
 /// Converts a script value to JSON. NaN and infinities become null, and blobs become arrays of numbers. A handle
 /// with an id or a name, such as a server, becomes that.
 ///
 /// # Errors
-/// `argument.invalid` for functions and other custom types.
+/// `argument.invalid` for functions and other custom types, with their path.
 pub fn to_json(value: &Dynamic) -> Result<Value> {
-    to_json_within(value, MAX_DEPTH)
+    to_json_within(value, MAX_DEPTH).map_err(Refusal::into_error)
+}
+
+/// Why a value has no JSON form.
+enum Refusal {
+    TooDeep,
+    Part {
+        noun: String,
+        /// Such as `["shards"][0]`.
+        path: String,
+    },
+}
+
+impl Refusal {
+    fn of(noun: String) -> Self {
+        Self::Part {
+            noun,
+            path: String::new(),
+        }
+    }
+
+    /// Adds the index or key that leads to the part, on the way out of the recursion.
+    fn at(mut self, step: impl std::fmt::Debug) -> Self {
+        if let Self::Part { path, .. } = &mut self {
+            path.insert_str(0, &format!("[{step:?}]"));
+        }
+        self
+    }
+
+    fn into_error(self) -> NativeError {
+        let subject = match self {
+            Self::TooDeep => format!("a value nested deeper than {MAX_DEPTH} levels"),
+            Self::Part { noun, path } if path.is_empty() => noun,
+            Self::Part { noun, path } => format!("{noun} at {path}"),
+        };
+        NativeError::bad_parameter(format!("{subject} cannot be represented in JSON"))
+    }
 }
 
 /// Serializes a value to the same JSON as [`to_json`], but without copying the value.
 pub struct AsJson<'a> {
+    /// The whole value, of which `value` is a part.
+    root: &'a Dynamic,
     value: &'a Dynamic,
     /// The levels of nesting that are still allowed, including this value.
     levels: usize,
@@ -80,6 +155,7 @@ impl<'a> AsJson<'a> {
     /// Wraps a value. If it cannot be represented in JSON, `error` gets the reason.
     pub fn new(value: &'a Dynamic, error: &'a RefCell<Option<NativeError>>) -> Self {
         Self {
+            root: value,
             value,
             levels: MAX_DEPTH,
             error,
@@ -89,6 +165,7 @@ impl<'a> AsJson<'a> {
     /// Wraps an element or member, which may be nested `levels` deep.
     fn part<'p>(&'p self, value: &'p Dynamic, levels: usize) -> AsJson<'p> {
         AsJson {
+            root: self.root,
             value,
             levels,
             error: self.error,
@@ -117,8 +194,9 @@ impl Serialize for AsJson<'_> {
         // All other values are small or rare, and are converted first.
         match to_json_within(self.value, self.levels) {
             Ok(json) => json.serialize(serializer),
-            Err(error) => {
-                // The error of a serializer can only hold a message.
+            Err(refusal) => {
+                // The error of a serializer can only hold a message. Converting the whole value finds the path.
+                let error = to_json(self.root).err().unwrap_or_else(|| refusal.into_error());
                 self.error.replace(Some(error));
                 Err(S::Error::custom("not JSON"))
             }
@@ -128,10 +206,8 @@ impl Serialize for AsJson<'_> {
 
 /// Converts a value that has at most `levels` levels of nesting, including itself. The limit also ends the recursion
 /// into a handle that contains itself.
-fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
-    let Some(below) = levels.checked_sub(1) else {
-        bail!("a value nested deeper than {MAX_DEPTH} levels cannot be represented in JSON");
-    };
+fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value, Refusal> {
+    let below = levels.checked_sub(1).ok_or(Refusal::TooDeep)?;
 
     Ok(if value.is_unit() {
         Value::Null
@@ -158,6 +234,7 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
     } else if let Some(handle) = DataHandle::of(value) {
         match handle.data() {
             HandleContent::Null => Value::Null,
+            HandleContent::Opaque(noun) => return Err(Refusal::of(noun.to_owned())),
             HandleContent::Text(text) => text.as_str().into(),
             HandleContent::Bytes(bytes) => bytes.into(),
             HandleContent::Wrapped(handle) => to_json_within(&handle, below)?,
@@ -170,18 +247,25 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
         to_json_within(&key, below)?
     } else {
         let type_name = HandleType::of(value).map_or(value.type_name(), |handle| handle.name);
-        bail!("a value of type {type_name} cannot be represented in JSON");
+        return Err(Refusal::of(format!("a value of type {type_name}")));
     })
 }
 
-fn array_to_json(items: &[Dynamic], levels: usize) -> Result<Value> {
-    items.iter().map(|item| to_json_within(item, levels)).collect()
+fn array_to_json(items: &[Dynamic], levels: usize) -> Result<Value, Refusal> {
+    let mut elements = Vec::with_capacity(items.len());
+    for (index, item) in items.iter().enumerate() {
+        elements.push(to_json_within(item, levels).map_err(|refusal| refusal.at(index))?);
+    }
+    Ok(Value::Array(elements))
 }
 
-fn object_to_json<'a>(members: impl Iterator<Item = (&'a str, &'a Dynamic)>, levels: usize) -> Result<Value> {
-    members
-        .map(|(key, value)| Ok((key.to_owned(), to_json_within(value, levels)?)))
-        .collect()
+fn object_to_json<'a>(members: impl Iterator<Item = (&'a str, &'a Dynamic)>, levels: usize) -> Result<Value, Refusal> {
+    let mut object = serde_json::Map::new();
+    for (key, value) in members {
+        let json = to_json_within(value, levels).map_err(|refusal| refusal.at(key))?;
+        object.insert(key.to_owned(), json);
+    }
+    Ok(Value::Object(object))
 }
 
 #[cfg(test)]

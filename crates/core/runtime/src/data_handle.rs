@@ -27,6 +27,8 @@ pub enum HandleContent {
     Elements(Vec<Dynamic>),
     /// The members of an object, in the order in which JSON has them.
     Members(Vec<(ImmutableString, Dynamic)>),
+    /// No data that another language could hold. The text says what it is, such as "a regular expression".
+    Opaque(&'static str),
 }
 
 /// Data that scripts share through a [`DataHandle`].
@@ -48,6 +50,23 @@ pub trait SharedData: Any + Send + Sync {
     }
 }
 
+/// Stands for a part that a plain copy cannot have.
+struct Placeholder(&'static str);
+
+impl SharedData for Placeholder {
+    fn data(self: Arc<Self>) -> HandleContent {
+        HandleContent::Opaque(self.0)
+    }
+
+    fn printed(self: Arc<Self>) -> HandleContent {
+        self.data()
+    }
+
+    fn noun(self: Arc<Self>) -> Option<&'static str> {
+        Some(self.0)
+    }
+}
+
 /// A script value whose copies share the same data. Two handles are equal only if they refer to the same data.
 #[derive(Clone)]
 pub struct DataHandle(Arc<dyn SharedData>);
@@ -56,6 +75,11 @@ impl DataHandle {
     /// Creates a handle.
     pub fn new(data: Arc<dyn SharedData>) -> Self {
         Self(data)
+    }
+
+    /// Creates a value that stands for a part without a plain form, so that a later conversion refuses it.
+    pub fn placeholder(noun: &'static str) -> Dynamic {
+        Dynamic::from(Self::new(Arc::new(Placeholder(noun))))
     }
 
     /// Returns the handle in a script value, or `None` for other values.
@@ -67,6 +91,14 @@ impl DataHandle {
     pub fn downcast<T: SharedData>(self) -> Option<Arc<T>> {
         let data: Arc<dyn Any + Send + Sync> = self.0;
         data.downcast().ok()
+    }
+
+    /// Says what the data is, if it is [opaque](HandleContent::Opaque).
+    pub fn opaque_noun(&self) -> Option<&'static str> {
+        match self.data() {
+            HandleContent::Opaque(noun) => Some(noun),
+            _ => None,
+        }
     }
 
     pub(crate) fn data(&self) -> HandleContent {
@@ -94,7 +126,7 @@ impl PartialEq for DataHandle {
 
 /// Converts a handle or a tree to arrays and maps, at any depth, including handles inside an array or map.
 ///
-/// A reference to an enclosing handle becomes `()`.
+/// An opaque handle stays as it is, and a reference to an enclosing one becomes a [`DataHandle::placeholder`].
 pub fn to_plain(value: &Dynamic) -> Dynamic {
     into_plain(value.flatten_clone())
 }
@@ -153,7 +185,7 @@ pub(crate) fn open_list(value: &Dynamic) -> Option<Dynamic> {
 /// Copies the data behind a handle or a tree into arrays and maps.
 ///
 /// `enclosing` holds the handles that are being converted, the outermost first. Meeting one of them again means a
-/// cycle, which is cut with `()`. So is data that is nested too deeply.
+/// cycle, which is cut with a placeholder. So is data that is nested too deeply.
 fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic {
     if of_tree(value).is_some() {
         return expand_trees(value.flatten_clone());
@@ -161,14 +193,18 @@ fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic 
     let Some(handle) = DataHandle::of(value) else {
         return value.flatten_clone();
     };
-    if enclosing.len() == MAX_PLAIN_DEPTH || enclosing.contains(&handle) {
-        return Dynamic::UNIT;
+    if enclosing.contains(&handle) {
+        return DataHandle::placeholder("a circular reference");
+    }
+    if enclosing.len() == MAX_PLAIN_DEPTH {
+        return DataHandle::placeholder("a value that is nested too deeply");
     }
 
     let content = handle.data();
     enclosing.push(handle);
     let plain = match content {
         HandleContent::Null => Dynamic::UNIT,
+        HandleContent::Opaque(_) => value.flatten_clone(),
         HandleContent::Text(text) => text.into(),
         HandleContent::Bytes(bytes) => Dynamic::from_blob(bytes),
         HandleContent::Wrapped(handle) => handle,

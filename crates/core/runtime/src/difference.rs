@@ -115,9 +115,7 @@ impl Parts {
             return match handle.data() {
                 HandleContent::Elements(elements) => Self::Elements(elements),
                 HandleContent::Members(members) => Self::Members(members.into_iter().collect()),
-                HandleContent::Null | HandleContent::Text(_) | HandleContent::Bytes(_) | HandleContent::Wrapped(_) => {
-                    Self::None
-                }
+                _ => Self::None,
             };
         }
 

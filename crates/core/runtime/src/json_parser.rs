@@ -127,7 +127,7 @@ impl<'de> Visitor<'de> for DynamicVisitor<'_> {
     }
 
     fn visit_unit<E>(self) -> Result<Dynamic, E> {
-        Ok(Dynamic::UNIT)
+        Ok(crate::convert::null())
     }
 
     fn visit_bool<E>(self, flag: bool) -> Result<Dynamic, E> {

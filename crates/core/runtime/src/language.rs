@@ -67,6 +67,12 @@ pub trait Language: Send + Sync {
     /// It is not found, or cannot be read.
     fn read_required(&self, resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>>;
 
+    /// Converts data of the embedding program for code in this language. It has to be called on the script's stack.
+    fn convert_data(&self, run: &Run, value: Dynamic) -> Dynamic;
+
+    /// Called when a run starts, so that the language can update its view of the environment. `variables` returns that.
+    fn refresh_environment(&self, run: &Run, variables: fn(&Run) -> Map);
+
     /// Converts a thrown object of this language to an error map; `None` for any other value.
     fn error_map(&self, thrown: &Dynamic) -> Option<Map>;
 

@@ -191,6 +191,7 @@ impl<'d> ValuePrinter<'d> {
             HandleContent::Wrapped(handle) => self.write(&handle, depth, out),
             HandleContent::Null => out.push_str("null"),
             HandleContent::Text(text) => out.push_str(&text),
+            HandleContent::Opaque(noun) => out.extend(["[", noun, "]"]),
         }
         self.open.borrow_mut().pop();
     }

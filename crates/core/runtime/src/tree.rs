@@ -157,7 +157,7 @@ impl ArrayTree {
 /// Returns a tree for an array or an object, and the script value for anything else.
 pub fn to_tree(value: &Value) -> Dynamic {
     match value {
-        Value::Null => Dynamic::UNIT,
+        Value::Null => crate::convert::null(),
         Value::Bool(flag) => (*flag).into(),
         Value::Int(number) => (*number).into(),
         Value::UInt(number) => from_unsigned(*number),

@@ -13,9 +13,12 @@ use agencysh_runtime::script::resolver::Resolver;
 use agencysh_syntax::file_kind::{FileKind, Origin};
 use rhai::Engine;
 
+use crate::builtins::environment;
 use crate::loader::lookup::script_path;
 use crate::loader::translation::Form;
 use crate::loader::{self, PortHeader, kind, replacements};
+use crate::objects::handles::Wrappers;
+use crate::values::convert::from_present_data;
 use crate::{error, rules};
 
 pub(crate) struct JavaScript;
@@ -91,6 +94,14 @@ impl Language for JavaScript {
 
     fn read_required(&self, resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>> {
         loader::read_required(resolver, importer, path)
+    }
+
+    fn convert_data(&self, run: &Run, value: Dynamic) -> Dynamic {
+        from_present_data(run.extension::<Wrappers>().wrapped(value))
+    }
+
+    fn refresh_environment(&self, run: &Run, variables: fn(&Run) -> Map) {
+        environment::refresh(run, variables);
     }
 
     fn error_map(&self, thrown: &Dynamic) -> Option<Map> {

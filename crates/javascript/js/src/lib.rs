@@ -67,6 +67,7 @@ pub static LIBRARY: Library = Library {
         output::console::natives::FUNCTIONS,
         objects::constructors::natives::FUNCTIONS,
         builtins::date::natives::FUNCTIONS,
+        builtins::environment::natives::FUNCTIONS,
         error::natives::FUNCTIONS,
         functions::function::natives::FUNCTIONS,
         functions::generator::natives::FUNCTIONS,

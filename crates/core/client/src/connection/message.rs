@@ -225,6 +225,12 @@ impl ServerResponse {
         }
     }
 
+    /// Returns whether the media type of the body is VelocyPack.
+    pub fn is_velocypack(&self) -> bool {
+        let mut headers = self.headers.iter();
+        headers.any(|(name, value)| name == "content-type" && value.to_ascii_lowercase().starts_with(VELOCYPACK))
+    }
+
     /// Returns whether the status is 400 or higher.
     pub fn is_error(&self) -> bool {
         self.status >= 400

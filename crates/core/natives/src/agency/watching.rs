@@ -124,13 +124,17 @@ pub mod natives {
         let mut mirror = Mirror::default();
         let value = wait.until(run, || {
             let tree = mirror.read(agency, &scope)?;
-            let value = tree.node(path).value().cloned().unwrap_or_default();
+            let stored = tree.node(path).value().cloned();
+            let argument = || match &stored {
+                Some(value) => script_value(run, value),
+                None => Ok(Dynamic::UNIT),
+            };
             condition(ctx, run, &predicate, || {
                 note_if_secret(run, path);
-                let verdict: Dynamic = predicate.call_within_context(ctx, (script_value(run, &value)?,))?;
+                let verdict: Dynamic = predicate.call_within_context(ctx, (argument()?,))?;
                 match verdict.as_bool() {
-                    Ok(true) => Ok(WaitAttempt::Done(script_value(run, &value)?)),
-                    Ok(false) => Ok(WaitAttempt::NotYet(to_tree(&value))),
+                    Ok(true) => Ok(WaitAttempt::Done(argument()?)),
+                    Ok(false) => Ok(WaitAttempt::NotYet(stored.as_ref().map(to_tree).unwrap_or_default())),
                     Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
                 }
             })

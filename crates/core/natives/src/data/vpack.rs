@@ -1,5 +1,6 @@
 //! `vpack`: values to VelocyPack, the binary JSON of ArangoDB, and back.
 
+use agencysh_runtime::convert::from_vpack;
 use agencysh_runtime::prelude::*;
 use agencysh_store::vpack;
 
@@ -26,9 +27,10 @@ pub(crate) mod natives {
     ///
     /// `vpack::decode(bytes: blob) -> any`
     ///
-    /// `bytes` contains one value and nothing after it. Types without a JSON equivalent are rejected: binary data,
-    /// packed decimals, tagged values, custom types, external values, min key and max key. Integers and repeated keys
-    /// are as for `json::parse`; dates are milliseconds since 1970; null and non-finite floats become `()`.
+    /// `bytes` contains one value and nothing after it. Binary data becomes a blob. Other types that JSON lacks are
+    /// rejected: packed decimals, tagged values, custom types, external values, min key and max key. Integers and
+    /// repeated keys are as for `json::parse`; dates are milliseconds since 1970; null and non-finite floats become
+    /// `()`.
     /// Errors: number 10: `vpack.truncated`, `vpack.trailing`, `vpack.no_json_form`, `vpack.wrong_length`,
     /// `vpack.wrong_count`, `vpack.wrong_name`; `vpack.too_deep` beyond 500 levels.
     /// arangosh equivalent: `VPACK_TO_V8(buffer)`.
@@ -38,8 +40,8 @@ pub(crate) mod natives {
     /// assert::equal(vpack::decode(bytes).shards, 3);
     /// ```
     fn decode(bytes: Blob) -> Result<Dynamic> {
-        let value = vpack::decode_lenient(&bytes)
+        let document = vpack::decode_document(&bytes)
             .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
-        Ok(from_json(value))
+        Ok(from_vpack(document, from_json))
     }
 }

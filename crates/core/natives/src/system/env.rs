@@ -50,6 +50,13 @@ pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     visible_environment(run, &withheld)
 }
 
+/// Returns the variables that the script may read, as `env::all` does.
+pub fn readable_variables(run: &Run) -> Map {
+    let visible = visible_environment(run, &[]).into_iter();
+    let members = visible.map(|(name, value)| (lossy(&name).into(), lossy(&value).into()));
+    members.collect()
+}
+
 /// The variables that the script may read. Those in `omitted` are left out unless it has set them.
 fn visible_environment(run: &Run, omitted: &[&str]) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
@@ -177,9 +184,7 @@ pub(crate) mod natives {
     /// ```
     fn all(run: &Run) -> Result<Map> {
         run.require(Permission::Environment)?;
-        let visible = visible_environment(run, &[]).into_iter();
-        let members = visible.map(|(name, value)| (lossy(&name).into(), lossy(&value).into()));
-        Ok(members.collect())
+        Ok(readable_variables(run))
     }
 
     /// Returns the command-line arguments of the script.

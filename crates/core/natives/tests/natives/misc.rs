@@ -222,10 +222,13 @@ fn invalid_velocypack_raises_10_with_the_offset() {
     let error = engine.error("vpack::decode(blob(1, 0x31) + blob(1, 0x1d))");
     assert_eq!(error["kind"].to_string(), "vpack.trailing");
 
-    let error = engine.error("vpack::decode(blob(1, 0x13) + blob(1, 4) + blob(1, 0xc0) + blob(1, 1))");
+    let error = engine.error("vpack::decode(blob(1, 0x13) + blob(1, 4) + blob(1, 0xc8) + blob(1, 1))");
     assert_eq!(error["kind"].to_string(), "vpack.no_json_form");
     let message = error["message"].to_string();
-    assert!(message.contains("binary data (type 0xc0) at offset 2"), "{message}");
+    assert!(
+        message.contains("a packed decimal (type 0xc8) at offset 2"),
+        "{message}"
+    );
     assert_eq!(
         engine.error(r#"vpack::decode("x")"#)["kind"].to_string(),
         "argument.type"

@@ -15,7 +15,8 @@ const VARIABLES = cell::create(());
 /// `environment::variables() -> Object`
 fn variables() {
     if global::VARIABLES.get() == () {
-        global::VARIABLES.set(js::assign(js::create(js::require("arangosh/env")), env::all()));
+        let object = js::assign(js::create(js::require("arangosh/env")), env::all());
+        global::VARIABLES.set(js::follow_environment(object));
     }
     global::VARIABLES.get()
 }
@@ -34,6 +35,10 @@ fn apply() {
     }
 
     for name in names {
-        env::set(name, js::text(variables[name]));
+        // Once a variable is set, it hides what the embedding program does to its own environment.
+        let value = js::text(variables[name]);
+        if env::get(name) != value {
+            env::set(name, value);
+        }
     }
 }

@@ -7,35 +7,20 @@ use agencysh_runtime::to_json;
 use agencysh_store::vpack;
 use rhai::{Dynamic, ImmutableString};
 use serde::de::IgnoredAny;
-use serde_json::Value;
 
 use crate::builtins::{buffer, date};
 use crate::collections::collection;
 use crate::functions::function::{call, get_property, invoke};
 use crate::objects::handles::handle_in;
 use crate::objects::inheritance::unwrapped;
-use crate::objects::object::{JsObject, ObjectKind, new_array, new_object};
+use crate::objects::object::{JsObject, ObjectKind, new_object};
 use crate::objects::properties;
 use crate::recursion::Level;
 use crate::values::coercion::{as_number, clamped_index, primitive_to_string, to_string};
-use crate::values::convert::{elements_of, is_function, to_js, to_object};
+use crate::values::convert::{elements_of, from_json, from_vpack, is_function, to_js, to_object};
 use crate::values::null::null;
 use crate::values::number::number_to_string;
 use crate::{Call, Optional, Result, error};
-
-/// Converts parsed JSON; objects keep the order of their properties.
-pub(crate) fn from_json(value: &Value) -> Dynamic {
-    match value {
-        Value::Array(elements) => new_array(elements.iter().map(from_json).collect()),
-        Value::Object(members) => {
-            let members = members.iter().map(|(key, value)| (key.into(), from_json(value)));
-            new_object(members.collect())
-        }
-        Value::Null => null(),
-        Value::String(text) => text.as_str().into(),
-        primitive => to_js(agencysh_runtime::from_json(primitive.clone())),
-    }
-}
 
 /// Parses JSON; `subject` names the text in errors. Valid JSON that is beyond the parser aborts the run.
 pub(crate) fn parse_text(ctx: &Call, text: &str, subject: &str) -> Result {
@@ -301,7 +286,7 @@ pub mod natives {
     ///
     /// `js::parse_vpack(bytes: Buffer) -> any`
     ///
-    /// Unlike the maps of `vpack::decode`, the objects keep the order of their properties.
+    /// Unlike the maps of `vpack::decode`, the objects keep the order of their properties. Binary data is `()`.
     /// Errors: `SyntaxError` for what `vpack::decode` rejects; `TypeError` unless it is a buffer or a blob.
     ///
     /// ```rhai
@@ -309,9 +294,9 @@ pub mod natives {
     /// ```
     fn parse_vpack(ctx: &Call, bytes: Dynamic) -> Result {
         to_object(&bytes)
-            .and_then(|object| buffer::with_bytes(&object, |bytes| vpack::decode_lenient(bytes)))
+            .and_then(|object| buffer::with_bytes(&object, |bytes| vpack::decode_document(bytes)))
             .ok_or_else(|| error::thrown(ctx, "TypeError", "VelocyPack must be given as a buffer"))?
-            .map(|value| from_json(&value))
+            .map(|document| from_vpack(&document))
             .map_err(|problem| error::thrown(ctx, "SyntaxError", &format!("invalid VelocyPack: {problem}")))
     }
 

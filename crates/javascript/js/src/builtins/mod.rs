@@ -10,6 +10,7 @@
 pub mod buffer;
 pub mod date;
 pub(crate) mod date_parser;
+pub mod environment;
 pub mod gaps;
 pub mod json;
 pub mod math;

@@ -21,7 +21,7 @@ use crate::objects::properties;
 use crate::objects::prototypes::BuiltinMethod;
 use crate::recursion::Level;
 use crate::values::coercion::{to_integer, to_string, type_of};
-use crate::values::convert::{elements_of, is_function, to_js};
+use crate::values::convert::{elements_of, from_result, is_function, to_js};
 use crate::values::null::is_nil;
 use crate::{Call, MethodResult, Rest, Result, error};
 
@@ -184,15 +184,22 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
         return handles::call_linked(ctx, linked, this.as_mut(), arguments);
     }
 
-    // This is a built-in function, or a function in an engine of the embedding program.
+    // This is a built-in function, or a function of the embedding program or in one of its engines.
     let mut this = this.cloned();
-    if let Some(count) = parameter_count(ctx, pointer, arguments.len()) {
+    let script_parameters = parameter_count(ctx, pointer, arguments.len());
+    if let Some(count) = script_parameters {
         arguments.resize(count, Dynamic::UNIT);
         this.get_or_insert(Dynamic::UNIT);
     }
 
     let arguments: Vec<Dynamic> = arguments.into_iter().map(to_js).collect();
-    pointer.call_raw(ctx, this.as_mut(), arguments).map(to_js)
+    let result = pointer.call_raw(ctx, this.as_mut(), arguments)?;
+    // A script may return a literal, whereas the embedding program returns data.
+    if script_parameters.is_some() || pointer.is_anonymous() {
+        Ok(to_js(result))
+    } else {
+        Ok(from_result(result))
+    }
 }
 
 /// Chooses the `this` of a call from the receiver that is `given`. `None` leaves `this` unbound.

@@ -15,20 +15,25 @@ use std::sync::Mutex;
 use agencysh_runtime::handle::HandleType;
 use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::{File, LinkedFunction};
+use agencysh_runtime::reference::Parameter;
 use agencysh_runtime::source::Sources;
-use agencysh_runtime::{DataHandle, did_you_mean, into_plain, lock};
-use rhai::{Array, Dynamic, FnPtr, Map};
+use agencysh_runtime::{DataHandle, did_you_mean, lock};
+use rhai::{Dynamic, FnPtr, Map};
 
-use crate::collections::collection::own_entries;
 use crate::functions::function::{Function, call};
 use crate::loader::PortHeader;
 use crate::loader::arangosh_module::{INHERITED_METHODS, follows_conventions};
 use crate::loader::modules::FileObjects;
 use crate::objects::object::{JsObject, ObjectKind};
 use crate::objects::properties::INDEX_GETTER;
-use crate::recursion::Level;
-use crate::values::convert::{is_function, to_js};
+use crate::values::convert::{Undefined, from_result, is_function, to_js, to_manager, undefined_message};
 use crate::{Call, MethodResult, Result, error, run_of};
+
+/// The manager's name for a map of options.
+const OPTIONS_PARAMETER: &str = "options";
+
+/// The manager's name for a function that returns the value to write.
+const CHANGE_PARAMETER: &str = "change";
 
 /// The form in which the functions of a file take handles.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -64,11 +69,11 @@ impl Side {
     }
 
     /// Converts an argument for a function on this side.
-    fn argument(self, ctx: &Call, value: Dynamic) -> Result {
+    fn argument(self, ctx: &Call, value: Dynamic, parameter: &str) -> Result {
         match self {
             Self::JavaScript => to_javascript(ctx, value),
             Self::Arangosh => Ok(to_js(value)),
-            Self::Manager => to_manager(ctx, value),
+            Self::Manager => manager_argument(ctx, value, parameter),
             Self::Rhai => Ok(to_js(unwrapped(value))),
         }
     }
@@ -96,23 +101,20 @@ pub(crate) fn call_linked(
 
     // A caller that has a handle itself, and not its wrapper, is Rhai, which expects handles back.
     let is_from_rhai = arguments.iter().any(|argument| HandleType::of(argument).is_some());
-    for (position, argument) in arguments.iter_mut().enumerate() {
-        let is_options = || {
-            function
-                .parameters()
-                .get(position)
-                .is_some_and(|name| name == "options")
-        };
-        if side == Side::Manager && argument.is_unit() && is_options() {
+    for (argument, parameter) in arguments.iter_mut().zip(function.parameters()) {
+        let parameter = parameter.as_str();
+        if side == Side::Manager && argument.is_unit() && parameter == OPTIONS_PARAMETER {
             *argument = Map::new().into();
         } else {
-            *argument = side.argument(ctx, argument.take())?;
+            *argument = side.argument(ctx, argument.take(), parameter)?;
         }
     }
 
     let result = function.call(ctx, this, arguments.into_iter())?;
     if is_from_rhai {
         Ok(to_js(unwrapped(result)))
+    } else if side == Side::Manager {
+        from_rhai(ctx, result)
     } else {
         to_javascript(ctx, result)
     }
@@ -125,10 +127,15 @@ pub(crate) struct Wrappers(Mutex<HashMap<(&'static str, String), Vec<Dynamic>>>)
 
 impl Wrappers {
     /// Like `to_js`, and wraps the handles in a value at any depth.
-    pub(crate) fn convert(&self, mut value: Dynamic) -> Dynamic {
-        value = value.flatten();
+    pub(crate) fn convert(&self, value: Dynamic) -> Dynamic {
+        to_js(self.wrapped(value))
+    }
+
+    /// Wraps the handles in a value at any depth, and converts nothing else.
+    pub(crate) fn wrapped(&self, value: Dynamic) -> Dynamic {
+        let mut value = value.flatten();
         self.wrap_all(&mut value);
-        to_js(value)
+        value
     }
 
     fn wrap_all(&self, value: &mut Dynamic) {
@@ -183,6 +190,11 @@ pub(crate) fn to_javascript(ctx: &Call, value: Dynamic) -> Result {
     Ok(run_of(ctx)?.extension::<Wrappers>().convert(value))
 }
 
+/// Like [`to_javascript`], for data that Rhai has produced, such as a result of the manager: its nulls are `null`.
+pub(crate) fn from_rhai(ctx: &Call, value: Dynamic) -> Result {
+    Ok(from_result(run_of(ctx)?.extension::<Wrappers>().wrapped(value)))
+}
+
 /// Returns the handle in a wrapper; `None` for other values.
 pub(crate) fn handle_in(value: &Dynamic) -> Option<Dynamic> {
     handle_of(&JsObject::of(value)?)
@@ -200,40 +212,30 @@ pub(crate) fn unwrapped(value: Dynamic) -> Dynamic {
     handle_in(&value).unwrap_or(value)
 }
 
-/// Converts a value to plain data, handles and functions of Rhai, at any depth.
-fn to_manager(ctx: &Call, value: Dynamic) -> Result {
-    if is_function(&value) {
-        return callback(value);
+/// Converts an argument for the agency manager. The name of its parameter tells whether it is data to be written.
+fn manager_argument(ctx: &Call, value: Dynamic, parameter: &str) -> Result {
+    if parameter == CHANGE_PARAMETER && is_function(&value) {
+        return callback(value, Undefined::Refused);
     }
-    let value = to_js(value);
-    let Some(object) = JsObject::of(&value) else {
-        return Ok(value);
+
+    let undefined = if parameter == OPTIONS_PARAMETER {
+        Undefined::Allowed
+    } else {
+        Undefined::Refused
     };
-
-    let _level = Level::enter(ctx)?;
-    if let Some(elements) = object.elements() {
-        let elements = elements.into_iter().map(|element| to_manager(ctx, element));
-        return Ok(elements.collect::<Result<Array>>()?.into());
-    }
-    if !object.with(|content| matches!(content.kind, ObjectKind::Plain)) {
-        return Ok(into_plain(value));
-    }
-
-    // A member that is `undefined` stays, so that the manager can tell a slip from an option that was left out.
-    let mut members = Map::new();
-    for (name, member) in own_entries(ctx, &value)? {
-        members.insert(name.as_str().into(), to_manager(ctx, member)?);
-    }
-    Ok(members.into())
+    to_manager(ctx, value, parameter, undefined)
 }
 
 /// Returns a function of Rhai that calls one of JavaScript, which takes any number of arguments.
-fn callback(function: Dynamic) -> Result {
+pub(crate) fn callback(function: Dynamic, in_result: Undefined) -> Result {
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     let pointer = FnPtr::from_fn("callback", move |ctx, arguments| {
-        let arguments = arguments.iter().map(|argument| argument.flatten_clone());
-        let result = call(&ctx, &function, None, arguments.collect())?;
-        to_manager(&ctx, result)
+        let mut values = Vec::new();
+        for argument in arguments.iter() {
+            values.push(from_rhai(&ctx, argument.flatten_clone())?);
+        }
+        let result = call(&ctx, &function, None, values)?;
+        to_manager(&ctx, result, "the result", in_result)
     })?;
     Ok(pointer.into())
 }
@@ -242,7 +244,7 @@ fn callback(function: Dynamic) -> Result {
 pub(crate) fn property(ctx: &Call, mut handle: Dynamic, name: &str) -> Result {
     let is_by_reference = true;
     let value = ctx.call_native_fn_raw(INDEX_GETTER, is_by_reference, &mut [&mut handle, &mut name.into()])?;
-    to_javascript(ctx, value)
+    from_rhai(ctx, value)
 }
 
 /// Returns a property or a method of a handle; `None` if it has no member of this name.
@@ -267,6 +269,17 @@ pub(crate) fn call_on_wrapper(ctx: &Call, wrapper: &JsObject, name: &str, argume
     }
 }
 
+/// Returns the name by which [`manager_argument`] treats an argument. Options may take the place of an optional
+/// argument, as in `agency.increment(path, { timeout: 2 })`.
+fn role_of(parameter: &Parameter) -> &str {
+    let takes_map = parameter.types.as_ref().is_some_and(|types| types.contains("map"));
+    if parameter.label.contains('?') && !takes_map {
+        OPTIONS_PARAMETER
+    } else {
+        &parameter.name
+    }
+}
+
 /// Calls a method of a handle. Surplus arguments are dropped, as for other functions. A missing one is an error, since
 /// `agency.set(path)` would otherwise write null.
 pub(crate) fn call_method(ctx: &Call, handle: Dynamic, name: &str, arguments: &[Dynamic]) -> Result {
@@ -285,7 +298,7 @@ pub(crate) fn call_method(ctx: &Call, handle: Dynamic, name: &str, arguments: &[
         return Err(error::type_error(ctx, &message));
     };
 
-    // The reference takes long to read, so it is only asked about an unusual call.
+    // The reference takes long to read, so it is only asked about an unusual call or argument.
     let signature = || {
         Some(
             &catalogue
@@ -298,7 +311,7 @@ pub(crate) fn call_method(ctx: &Call, handle: Dynamic, name: &str, arguments: &[
     if let [others @ .., last] = arguments
         && last.is_unit()
         && let Some(parameter) = signature().and_then(|signature| signature.parameters.get(others.len()))
-        && parameter.name == "options"
+        && parameter.name == OPTIONS_PARAMETER
     {
         arguments = others;
     }
@@ -317,11 +330,27 @@ pub(crate) fn call_method(ctx: &Call, handle: Dynamic, name: &str, arguments: &[
         Side::Manager
     };
     let mut values = vec![handle];
-    for argument in arguments {
-        values.push(side.argument(ctx, argument.clone())?);
+    for (position, argument) in arguments.iter().enumerate() {
+        let needs_check = side == Side::Manager && !argument.is_string() && !argument.is_int();
+        let documented = if needs_check { signature() } else { None };
+        let parameter = documented.and_then(|signature| signature.parameters.get(position));
+
+        // As the old value of `cas`, `undefined` means that the key is absent.
+        if let Some(parameter) = parameter
+            && argument.is_unit()
+            && parameter.types.as_deref() == Some("any")
+            && (name, parameter.name.as_str()) != ("cas", "old")
+        {
+            return Err(error::type_error(ctx, &undefined_message(&parameter.name)));
+        }
+        values.push(side.argument(ctx, argument.clone(), parameter.map_or(OPTIONS_PARAMETER, role_of))?);
     }
 
     let is_by_reference = true;
     let result = ctx.call_native_fn_raw(name, is_by_reference, &mut Vec::from_iter(&mut values))?;
-    to_javascript(ctx, result)
+    if side == Side::Manager {
+        from_rhai(ctx, result)
+    } else {
+        to_javascript(ctx, result)
+    }
 }

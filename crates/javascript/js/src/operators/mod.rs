@@ -442,7 +442,9 @@ pub mod natives {
     ///
     /// `js::plain(value: any) -> any`
     ///
-    /// Members that are functions or `()` are omitted; `js::NULL` becomes `()`.
+    /// Members that are functions or `()` are omitted; `js::NULL` becomes `()`. A `Set` becomes an array. A `Map`
+    /// becomes a map, or an array of pairs unless all its keys are strings. A regular expression, a getter and a
+    /// circular reference have no plain form, and are refused when the result is stored or sent.
     ///
     /// ```rhai
     /// assert::equal(js::plain(js::object(#{ list: [1] })), #{ list: [1] });
@@ -451,7 +453,7 @@ pub mod natives {
         to_plain(&value)
     }
 
-    /// Converts a value as passing it to a function in JavaScript does.
+    /// Converts a value as if the agency manager had returned it to JavaScript.
     ///
     /// `js::to_javascript(value: any) -> any`
     ///
@@ -464,7 +466,7 @@ pub mod natives {
     /// assert::equal([type_of(leader), type_of(js::plain(leader))], ["Object", "Server"]);
     /// ```
     fn to_javascript(ctx: &Call, value: Dynamic) -> Result {
-        handles::to_javascript(ctx, value)
+        handles::from_rhai(ctx, value)
     }
 
     /// Converts arrays and maps to lists and objects, which all variables share instead of copying them.

@@ -1,12 +1,14 @@
 //! `arango::request` and `arango::response`, on which the verbs, `db` and the modules of `arangosh` are built.
 
 use std::cell::RefCell;
+use std::sync::Arc;
 
 use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, ServerResponse, with_database};
-use agencysh_runtime::convert::{AsJson, OrderedJson};
+use agencysh_runtime::convert::{AsJson, OrderedJson, from_vpack};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::{Destination, into_plain};
 use agencysh_store::json::MAX_EXACT_INTEGER;
+use agencysh_store::vpack::{self, Document};
 use serde_json::Value;
 
 use super::error::to_script_error;
@@ -142,8 +144,50 @@ fn make_integers(value: &mut Value) {
     }
 }
 
-/// Builds the result of `arango::response`. `convert` produces its member `parsed_body`.
-fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) -> Map {
+/// Returns a body in VelocyPack that the connection could not parse, because it has more than JSON can hold.
+fn unparsed_vpack(response: &ServerResponse) -> Option<&[u8]> {
+    match &response.content {
+        ResponseContent::Bytes(bytes) if response.parsed.is_none() && response.is_velocypack() => {
+            Some(bytes.as_slice())
+        }
+        _ => None,
+    }
+}
+
+/// Parses a body that has binary data.
+fn binary_document(response: &ServerResponse) -> Option<Document> {
+    vpack::decode_document(unparsed_vpack(response)?).ok()
+}
+
+/// Fails for a body in VelocyPack that has no script value, for callers that cannot do anything with its bytes.
+fn reject_unreadable(response: &ServerResponse) -> Result<()> {
+    let Some(Err(error)) = unparsed_vpack(response).map(vpack::decode_document) else {
+        return Ok(());
+    };
+    let message = format!("the VelocyPack of the response cannot be converted: {error}");
+    Err(NativeError::arango("arango.bad_response", ErrorCode::Internal, message).with_code(response.status.into()))
+}
+
+/// Who gets a parsed body.
+#[derive(Clone, Copy)]
+enum Reader {
+    Rhai,
+    /// `js::value`, which converts the body itself.
+    JavaScript,
+}
+
+/// Takes the parsed body out of a response, if it has one.
+fn take_parsed(response: &mut ServerResponse, reader: Reader) -> Option<Dynamic> {
+    Some(match (response.parsed.take(), reader) {
+        (Some(json), Reader::Rhai) => to_value(json),
+        (Some(json), Reader::JavaScript) => Dynamic::from(OrderedJson(json.into())),
+        (None, Reader::Rhai) => from_vpack(binary_document(response)?, to_value),
+        (None, Reader::JavaScript) => Dynamic::from(Arc::new(binary_document(response)?)),
+    })
+}
+
+/// Builds the result of `arango::response`.
+fn to_map(mut response: ServerResponse, reader: Reader) -> Map {
     let mut map = map_of([
         ("code", INT::from(response.status).into()),
         ("error", response.is_error().into()),
@@ -153,11 +197,11 @@ fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) -> Map {
         map.insert("error_message".into(), response.error_message().to_owned().into());
     }
 
+    if let Some(parsed) = take_parsed(&mut response, reader) {
+        map.insert("parsed_body".into(), parsed);
+    }
     map.insert("message".into(), response.reason.into());
     map.insert("headers".into(), headers_map(response.headers));
-    if let Some(parsed) = response.parsed {
-        map.insert("parsed_body".into(), convert(parsed));
-    }
 
     match response.content {
         ResponseContent::Text(text) => map.insert("body".into(), text.into()),
@@ -239,9 +283,10 @@ fn request_body(body: &Dynamic) -> Result<RequestBody> {
 }
 
 /// Returns the parsed body of a response if there is one, and otherwise its text or bytes.
-fn body_of(response: ServerResponse) -> Dynamic {
-    match (response.parsed, response.content) {
-        (Some(parsed), _) => to_value(parsed),
+fn body_of(mut response: ServerResponse) -> Dynamic {
+    let parsed = take_parsed(&mut response, Reader::Rhai);
+    match (parsed, response.content) {
+        (Some(parsed), _) => parsed,
         (None, ResponseContent::Text(text)) => text.into(),
         (None, ResponseContent::Bytes(bytes)) => Dynamic::from_blob(bytes),
         (None, ResponseContent::Empty) => Dynamic::UNIT,
@@ -329,6 +374,7 @@ pub mod natives {
             Recipient::Of(Origin::from_argument(&origin)?)
         };
         let response = send(run, build_request(method, path, &body, &options)?, &recipient)?;
+        reject_unreadable(&response)?;
         checked_body(run, response, &options)
     }
 
@@ -352,7 +398,7 @@ pub mod natives {
     /// ```
     fn response(run: &Run, method: &str, path: &str, body: Option<Dynamic>, options: CallOptions) -> Result<Map> {
         let response = exchange(run, method, path, &body.unwrap_or_default(), &options)?;
-        convert_response(run, response, |response| to_map(response, to_value))
+        convert_response(run, response, |response| to_map(response, Reader::Rhai))
     }
 
     /// Like `arango::response`, for the modules of `arangosh`.
@@ -377,7 +423,7 @@ pub mod natives {
         } else if response.diversion().is_some() {
             reject_diversion(&exchange(run, "GET", "/_api/version", &Dynamic::UNIT, &options)?)?;
         }
-        Ok(to_map(response, |parsed| Dynamic::from(OrderedJson(parsed.into()))))
+        Ok(to_map(response, Reader::JavaScript))
     }
 
     /// Returns the key in `KEY` or `NAME/KEY`, percent-encoded for the path of a request.
