@@ -10,17 +10,17 @@
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
+use agencysh_os::settings_file;
+use agencysh_os::text::decode_document;
 use agencysh_runtime::did_you_mean;
 
 use super::values::built_in_placeholder;
 
 /// Nesting limit of `@include`.
 const MAX_INCLUDES: usize = 10;
-
-const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The options `--configuration` and `--define` of a command line.
 #[derive(Debug, Default)]
@@ -115,7 +115,8 @@ impl ConfigFiles {
         if depth > MAX_INCLUDES {
             return Err(ConfigFileError::TooManyIncludes { file: path.to_owned() });
         }
-        let text = fs::read_to_string(path).map_err(|error| ConfigFileError::Unreadable {
+        let text = settings_file::read(path).and_then(|bytes| decode_document(bytes).map_err(io::Error::from));
+        let text = text.map_err(|error| ConfigFileError::Unreadable {
             file: path.to_owned(),
             error,
         })?;
@@ -123,7 +124,7 @@ impl ConfigFiles {
         // The section is empty until the first heading.
         let mut section = "";
         let mut is_other_edition = false;
-        for (number, line) in (1..).zip(text.trim_start_matches(BYTE_ORDER_MARK).lines()) {
+        for (number, line) in (1..).zip(text.lines()) {
             let line = line.trim();
             if line.is_empty() || line.starts_with(['#', ';']) {
                 continue;
@@ -229,7 +230,7 @@ mod tests {
     #[test]
     fn only_the_sections_of_the_community_edition_apply() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        fs::write(&file, "[a:enterprise]\nx = 1\nunknown = 1\n[a:community]\nx = 2\n").unwrap();
+        std::fs::write(&file, "[a:enterprise]\nx = 1\nunknown = 1\n[a:community]\nx = 2\n").unwrap();
         let mut config = ConfigFiles::default();
         config.add(file.path().to_owned());
 

@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-use agencysh_os::{lock, text};
+use agencysh_os::{lock, settings_file, text};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// The path of a file that is read at most once, because it may be a pipe. Clones share the content.
@@ -25,7 +25,7 @@ impl CredentialFile {
         let mut content = lock(&self.content);
         match &*content {
             Some(bytes) => Ok(bytes.clone()),
-            None => Ok(content.insert(std::fs::read(&self.path)?).clone()),
+            None => Ok(content.insert(settings_file::read(&self.path)?).clone()),
         }
     }
 

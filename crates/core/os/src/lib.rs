@@ -14,6 +14,7 @@ mod owner;
 pub mod port_reservation;
 pub mod proc_stat;
 pub mod process_identity;
+pub mod settings_file;
 pub mod temporary_folder;
 pub mod termination;
 pub mod text;

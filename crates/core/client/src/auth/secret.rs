@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use agencysh_os::settings_file;
+
 use super::key::{self, JwtKey, KeyError};
 use crate::CredentialFile;
 
@@ -99,7 +101,7 @@ impl JwtSecret {
     /// # Errors
     /// [`JwtSecretError`].
     pub fn from_file(path: &Path) -> Result<Self, JwtSecretError> {
-        Self::parse_file(path, std::fs::read(path))
+        Self::parse_file(path, settings_file::read(path))
     }
 
     fn parse_file(path: &Path, content: std::io::Result<Vec<u8>>) -> Result<Self, JwtSecretError> {
@@ -127,7 +129,7 @@ impl JwtSecret {
             source,
         })?;
         for file in files {
-            let is_empty = std::fs::read(&file).is_ok_and(|content| is_blank(trim(&content)));
+            let is_empty = settings_file::read(&file).is_ok_and(|content| is_blank(trim(&content)));
             if !is_empty {
                 return Ok(file);
             }

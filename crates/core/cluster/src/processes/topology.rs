@@ -4,8 +4,8 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use agencysh_os::atomic_file;
 use agencysh_os::output_file::OutputKind;
+use agencysh_os::{atomic_file, settings_file};
 use serde_json::{Value, json};
 
 use super::certificates::CA_FILE;
@@ -24,7 +24,7 @@ impl Topology {
     /// # Errors
     /// The file cannot be read or parsed.
     pub fn read(path: &Path) -> Result<Self> {
-        let text = std::fs::read(path).map_err(|source| match source.kind() {
+        let text = settings_file::read(path).map_err(|source| match source.kind() {
             ErrorKind::NotFound => ProcessClusterError::NoTopology { path: path.to_owned() },
             _ => file_error(path)(source),
         })?;
