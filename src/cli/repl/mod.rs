@@ -43,6 +43,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use agencysh_os::text::TextReader;
+use agencysh_runtime::script::MAX_SCRIPT_BYTES;
 use clap::Args;
 use command::{ReplAction, ReplCommand};
 use helper::LineHelper;
@@ -55,7 +56,7 @@ use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
-use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
+use super::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::cli::args::connection::TargetSummary;
 use crate::host::{ReplSession, TargetProbe};
 use crate::parts::javascript;
@@ -372,7 +373,7 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
     // As in a file of JavaScript, invalid bytes are replaced.
     let mut input = TextReader::lossy(std::io::stdin());
     let mut exit_code = ExitCode::OK;
-    while let Some(entry) = read_piped_entry(&mut input, &session) {
+    while let Some(entry) = read_piped_entry(&mut input, &session)? {
         let next = runner.run(&entry);
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
@@ -424,13 +425,19 @@ impl Completeness {
 }
 
 /// Reads lines until they form a complete entry, or stdin ends. Returns `None` if no line is left.
-fn read_piped_entry(input: impl BufRead, session: &RefCell<ReplSession>) -> Option<String> {
+fn read_piped_entry(input: impl BufRead, session: &RefCell<ReplSession>) -> CommandResult<Option<String>> {
     // Reading from a pipe may block forever, and no script is running that Ctrl-C could interrupt.
     interrupt::exit_on_next();
 
     let mut entry = String::new();
     let mut completeness = Completeness::Unfinished;
-    for line in input.lines().map_while(Result::ok) {
+    // One byte more shows whether the limit is exceeded.
+    let mut input = std::io::Read::take(input, MAX_SCRIPT_BYTES + 1);
+    while let Some(Ok(line)) = (&mut input).lines().next() {
+        if input.limit() == 0 {
+            let problem = format!("a statement is longer than {MAX_SCRIPT_BYTES} bytes");
+            return Err(UsageError::option("stdin", problem));
+        }
         entry.push_str(&line);
         entry.push('\n');
 
@@ -449,7 +456,7 @@ fn read_piped_entry(input: impl BufRead, session: &RefCell<ReplSession>) -> Opti
         }
     }
 
-    if entry.is_empty() { None } else { Some(entry) }
+    Ok(if entry.is_empty() { None } else { Some(entry) })
 }
 
 /// Returns whether the next line has been typed or pasted already.

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use agencysh_client::is_temporary;
 use agencysh_control::{RunControl, Stop, is_work_cancelled};
 use agencysh_store::ErrorCode;
+use agencysh_store::allocation::OutOfMemory;
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
 use super::NativeContext;
@@ -239,6 +240,12 @@ impl From<Stop> for NativeError {
         let mut error = Self::arango(stop.kind(), ErrorCode::Disabled, stop.to_string());
         error.0.stop = Some(stop);
         error
+    }
+}
+
+impl From<OutOfMemory> for NativeError {
+    fn from(error: OutOfMemory) -> Self {
+        Self::plain("limit.address_space", error.to_string())
     }
 }
 

@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::fmt;
 
 use agencysh_control::RunControl;
+use agencysh_store::allocation::MemoryGuard;
 use rhai::Identifier;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
@@ -12,6 +13,9 @@ use crate::prelude::*;
 
 /// Arrays and objects between two deadline checks.
 const CONTAINERS_BETWEEN_CHECKS: u32 = 256;
+
+/// Members of one array or object between two checks of deadline and memory.
+const MEMBERS_BETWEEN_CHECKS: usize = 1024;
 
 /// The cache has 2^10 strings.
 const CACHE_BITS: u32 = 10;
@@ -29,6 +33,8 @@ pub struct JsonParser<'d> {
     containers: Cell<u32>,
     /// A cache of recent strings, indexed by hash. A new string evicts the one in its slot.
     strings: RefCell<Vec<Option<ImmutableString>>>,
+    /// Tells whether parsing has failed for lack of memory.
+    pub memory: MemoryGuard,
 }
 
 impl<'d> JsonParser<'d> {
@@ -40,6 +46,7 @@ impl<'d> JsonParser<'d> {
             max_depth,
             containers: Cell::new(0),
             strings,
+            memory: MemoryGuard::default(),
         }
     }
 
@@ -63,6 +70,8 @@ impl<'d> JsonParser<'d> {
 
     /// Parses a whole text.
     pub fn parse(&self, text: &[u8]) -> serde_json::Result<Dynamic> {
+        self.memory.check_copies(text).map_err(serde_json::Error::custom)?;
+
         let mut parser = serde_json::Deserializer::from_slice(text);
         // The visitor checks the depth, because the parser's own limit is lower.
         parser.disable_recursion_limit();
@@ -109,6 +118,15 @@ impl DynamicVisitor<'_> {
             ..self
         })
     }
+
+    /// Appends a member of an array or object, unless memory or time has run out.
+    fn push<T, E: Error>(self, members: &mut Vec<T>, member: T) -> Result<(), E> {
+        self.parser.memory.push(members, member).map_err(E::custom)?;
+        if members.len().is_multiple_of(MEMBERS_BETWEEN_CHECKS) {
+            self.parser.control.check_run().map_err(E::custom)?;
+        }
+        Ok(())
+    }
 }
 
 impl<'de> DeserializeSeed<'de> for DynamicVisitor<'_> {
@@ -154,7 +172,7 @@ impl<'de> Visitor<'de> for DynamicVisitor<'_> {
         let nested = self.nested()?;
         let mut array = Array::new();
         while let Some(element) = elements.next_element_seed(nested)? {
-            array.push(element);
+            self.push::<_, A::Error>(&mut array, element)?;
         }
         array.shrink_to_fit();
         Ok(array.into())
@@ -164,8 +182,10 @@ impl<'de> Visitor<'de> for DynamicVisitor<'_> {
         let nested = self.nested()?;
         let mut entries = Vec::new();
         while let Some(key) = members.next_key::<Identifier>()? {
-            entries.push((key, members.next_value_seed(nested)?));
+            let entry = (key, members.next_value_seed(nested)?);
+            self.push::<_, A::Error>(&mut entries, entry)?;
         }
+        self.parser.memory.check_copies(&entries).map_err(A::Error::custom)?;
         Ok(entries.into_iter().collect::<Map>().into())
     }
 }

@@ -101,7 +101,7 @@ pub use json_parser::JsonParser;
 pub use large_integer::LargeInteger;
 pub use limits::{Limits, MAX_CALL_DEPTH};
 pub use options::{CallOptions, check_keys};
-pub use overrides::bounded_functions::too_large;
+pub use overrides::bounded_functions::{check_room, too_large};
 pub use overrides::sorting::merge_sort;
 pub use permissions::{
     Destination, FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory, check_variable,

@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde::de::DeserializeSeed;
 use serde_json::ser::Formatter;
 
+use super::allocation::{MemoryGuard, OutOfMemory, check_available};
 use super::value::RecentContainers;
 use super::{CancelCheck, Value, ValueVisitor};
 
@@ -28,13 +29,15 @@ pub const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
 ///
 /// # Errors
 /// Invalid JSON or UTF-8, trailing characters, duplicate keys, more than 200 levels of nesting, a number beyond the
-/// range of doubles.
+/// range of doubles, a lack of memory.
 pub fn parse(text: &[u8]) -> serde_json::Result<Value> {
+    let memory = MemoryGuard::default();
     let visitor = ValueVisitor {
         max_depth: MAX_DEPTH,
         unique_keys: true,
         cancel: None,
         recent: None,
+        memory: &memory,
     };
     deserialize(text, visitor)
 }
@@ -64,6 +67,9 @@ pub enum LenientParseError {
     /// The operation was cancelled.
     #[error("cancelled")]
     Cancelled,
+    /// The values do not fit into the process.
+    #[error(transparent)]
+    OutOfMemory(#[from] OutOfMemory),
 }
 
 /// Maximum nesting of responses and recorded texts. A value may have 200 levels, and its path adds more.
@@ -74,12 +80,16 @@ pub(crate) const MAX_LENIENT_DEPTH: usize = 500;
 /// # Errors
 /// [`LenientParseError`].
 pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, LenientParseError> {
+    let memory = MemoryGuard::default();
+    memory.check_copies(text)?;
+
     let recent = RecentContainers::default();
     let visitor = ValueVisitor {
         max_depth: MAX_LENIENT_DEPTH,
         unique_keys: false,
         cancel: Some(cancel),
         recent: Some(&recent),
+        memory: &memory,
     };
 
     let value = deserialize(text, visitor);
@@ -87,17 +97,30 @@ pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, Leni
     if cancel().is_break() {
         return Err(LenientParseError::Cancelled);
     }
+    memory.result()?;
     Ok(value?)
 }
+
+/// Memory that each value takes as a `serde_json::Value`, with its key and its share of an object's table.
+pub const ORDERED_VALUE_BYTES: usize = 128;
 
 /// Like [`parse_lenient`], but keeps the order of the members.
 ///
 /// # Errors
-/// Invalid JSON, or more than 500 levels of nesting.
+/// Invalid JSON, more than 500 levels of nesting, a lack of memory.
 pub fn parse_ordered(text: &[u8]) -> serde_json::Result<serde_json::Value> {
-    if text.len() > MAX_LENIENT_DEPTH && JsonComplexity::measure(text).depth > MAX_LENIENT_DEPTH {
-        let message = format!("the value is nested over {MAX_LENIENT_DEPTH} levels deep");
-        return Err(serde::de::Error::custom(message));
+    if text.len() > MAX_LENIENT_DEPTH {
+        let size = JsonComplexity::measure(text);
+        if size.depth > MAX_LENIENT_DEPTH {
+            let message = format!("the value is nested over {MAX_LENIENT_DEPTH} levels deep");
+            return Err(serde::de::Error::custom(message));
+        }
+
+        // This parser cannot be stopped, so it needs room for arrays that double as they grow.
+        let bytes = size.values.saturating_mul(2 * ORDERED_VALUE_BYTES);
+        if let Err(error) = check_available(bytes.saturating_add(text.len())) {
+            return Err(serde::de::Error::custom(error));
+        }
     }
     deserialize(text, std::marker::PhantomData)
 }
@@ -143,13 +166,18 @@ impl JsonComplexity {
 
 /// Returns whether a text has more than [`MAX_VALUES`] values.
 pub fn has_too_many_values(text: &[u8]) -> bool {
-    if text.len() <= MAX_VALUES {
+    has_more_values_than(MAX_VALUES, text)
+}
+
+/// Returns whether a text has more than `max` values.
+pub fn has_more_values_than(max: usize, text: &[u8]) -> bool {
+    if text.len() <= max {
         return false;
     }
 
     // The fast count includes separators in strings, so it is only an upper bound.
     let separators = text.iter().filter(|byte| matches!(byte, b',' | b'[' | b'{')).count();
-    separators >= MAX_VALUES && JsonComplexity::measure(text).values > MAX_VALUES
+    separators >= max && JsonComplexity::measure(text).values > max
 }
 
 /// A value as JSON text; see [`write()`].
@@ -281,6 +309,27 @@ mod tests {
 
         let size = JsonComplexity::measure(br#"{"a":[1,"]\"[,"],"b":{}}"#);
         assert_eq!(size, JsonComplexity { depth: 2, values: 6 });
+    }
+
+    #[test]
+    fn parsing_can_be_cancelled_within_one_long_array_or_object() {
+        for text in [
+            format!("[{}oops", "0,".repeat(1000)),
+            format!("{{{}oops", "\"a\":0,".repeat(1000)),
+        ] {
+            let calls = std::cell::Cell::new(0);
+            let cancel = || {
+                calls.set(calls.get() + 1);
+                if calls.get() > 5 {
+                    std::ops::ControlFlow::Break(())
+                } else {
+                    std::ops::ControlFlow::Continue(())
+                }
+            };
+
+            let result = parse_lenient(text.as_bytes(), &cancel);
+            assert!(matches!(result, Err(LenientParseError::Cancelled)), "{result:?}");
+        }
     }
 
     #[test]

@@ -3,11 +3,12 @@
 //! Start with [`Store`], which applies transactions to a tree of [`Value`]s.
 //!
 //! * [`value`], `object`: values whose copies share their parts; [`de`] turns them into typed structures
-//! * [`json`], [`vpack`]: their encodings
+//! * [`json`], [`vpack`]: their encodings; [`allocation`]: keeps their parsers from running out of memory
 //! * [`store`], [`entry`], [`path`]: the tree, the entries of the log that change it, and paths in it
 //! * `difference`, [`recorded`]: compares two trees; finds the tree in a recorded response
 //! * [`ErrorCode`], [`timestamp`]: ArangoDB's errors and times
 
+pub mod allocation;
 mod cancel;
 pub mod de;
 mod difference;

@@ -15,6 +15,7 @@ use serde::de::{DeserializeSeed, Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::CancelCheck;
+use super::allocation::MemoryGuard;
 
 pub use super::object::Object;
 
@@ -160,6 +161,7 @@ impl<'de> Deserialize<'de> for Value {
             unique_keys: false,
             cancel: None,
             recent: None,
+            memory: &MemoryGuard::default(),
         }
         .deserialize(deserializer)
     }
@@ -172,22 +174,40 @@ pub(super) struct ValueVisitor<'c> {
     pub(super) max_depth: usize,
     /// Rejects objects with duplicate keys; otherwise the last value counts.
     pub(super) unique_keys: bool,
-    /// Called for each array and object.
+    /// Called for each array and object, and regularly within a long one.
     pub(super) cancel: Option<CancelCheck<'c>>,
     /// Lets equal small arrays and objects share their memory.
     pub(super) recent: Option<&'c RecentContainers>,
+    pub(super) memory: &'c MemoryGuard,
 }
+
+/// Members of an array or object between two checks for cancellation, which is how a memory limit takes effect.
+const MEMBERS_PER_CANCEL_CHECK: usize = 64;
 
 impl ValueVisitor<'_> {
     /// The visitor for the members of an array or object; `container` describes it in errors.
     fn nested<E: Error>(self, container: &str) -> Result<Self, E> {
-        if self.cancel.is_some_and(|cancel| cancel().is_break()) {
-            return Err(E::custom("cancelled"));
-        }
+        self.check_cancelled::<E>()?;
         match self.max_depth.checked_sub(1) {
             Some(max_depth) => Ok(Self { max_depth, ..self }),
             None => Err(E::custom(format_args!("Too deep nesting in {container}"))),
         }
+    }
+
+    fn check_cancelled<E: Error>(self) -> Result<(), E> {
+        if self.cancel.is_some_and(|cancel| cancel().is_break()) {
+            return Err(E::custom("cancelled"));
+        }
+        Ok(())
+    }
+
+    /// Appends a member of an array or object, unless memory or time has run out.
+    fn push<T, E: Error>(self, members: &mut Vec<T>, member: T) -> Result<(), E> {
+        self.memory.push(members, member).map_err(E::custom)?;
+        if members.len().is_multiple_of(MEMBERS_PER_CANCEL_CHECK) {
+            self.check_cancelled::<E>()?;
+        }
+        Ok(())
     }
 
     /// Replaces an array or object by an equal one that was parsed earlier, if this visitor has a cache.
@@ -247,7 +267,7 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
         let nested = self.nested("Array")?;
         let mut array = Vec::new();
         while let Some(element) = elements.next_element_seed(nested)? {
-            array.push(element);
+            self.push::<_, A::Error>(&mut array, element)?;
         }
         Ok(self.deduplicate(array.into()))
     }
@@ -256,8 +276,10 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
         let nested = self.nested("Object")?;
         let mut children = Vec::new();
         while let Some(BorrowedKey(key)) = members.next_key()? {
-            children.push((intern(&key), members.next_value_seed(nested)?));
+            let child = (intern(&key), members.next_value_seed(nested)?);
+            self.push::<_, A::Error>(&mut children, child)?;
         }
+        self.memory.check_copies(&children).map_err(A::Error::custom)?;
 
         if !self.unique_keys {
             return Ok(self.deduplicate(Value::Object(children.into_iter().collect())));

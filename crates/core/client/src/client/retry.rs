@@ -354,9 +354,8 @@ impl AgencyClient {
     /// Returns whether a rejection is about the endpoint, rather than about the request.
     fn is_worth_another_endpoint(&self, call: &ApiCall<'_>, endpoint: &Endpoint, error: &ClientError) -> bool {
         match error {
-            ClientError::Http(HttpError::BadUrl { .. } | HttpError::BadRequest { .. } | HttpError::TooLarge { .. }) => {
-                false
-            }
+            ClientError::Http(HttpError::BadUrl { .. } | HttpError::BadRequest { .. }) => false,
+            ClientError::Http(HttpError::TooLarge { .. } | HttpError::Sink { .. }) => false,
             // The caller will read the tree through this coordinator, as it did last time.
             ClientError::NotAnAgent { .. } if call.target == READ_PATH => {
                 !self.inner.endpoints.is_coordinator(endpoint)
@@ -557,7 +556,9 @@ impl AgencyClient {
                 }
             }
             Err(error) if error.is_permanent() => Attempt::Rejected(error.into()),
-            Err(error @ (HttpError::Protocol { .. } | HttpError::TooLarge { .. })) if call.is_idempotent => {
+            Err(error @ (HttpError::Protocol { .. } | HttpError::TooLarge { .. } | HttpError::Sink { .. }))
+                if call.is_idempotent =>
+            {
                 Attempt::Rejected(error.into())
             }
             Err(error) if error.may_have_arrived() => Attempt::MaybeExecuted(AttemptError::Http(error)),

@@ -91,9 +91,9 @@ impl HttpClient {
     /// [`HttpError`].
     pub fn send(&self, request: Request, control: &RunControl) -> Result<Response> {
         recorded(request, control, |request| {
-            let mut body = Vec::new();
+            let mut body = BodyBuffer::default();
             let mut response = self.transfer(request, control, |_| Some(&mut body as &mut dyn Write))?;
-            response.body = body;
+            response.body = body.0;
             Ok(response)
         })
     }
@@ -449,6 +449,22 @@ impl RequestDeadline<'_> {
             start: self.now(),
             ..self
         }
+    }
+}
+
+/// A sink in memory. Where a `Vec` would abort the process for lack of memory, it returns an error.
+#[derive(Default)]
+struct BodyBuffer(Vec<u8>);
+
+impl Write for BodyBuffer {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        self.0.try_reserve(bytes.len())?;
+        self.0.extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
     }
 }
 

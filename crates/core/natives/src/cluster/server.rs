@@ -1,5 +1,7 @@
 //! Methods of `Server`.
 
+use std::fs::OpenOptions;
+use std::io::{self, Read, Seek, SeekFrom};
 use std::time::Duration;
 
 use crate::cluster::activity::{Activity, ClusterChange};
@@ -18,6 +20,19 @@ use crate::system::wait::{Wait, WaitAttempt};
 
 /// The time that a single server gets to respond during a wait.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The part of a log that is searched for its last lines.
+const MAX_LOG_TAIL_BYTES: u64 = 64 << 20;
+
+fn read_end_of_log(path: &PermittedPath) -> io::Result<Vec<u8>> {
+    let mut file = path.open(OpenOptions::new().read(true))?;
+    let start = file.metadata()?.len().saturating_sub(MAX_LOG_TAIL_BYTES);
+    file.seek(SeekFrom::Start(start))?;
+
+    let mut bytes = Vec::new();
+    file.take(MAX_LOG_TAIL_BYTES).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
 
 /// Changes the state of a server, if the run has permission to.
 fn act(run: &Run, server: &ServerHandle, options: &CallOptions, action: Action) -> Result<()> {
@@ -393,17 +408,17 @@ pub mod natives {
             return Err(NativeError::arango("cluster.no_log", ErrorCode::SysError, message));
         };
 
-        let log = run.permitted_host_path(&path)?.read().map_err(|error| {
+        let log = read_end_of_log(&run.permitted_host_path(&path)?).map_err(|error| {
             let message = format!("cannot read the log of {}: {error}", server.name());
             NativeError::arango("cluster.no_log", ErrorCode::SysError, message)
         })?;
 
         let log = String::from_utf8_lossy(&log);
-        let lines: Vec<&str> = log.lines().collect();
         // A negative number selects no lines.
         let max_lines = usize::try_from(max_lines).unwrap_or(0);
-        let start = lines.len().saturating_sub(max_lines);
-        Ok(lines[start..].join("\n"))
+        let mut lines: Vec<&str> = log.lines().rev().take(max_lines).collect();
+        lines.reverse();
+        Ok(lines.join("\n"))
     }
 
     /// Sends an HTTP request to a server, with the credentials of its cluster; redirects are not followed.

@@ -26,7 +26,9 @@ pub(crate) fn read_text(run: &Run, path: &str) -> Result<String> {
 
 /// Parses JSON with an optional byte order mark into maps and arrays.
 pub(crate) fn parse_text(run: &Run, text: &str) -> Result<Dynamic> {
-    let parsed = JsonParser::new(&run.control, MAX_DEPTH).parse(without_mark(text).as_bytes());
+    let parser = JsonParser::new(&run.control, MAX_DEPTH);
+    let parsed = parser.parse(without_mark(text).as_bytes());
+    parser.memory.result()?;
 
     // The parser also fails when the deadline passes.
     parsed.map_err(|error| match run.control.check_run() {
@@ -40,6 +42,7 @@ pub(crate) fn parse_tree(run: &Run, text: &str) -> Result<Dynamic> {
     match parse_lenient(text.as_bytes(), &run.control.cancel_check()) {
         Ok(value) => Ok(to_tree(&value)),
         Err(LenientParseError::Cancelled) => Err(stop_error(run)),
+        Err(LenientParseError::OutOfMemory(error)) => Err(error.into()),
         Err(error) => Err(malformed(error.to_string())),
     }
 }

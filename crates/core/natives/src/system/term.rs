@@ -8,8 +8,10 @@ use std::time::Duration;
 
 use agencysh_os::POLL_INTERVAL;
 use agencysh_os::text::{TextDecoder, TextError, decode_document};
+use agencysh_runtime::check_room;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::printing::{escape_control_characters, escape_within_lines, format_value};
+use agencysh_store::allocation::OutOfMemory;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
 use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
@@ -23,6 +25,9 @@ const FIRST_COLOR_CODE: usize = 30;
 
 /// Maximum size of the result of `poll_input`.
 const MAX_POLLED_BYTES: usize = 1023;
+
+/// Maximum size of a line. Lines are read bytewise, so more would take minutes.
+const MAX_LINE_BYTES: usize = 16 << 20;
 
 /// Bytes that `read_to_end` asks for at a time: the capacity of a pipe.
 const BLOCK_BYTES: usize = 64 << 10;
@@ -81,6 +86,10 @@ pub fn next_line(run: &Run) -> Result<Option<String>> {
     // An invalid line is read to its end, or its rest would pass for the next line.
     let mut validity = Ok(());
     while !line.ends_with('\n') {
+        if line.len() > MAX_LINE_BYTES {
+            return Err(unreadable(format!("a line has more than {MAX_LINE_BYTES} bytes")));
+        }
+
         // Read byte by byte without a buffer, so that the input after the line is left for the next reader.
         let mut byte = [0];
         let count = read_input(run, &mut byte)?;
@@ -105,11 +114,13 @@ fn remaining_bytes(run: &Run) -> Result<Vec<u8>> {
     loop {
         let count = read_input(run, &mut block)?;
         if count == 0 {
+            check_room(run, bytes.len())?;
             return Ok(bytes);
         }
         if (bytes.len() + count) as u64 > MAX_FILE_BYTES {
             return Err(unreadable(format!("it has more than {MAX_FILE_BYTES} bytes")));
         }
+        bytes.try_reserve(count).map_err(|_| OutOfMemory)?;
         bytes.extend_from_slice(&block[..count]);
     }
 }

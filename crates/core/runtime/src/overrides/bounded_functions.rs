@@ -9,6 +9,7 @@ use std::any::TypeId;
 use std::cmp::Ordering;
 use std::fmt::Display;
 
+use agencysh_store::allocation::check_available;
 use rhai::{FuncRegistration, ImmutableString as Text, Module, Variant};
 
 use crate::argument::as_float;
@@ -68,6 +69,15 @@ fn check_memory(run: &Run, bytes: usize) -> Result<()> {
     }
     let message = format!("out of memory: a value would take more than {limit} bytes");
     Err(NativeError::plain("limit.memory", message))
+}
+
+/// Checks that an input which takes `bytes` fits the memory limit, and that the process has room to grow or copy it.
+///
+/// # Errors
+/// `limit.memory`, `limit.address_space`.
+pub fn check_room(run: &Run, bytes: usize) -> Result<()> {
+    check_memory(run, bytes)?;
+    Ok(check_available(bytes.saturating_mul(2))?)
 }
 
 /// Checks a requested length for elements of `size` bytes; negative lengths count as 0.

@@ -28,11 +28,6 @@ impl PermittedPath {
         options.open(self)
     }
 
-    /// Reads the whole file.
-    pub fn read(&self) -> io::Result<Vec<u8>> {
-        fs::read(self)
-    }
-
     /// Lists the directory.
     pub fn read_dir(&self) -> io::Result<ReadDir> {
         fs::read_dir(self)

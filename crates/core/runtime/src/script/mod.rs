@@ -29,7 +29,7 @@ pub use crate::script_error::{Cause, FoldedFrame, Frame, Location, ScriptError, 
 pub use call_state::CallState;
 pub use exit::{ExitRequest, abort, exit};
 pub use script_text::{
-    ScriptFileError, decode as decode_script, read as read_script, read_bytes as read_script_bytes,
+    MAX_SCRIPT_BYTES, ScriptFileError, decode as decode_script, read as read_script, read_bytes as read_script_bytes,
     read_bytes_from as read_script_bytes_from, read_from as read_script_from, read_lossy as read_script_lossy,
     strip_bom_and_shebang,
 };

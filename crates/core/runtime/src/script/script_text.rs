@@ -5,9 +5,16 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use agencysh_os::text::{self, TextError};
+use agencysh_store::allocation::{OutOfMemory, check_available};
 
 /// Maximum size of a script. It also stops the reading of endless devices such as `/dev/zero`.
-const MAX_SCRIPT_BYTES: u64 = 64 << 20;
+pub const MAX_SCRIPT_BYTES: u64 = 64 << 20;
+
+/// Memory that parsing and checking take for a statement, an element or a call, roughly.
+const NODE_BYTES: usize = 1024;
+
+/// A script up to this size is parsed without an estimate of its memory.
+const SMALL_SCRIPT_BYTES: usize = 1 << 20;
 
 /// Error reading a script file.
 #[derive(Debug, thiserror::Error)]
@@ -90,7 +97,20 @@ pub fn read_bytes_from(source: impl Read, path: &Path) -> Result<Vec<u8>, Script
     if bytes.len() as u64 > MAX_SCRIPT_BYTES {
         return Err(ScriptFileError::TooLong { path: path.to_owned() });
     }
+    check_room_to_parse(&bytes).map_err(|error| ScriptFileError::Unreadable {
+        path: path.to_owned(),
+        source: io::Error::new(io::ErrorKind::OutOfMemory, error),
+    })?;
     Ok(bytes)
+}
+
+/// The parsers take a hundred times the size of dense code, and would abort the process if they could not get that.
+fn check_room_to_parse(script: &[u8]) -> Result<(), OutOfMemory> {
+    if script.len() <= SMALL_SCRIPT_BYTES {
+        return Ok(());
+    }
+    let nodes = script.iter().filter(|byte| matches!(byte, b';' | b',' | b'(')).count();
+    check_available(nodes.saturating_mul(NODE_BYTES))
 }
 
 /// Reads JavaScript, in which invalid bytes are replaced. V8 also runs a file that has a comment in Latin-1.

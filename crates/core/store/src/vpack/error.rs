@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::head;
+use crate::allocation::OutOfMemory;
 use crate::json::MAX_VALUES;
 
 /// Invalid VelocyPack; all offsets are in bytes.
@@ -25,6 +26,9 @@ pub enum VpackError {
     /// More values than fit into memory: a value can be a single byte.
     #[error("more than {MAX_VALUES} values")]
     TooManyValues,
+    /// The values do not fit into the process.
+    #[error(transparent)]
+    OutOfMemory(#[from] OutOfMemory),
 }
 
 /// Defects of invalid VelocyPack.

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use super::error::{VpackError, VpackProblem};
 use super::head::{self, MAX_HEADER_BYTES};
+use crate::allocation::MemoryGuard;
 use crate::json::{MAX_DEPTH, MAX_LENIENT_DEPTH, MAX_VALUES};
 use crate::value::intern;
 use crate::{Object, Value};
@@ -149,6 +150,7 @@ struct VpackReader<'a> {
     skips_none: bool,
     /// The number of further values allowed.
     values_left: usize,
+    memory: MemoryGuard,
 }
 
 impl<'a> VpackReader<'a> {
@@ -160,6 +162,7 @@ impl<'a> VpackReader<'a> {
             max_depth: MAX_DEPTH,
             skips_none: false,
             values_left: max_values,
+            memory: MemoryGuard::default(),
         }
     }
 
@@ -205,7 +208,8 @@ impl<'a> VpackReader<'a> {
     fn array<T: Decoded>(&mut self, header: ValueHead) -> Result<T> {
         let mut elements = Vec::<T>::new();
         self.members(header, |reader| {
-            elements.push(reader.value()?);
+            let element = reader.value()?;
+            reader.memory.push(&mut elements, element)?;
             Ok(())
         })?;
         Ok(elements.into())
@@ -218,10 +222,12 @@ impl<'a> VpackReader<'a> {
             if reader.skips_none && reader.bytes.get(reader.at) == Some(&head::NONE) {
                 reader.at += 1;
             } else {
-                attributes.push((name, reader.value::<T>()?));
+                let attribute = (name, reader.value::<T>()?);
+                reader.memory.push(&mut attributes, attribute)?;
             }
             Ok(())
         })?;
+        self.memory.check_copies(&attributes)?;
         T::object(attributes).map_err(|name| VpackError::DuplicateName {
             offset: header.offset,
             name,

@@ -3,7 +3,8 @@
 use std::collections::HashSet;
 
 use agencysh_macros::natives;
-use agencysh_runtime::to_json;
+use agencysh_runtime::{check_room, to_json};
+use agencysh_store::json::{JsonComplexity, ORDERED_VALUE_BYTES};
 use agencysh_store::vpack;
 use rhai::{Dynamic, ImmutableString};
 use serde::de::IgnoredAny;
@@ -20,10 +21,19 @@ use crate::values::coercion::{as_number, clamped_index, primitive_to_string, to_
 use crate::values::convert::{elements_of, from_json, from_vpack, is_function, to_js, to_object};
 use crate::values::null::null;
 use crate::values::number::number_to_string;
-use crate::{Call, Optional, Result, error};
+use crate::{Call, Optional, Result, error, run_of};
+
+/// The memory for a longer text is checked in advance, since the parser cannot be stopped.
+const SMALL_TEXT_BYTES: usize = 64 << 10;
 
 /// Parses JSON; `subject` names the text in errors. Valid JSON that is beyond the parser aborts the run.
 pub(crate) fn parse_text(ctx: &Call, text: &str, subject: &str) -> Result {
+    if text.len() > SMALL_TEXT_BYTES {
+        let values = JsonComplexity::measure(text.as_bytes()).values;
+        let room = check_room(&*run_of(ctx)?, values.saturating_mul(ORDERED_VALUE_BYTES));
+        room.map_err(|problem| problem.into_engine_error(ctx.call_position()))?;
+    }
+
     serde_json::from_str(text)
         .map(|value| from_json(&value))
         .map_err(|problem| {

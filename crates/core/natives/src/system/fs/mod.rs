@@ -35,6 +35,8 @@ pub(crate) use reading::natives::read_blob;
 const CHUNK_BYTES: usize = 1 << 20;
 /// Size of the buffers for files that are read or written piece by piece.
 const BUFFER_BYTES: usize = 64 * 1024;
+/// Memory for a short string in an array, such as a line or a field.
+const ELEMENT_BYTES: usize = 48;
 
 /// The error `fs.<kind>`; `action` is a gerund such as "reading".
 fn fs_error(kind: &str, code: ErrorCode, action: &str, path: &Path, message: &str) -> NativeError {

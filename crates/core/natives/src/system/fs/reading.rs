@@ -4,10 +4,11 @@ use std::io::{BufReader, Read};
 use std::path::Path;
 
 use agencysh_os::text::{BYTE_ORDER_MARK, decode, decode_lossy};
+use agencysh_runtime::check_room;
 use agencysh_runtime::prelude::*;
 
 use super::files::{DeadlineFile, DeadlineReader};
-use super::{BUFFER_BYTES, fs_error, invalid_text, io_error, resolve};
+use super::{BUFFER_BYTES, ELEMENT_BYTES, fs_error, invalid_text, io_error, resolve};
 
 /// Maximum size of a file that is read whole.
 pub(crate) const MAX_FILE_BYTES: u64 = 1 << 30;
@@ -89,7 +90,10 @@ pub(crate) mod natives {
         let reader = DeadlineFile::open(path, &run.control)?;
         match reader.len() {
             len if len > MAX_FILE_BYTES => Err(too_large("reading", path)),
-            len => read_all("reading", path, reader, len),
+            len => {
+                check_room(run, len as usize)?;
+                read_all("reading", path, reader, len)
+            }
         }
     }
 
@@ -106,7 +110,9 @@ pub(crate) mod natives {
     /// assert::equal(fs::read_lines(path), ["a", "b"]);
     /// ```
     fn read_lines(run: &Run, path: &str, options: CallOptions) -> Result<Array> {
-        Ok(read(run, path, options)?.lines().map(Into::into).collect())
+        let text = read(run, path, options)?;
+        check_room(run, text.len() + text.lines().count() * ELEMENT_BYTES)?;
+        Ok(text.lines().map(Into::into).collect())
     }
 
     /// Reads a gzip file as a string, at most 1073741824 bytes.

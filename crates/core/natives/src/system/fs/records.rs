@@ -4,11 +4,13 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
 use agencysh_os::text::{TextError, TextReader};
+use agencysh_runtime::check_room;
 use agencysh_runtime::prelude::*;
+use agencysh_store::allocation::check_available;
 use csv::{ByteRecord, ReaderBuilder, StringRecord};
 
 use super::files::DeadlineFile;
-use super::{BUFFER_BYTES, fs_error, invalid_text, io_error, path_string, resolve};
+use super::{BUFFER_BYTES, ELEMENT_BYTES, fs_error, invalid_text, io_error, path_string, resolve};
 use crate::data::json_parsing::parse_text;
 
 /// Calls a script function with a record, and with the record's number if the function takes two parameters.
@@ -29,6 +31,26 @@ struct RecordReader<'d> {
     file: TextReader<DeadlineFile<'d>>,
     /// Bytes read since the end of the last record. Callers reset it after each record.
     record_bytes: u64,
+    /// The most memory that the caller needs for a byte of a record.
+    expansion: usize,
+}
+
+impl<'d> RecordReader<'d> {
+    fn of_lines(file: TextReader<DeadlineFile<'d>>) -> Self {
+        Self {
+            file,
+            record_bytes: 0,
+            expansion: 1,
+        }
+    }
+
+    /// Each byte may end a field, whose position the CSV parser stores.
+    fn of_rows(file: TextReader<DeadlineFile<'d>>) -> Self {
+        Self {
+            expansion: size_of::<usize>(),
+            ..Self::of_lines(file)
+        }
+    }
 }
 
 impl Read for RecordReader<'_> {
@@ -38,7 +60,14 @@ impl Read for RecordReader<'_> {
             return Err(io::Error::other(message));
         }
         let count = self.file.read(buffer)?;
+        let before = self.record_bytes;
         self.record_bytes += count as u64;
+
+        // Until the record has doubled again, the caller's buffer may grow to four times its present length.
+        if before.checked_ilog2() < self.record_bytes.checked_ilog2() {
+            let bytes = (self.record_bytes as usize).saturating_mul(4 * self.expansion);
+            check_available(bytes).map_err(io::Error::other)?;
+        }
         Ok(count)
     }
 }
@@ -175,7 +204,7 @@ pub(crate) mod natives {
         }
 
         let keeps_blank = options.is_set("keep_blank")?;
-        let mut reader = builder.from_reader(RecordReader { file, record_bytes: 0 });
+        let mut reader = builder.from_reader(RecordReader::of_rows(file));
         let mut record = StringRecord::new();
         let mut row_number = 0;
         while reader
@@ -190,6 +219,7 @@ pub(crate) mod natives {
                 continue;
             }
 
+            check_room(run, record.as_slice().len() + record.len() * ELEMENT_BYTES)?;
             let row: Array = record.iter().map(|field| Dynamic::from(field.to_owned())).collect();
             call_with_record(ctx, &f, row.into(), row_number)?;
             row_number += 1;
@@ -218,7 +248,7 @@ pub(crate) mod natives {
     fn each_json_line(ctx: &Call, run: &Run, path: &str, f: FnPtr) -> Result<()> {
         let path = &resolve(run, path)?;
         let file = TextReader::new(DeadlineFile::open(path, &run.control)?);
-        let reader = RecordReader { file, record_bytes: 0 };
+        let reader = RecordReader::of_lines(file);
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, reader);
 
         let mut line = String::new();
