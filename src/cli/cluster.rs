@@ -212,7 +212,8 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
 
     let port_base = port_base(up)?;
 
-    let contents = up.from.as_deref().map(read_tree).transpose();
+    let reading = options.memory_control();
+    let contents = up.from.as_deref().map(|dump| read_tree(dump, &reading)).transpose();
     let (contents, gap) = contents.map_err(|error| usage(with_causes(&error)))?.unzip();
     if let Some(gap) = gap.flatten() {
         output::note(&escape_control_characters(&gap.to_string()));

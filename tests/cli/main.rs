@@ -12,6 +12,7 @@ mod cluster;
 mod connections;
 mod docs;
 mod keys;
+mod limits;
 mod output_files;
 mod parts;
 mod repl;

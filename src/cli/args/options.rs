@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_control::Waits;
+use agencysh_control::{RunControl, Waits};
 use agencysh_natives::AdvisedOptions;
 use agencysh_natives::system::env::EnvironmentVariables;
 use agencysh_runtime::FinalSymlink;
@@ -270,6 +270,16 @@ impl GlobalOptions {
         self.restrictions.permissions()
     }
 
+    /// Enforces `--max-memory` for a command that reads a dump without a host.
+    pub(crate) fn memory_control(&self) -> RunControl {
+        let control = RunControl::default();
+        let limit = self.restrictions.limits().memory;
+        if limit > 0 {
+            control.limit_memory(limit);
+        }
+        control
+    }
+
     /// Checks that `--fs-root` allows a file that the command is about to write.
     pub(crate) fn check_output_path(&self, path: &Path) -> CommandResult<()> {
         let permitted = self
@@ -386,6 +396,6 @@ fn is_format_after_json(matches: &ArgMatches) -> bool {
 /// Builds a host, whose scripts can pause if the builder has debugging enabled.
 pub(crate) fn build(builder: HostBuilder) -> CommandResult<Host> {
     let host = builder.build().map_err(|error| UsageError::option("target", error))?;
-    host.enable_pauses(Default::default());
+    host.enable_pauses(String::new);
     Ok(host)
 }

@@ -58,7 +58,7 @@ pub(crate) struct Restrictions {
     /// Maximum size of output and log in bytes
     #[arg(long, value_name = "BYTES", env = "AGENCYSH_MAX_OUTPUT")]
     max_output: Option<u64>,
-    /// Maximum memory of a script or test file in bytes; 0 means unlimited
+    /// Maximum memory of a script, test file or dump in bytes; 0 means unlimited
     /// [default: a quarter of the available memory, at most 4 GiB]
     #[arg(long, value_name = "BYTES", env = "AGENCYSH_MAX_MEMORY")]
     max_memory: Option<u64>,

@@ -197,10 +197,10 @@ pub(crate) const UI: SharedOptions = SharedOptions::new(&[RUNNING_SERVERS, SECRE
 /// `dump` connects to all agents that the first one names.
 pub(crate) const TAKES_DUMP: SharedOptions =
     SharedOptions::new(UI.usual, &[CLIENT, &[LOG_OUTPUT, PERMISSIONS]]).breaking(NETWORK);
-pub(crate) const READS_DUMP: SharedOptions = SharedOptions::new(&[FORMAT], &[&[&["read-only"]]]);
+pub(crate) const READS_DUMP: SharedOptions = SharedOptions::new(&[FORMAT], &[&[&["read-only", "max-memory"]]]);
 
 pub(crate) const CLUSTER_UP: SharedOptions =
-    SharedOptions::new(&[&["topology"], SECRET, DEADLINE], &[]).breaking(&["no-exec", "fs-root"]);
+    SharedOptions::new(&[&["topology"], SECRET, DEADLINE], &[&[&["max-memory"]]]).breaking(&["no-exec", "fs-root"]);
 pub(crate) const CLUSTER_STATUS: SharedOptions =
     SharedOptions::new(&[&["topology"], FORMAT], &[&[&["timeout", "read-only"]]]);
 pub(crate) const SIGNALS_SERVERS: SharedOptions =

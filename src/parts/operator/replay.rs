@@ -33,7 +33,7 @@ pub(crate) fn run(options: &GlobalOptions, replay: &ReplayArgs) -> ExitCode {
 }
 
 fn try_run(options: &GlobalOptions, replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
-    let dump = RecordedLog::read(&replay.dump, replay.agent.as_deref())?;
+    let dump = RecordedLog::read(&replay.dump, replay.agent.as_deref(), &options.memory_control())?;
     let replayed = dump.replay(None)?;
     for failed in &replayed.failed {
         output::note(&format!("entry {} has no effect: {}", failed.index, failed.error));

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use agencysh_client::ClientError;
-use agencysh_control::Stop;
+use agencysh_control::{RunControl, Stop};
 use agencysh_store::LenientParseError;
 
 /// A dump that cannot be written or read.
@@ -28,6 +28,9 @@ pub enum DumpError {
     /// The file is not a dump.
     #[error("'{}' is not an agency dump: {reason}", .path.display())]
     NotADump { path: PathBuf, reason: String },
+    /// A file of the dump is beyond a limit, or does not fit into the process.
+    #[error("the dump '{}' is too large: {reason}", .path.display())]
+    TooLarge { path: PathBuf, reason: String },
     /// A part of the dump is missing.
     #[error("the dump '{}' has no {part}", .path.display())]
     Missing { path: PathBuf, part: String },
@@ -47,6 +50,21 @@ pub enum DumpError {
 }
 
 impl DumpError {
+    /// If reading was cancelled, returns the reason why the run was stopped instead.
+    #[must_use]
+    pub fn or_stop_of(self, control: &RunControl) -> Self {
+        match (&self, control.check()) {
+            (
+                Self::Malformed {
+                    source: LenientParseError::Cancelled,
+                    ..
+                },
+                Err(stop),
+            ) => stop.into(),
+            _ => self,
+        }
+    }
+
     /// Returns whether the dump's files are at fault, rather than an agent, a permission or the end of the run.
     pub fn is_file_error(&self) -> bool {
         match self {
@@ -54,6 +72,7 @@ impl DumpError {
             | Self::Exists { .. }
             | Self::Unreadable { .. }
             | Self::NotADump { .. }
+            | Self::TooLarge { .. }
             | Self::Malformed { .. }
             | Self::Missing { .. } => true,
             Self::Client(_) | Self::UnknownAgent { .. } | Self::Forbidden { .. } | Self::Stopped(_) => false,
@@ -69,6 +88,7 @@ impl DumpError {
             Self::Forbidden { .. } => "permission.files",
             Self::Unreadable { .. } => "dump.unreadable",
             Self::NotADump { .. } | Self::Malformed { .. } => "dump.malformed",
+            Self::TooLarge { .. } => "dump.too_large",
             Self::Missing { .. } => "dump.missing",
             Self::Stopped(_) => "run.stopped",
         }

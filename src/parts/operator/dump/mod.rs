@@ -2,11 +2,10 @@
 
 mod take;
 
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use agencysh_client::truncated;
-use agencysh_control::Stop;
+use agencysh_control::RunControl;
 use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
 use agencysh_model::Gap;
 use agencysh_natives::{escape_control_characters, with_causes};
@@ -104,33 +103,38 @@ pub(crate) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
             }
             take::run(options, args)
         }
-        Some(command) => Ok(show(options, command).unwrap_or_else(|error| report_error(options, &error))),
+        Some(command) => {
+            // Ctrl-C exits immediately, as there is nothing to clean up.
+            let control = options.memory_control();
+            let shown = show(options, command, &control);
+            Ok(shown.unwrap_or_else(|error| report_error(options, &error.or_stop_of(&control))))
+        }
     }
 }
 
 fn report_error(options: &GlobalOptions, error: &DumpError) -> ExitCode {
     let code = match error {
-        DumpError::Stopped(Stop::Interrupted) => ExitCode::INTERRUPTED,
-        DumpError::Stopped(_) => ExitCode::DEADLINE,
+        DumpError::Stopped(stop) => ExitCode::of_stop(stop),
         DumpError::Client(_) | DumpError::Unwritable { .. } => ExitCode::FAILED,
         _ => ExitCode::USAGE,
     };
     options.fail(&escape_control_characters(&with_causes(error)), code)
 }
 
-fn show(options: &GlobalOptions, command: &ReadCommand) -> Result<ExitCode, DumpError> {
+fn show(options: &GlobalOptions, command: &ReadCommand, control: &RunControl) -> Result<ExitCode, DumpError> {
+    let cancel = &control.cancel_check();
     match command {
         ReadCommand::Diff { before, after, source } => {
-            let (before, first_gap) = tree(before, source)?;
-            let (after, second_gap) = tree(after, source)?;
-            let code = diff(options, &before, &after);
+            let (before, first_gap) = tree(before, source, control)?;
+            let (after, second_gap) = tree(after, source, control)?;
+            let code = diff(options, &before, &after, control)?;
             Ok(report_gaps(first_gap.iter().chain(&second_gap), code, output::note))
         }
         ReadCommand::Log { file, path, source } => {
-            let dump = open(file)?;
-            let log = dump.log(source.agent.as_deref(), &never_stop)?;
+            let dump = open(file, control)?;
+            let log = dump.log(source.agent.as_deref(), cancel)?;
             let gap = if source.agent.is_none() {
-                dump.leader_gap(&never_stop)?
+                dump.leader_gap(cancel)?
             } else {
                 None
             };
@@ -138,33 +142,32 @@ fn show(options: &GlobalOptions, command: &ReadCommand) -> Result<ExitCode, Dump
             let code = show_log(options, &dump_log_entries(&log, &path));
             Ok(report_gaps(&gap, code, output::note))
         }
-        ReadCommand::Agents { file } => Ok(show_agents(options, &open(file)?)),
+        ReadCommand::Agents { file } => Ok(show_agents(options, &open(file, control)?)),
     }
 }
 
-/// A cancellation check that never cancels. Ctrl-C exits immediately, as there is nothing to clean up.
-fn never_stop() -> ControlFlow<()> {
-    ControlFlow::Continue(())
+fn open(file: &Path, control: &RunControl) -> Result<Dump, DumpError> {
+    let dump = Dump::open(file, &control.cancel_check())?;
+    // Opening skips an agent's configuration that it cannot read, for whatever reason.
+    control.check()?;
+    Ok(dump)
 }
 
-fn open(file: &Path) -> Result<Dump, DumpError> {
-    Dump::open(file, &never_stop)
+fn tree(file: &Path, source: &AgentOption, control: &RunControl) -> Result<(Tree, Option<Gap>), DumpError> {
+    open(file, control)?.tree(source.agent.as_deref(), &control.cancel_check())
 }
 
-fn tree(file: &Path, source: &AgentOption) -> Result<(Tree, Option<Gap>), DumpError> {
-    open(file)?.tree(source.agent.as_deref(), &never_stop)
-}
+fn diff(options: &GlobalOptions, before: &Tree, after: &Tree, control: &RunControl) -> Result<ExitCode, DumpError> {
+    // The comparison fails only if `control` stops it.
+    let changes = diff_trees(before, after, &control.cancel_check()).unwrap_or_default();
+    control.check()?;
 
-fn diff(options: &GlobalOptions, before: &Tree, after: &Tree) -> ExitCode {
-    // An error is impossible, as nothing stops the comparison.
-    let changes = diff_trees(before, after, &never_stop).unwrap_or_default();
     let rows = serde_json::to_value(&changes).unwrap_or_default();
     let code = output::print_data(options, rows, || changes.iter().map(change_line).collect());
     if code == ExitCode::OK && !changes.is_empty() {
-        ExitCode::FINDINGS
-    } else {
-        code
+        return Ok(ExitCode::FINDINGS);
     }
+    Ok(code)
 }
 
 fn change_line(change: &TreeChange) -> String {

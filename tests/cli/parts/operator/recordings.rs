@@ -162,7 +162,8 @@ fn each_log_replays_to_its_tree() {
 
 #[test]
 fn the_snapshot_of_an_agency_is_the_tree_at_its_index() {
-    let mut log = RecordedLog::read(format!("{RECORDINGS}/rolling-restart.json.gz"), None).unwrap();
+    let file = format!("{RECORDINGS}/rolling-restart.json.gz");
+    let mut log = RecordedLog::read(file, None, &RunControl::default()).unwrap();
     let snapshot = log.snapshot.take().unwrap();
     let replayed = log.replay(Some(snapshot.index)).unwrap();
     assert_eq!(replayed.store.root(), &snapshot.tree);

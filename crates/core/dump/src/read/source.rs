@@ -5,7 +5,6 @@
 //! counts as a *recorded response*, such as the saved body of `GET /_api/agency/state`.
 
 use std::fmt::Display;
-use std::fs::File;
 use std::io::{self, Cursor, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,7 +16,7 @@ use zip::ZipArchive;
 use zip::result::ZipResult;
 
 use super::super::{DumpError, Result, filter, manifest};
-use super::content::{GZIP_MAGIC, not_a_dump, parse, read_all, unreadable};
+use super::content::{GZIP_MAGIC, not_a_dump, parse, read_all, read_file, unreadable};
 use super::{PathCheck, beginning, debug_package};
 
 const NO_DUMP_FILES: &str = "it contains no dump files";
@@ -345,7 +344,7 @@ fn read_path(path: &Path, may_read: &PathCheck, cancel: CancelCheck<'_>) -> Resu
 
     // The standard input may be a socket, which cannot be opened by its path.
     if path != Path::new("-") && path != Path::new("/dev/stdin") {
-        return read_all(path, File::open(path).map_err(unreadable(path))?, cancel);
+        return read_file(path, cancel);
     }
 
     let stdin = io::stdin();

@@ -2,9 +2,10 @@
 //!
 //! ```no_run
 //! # fn main() -> Result<(), agencysh_dump::replay::ReplayError> {
+//! use agencysh_control::RunControl;
 //! use agencysh_dump::replay::RecordedLog;
 //!
-//! let recording = RecordedLog::read("dump.json", None)?;
+//! let recording = RecordedLog::read("dump.json", None, &RunControl::default())?;
 //! let replayed = recording.replay(None)?;
 //! for difference in replayed.differences(&recording)? {
 //!     eprintln!("{}", difference.path);

@@ -4,9 +4,9 @@
 //! and a snapshot in `compaction`. A log is *complete* if it begins at index 0 or 1. Any other log has been compacted,
 //! and can be replayed only from the snapshot.
 
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
+use agencysh_control::RunControl;
 use agencysh_store::recorded::{MAX_WRAPPERS, is_entry};
 use agencysh_store::{CancelCheck, Object, Value};
 
@@ -46,10 +46,10 @@ impl RecordedLog {
     /// Reads a dump or a recorded state. If a dump has several agents, it reads `agent`, by default the leader.
     ///
     /// # Errors
-    /// The file cannot be read, is not a dump, or has no valid log.
-    pub fn read(file: impl AsRef<Path>, agent: Option<&str>) -> Result<Self, ReplayError> {
+    /// The file cannot be read, is not a dump, or has no valid log, or `control` has stopped.
+    pub fn read(file: impl AsRef<Path>, agent: Option<&str>, control: &RunControl) -> Result<Self, ReplayError> {
         let file = file.as_ref();
-        let (state, is_of_leader) = read_dump(file, |dump, cancel| {
+        let (state, is_of_leader) = read_dump(file, control, |dump, cancel| {
             Ok((dump.state(agent, cancel)?, dump.is_leader(agent)))
         })?;
         Self::of_agent(file, &state, is_of_leader)
@@ -146,12 +146,13 @@ impl RecordedLog {
 /// Opens a dump, and reads from it.
 pub(super) fn read_dump<T>(
     file: &Path,
+    control: &RunControl,
     read: impl FnOnce(&Dump, CancelCheck<'_>) -> Result<T, DumpError>,
 ) -> Result<T, ReplayError> {
-    let never: CancelCheck<'_> = &|| ControlFlow::Continue(());
-    let result = Dump::open(file, never).and_then(|dump| read(&dump, never));
+    let cancel: CancelCheck<'_> = &control.cancel_check();
+    let result = Dump::open(file, cancel).and_then(|dump| read(&dump, cancel));
     result.map_err(|error| {
-        let problem = match error {
+        let problem = match error.or_stop_of(control) {
             DumpError::Unreadable { source, .. } => ReplayProblem::Unreadable(source),
             other => ReplayProblem::Dump(other),
         };

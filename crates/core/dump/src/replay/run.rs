@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use agencysh_control::RunControl;
 use agencysh_model::Gap;
 use agencysh_store::recorded::extract_tree;
 use agencysh_store::{OperationError, Store, TreeChange, Value, diff_trees};
@@ -142,9 +143,9 @@ impl ReplayResult {
 /// file that contains a tree, or the response to a read of `/`. The gap says that the dump lacks the leader.
 ///
 /// # Errors
-/// The file cannot be read, or has no tree.
-pub fn read_tree(file: &Path) -> Result<(Map<String, Json>, Option<Gap>), ReplayError> {
-    let (state, is_of_leader, gap) = read_dump(file, |dump, cancel| {
+/// The file cannot be read, or has no tree, or `control` has stopped.
+pub fn read_tree(file: &Path, control: &RunControl) -> Result<(Map<String, Json>, Option<Gap>), ReplayError> {
+    let (state, is_of_leader, gap) = read_dump(file, control, |dump, cancel| {
         Ok((
             dump.state(None, cancel)?,
             dump.is_leader(None),
@@ -211,6 +212,7 @@ mod tests {
 
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, "{").unwrap();
-        assert_eq!(read_tree(file.path()).unwrap_err().kind(), "dump.malformed");
+        let error = read_tree(file.path(), &RunControl::default()).unwrap_err();
+        assert_eq!(error.kind(), "dump.malformed");
     }
 }

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use agencysh_client::{AgencyClient, ClientError};
 use agencysh_control::{RunControl, Stop};
 use agencysh_model::{Gap, Revision, Snapshot, Tree};
-use agencysh_store::{LenientParseError, Value};
+use agencysh_store::Value;
 
 pub use live::{LogFollower, LogRound};
 pub use moment::{LogPosition, Moment, ParseMomentError};
@@ -49,15 +49,9 @@ impl From<Stop> for SourceError {
 impl SourceError {
     /// Converts a dump error. If reading was cancelled, returns the reason why the run was stopped instead.
     fn of_dump(error: DumpError, control: &RunControl) -> Self {
-        match (&error, control.check()) {
-            (
-                DumpError::Malformed {
-                    source: LenientParseError::Cancelled,
-                    ..
-                },
-                Err(stop),
-            ) => stop.into(),
-            _ => Self::Dump(error),
+        match error.or_stop_of(control) {
+            DumpError::Stopped(stop) => stop.into(),
+            other => Self::Dump(other),
         }
     }
 }

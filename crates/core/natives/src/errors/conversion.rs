@@ -47,6 +47,7 @@ pub fn dump_error(error: DumpError) -> NativeError {
         DumpError::UnknownAgent { .. } => ErrorCode::BadParameter,
         DumpError::Unreadable { .. } | DumpError::Missing { .. } => ErrorCode::FileNotFound,
         DumpError::NotADump { .. } | DumpError::Malformed { .. } => ErrorCode::MalformedJson,
+        DumpError::TooLarge { .. } => ErrorCode::SysError,
         _ => ErrorCode::CannotWriteFile,
     };
 
@@ -56,6 +57,7 @@ pub fn dump_error(error: DumpError) -> NativeError {
         | DumpError::Exists { path }
         | DumpError::Unreadable { path, .. }
         | DumpError::NotADump { path, .. }
+        | DumpError::TooLarge { path, .. }
         | DumpError::Missing { path, .. }
         | DumpError::Malformed { path, .. } => native.with_context("path", path.to_string_lossy().into_owned()),
         DumpError::UnknownAgent { agent, .. } => native.with_context("agent", agent.clone()),

@@ -1,13 +1,19 @@
 //! Errors of invalid and incomplete dumps.
 
 use std::ops::ControlFlow;
+use std::path::Path;
 
+use agencysh_control::RunControl;
 use agencysh_store::json;
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 
 use super::{dump, entry, state};
 use crate::replay::{RecordedLog, ReplayError};
+
+fn read_error(file: &Path) -> ReplayError {
+    RecordedLog::read(file, None, &RunControl::default()).unwrap_err()
+}
 
 #[track_caller]
 fn assert_rejected_document(document: &Json, kind: &str, parts: &[&str]) {
@@ -31,18 +37,10 @@ fn check(error: &ReplayError, kind: &str, parts: &[&str]) {
 fn a_file_that_cannot_be_read_is_named() {
     let directory = tempfile::tempdir().unwrap();
     let missing = directory.path().join("made.json");
-    check(
-        &RecordedLog::read(&missing, None).unwrap_err(),
-        "replay.unreadable",
-        &["cannot be read"],
-    );
+    check(&read_error(&missing), "replay.unreadable", &["cannot be read"]);
 
     std::fs::create_dir(&missing).unwrap();
-    check(
-        &RecordedLog::read(&missing, None).unwrap_err(),
-        "dump.malformed",
-        &["no dump files"],
-    );
+    check(&read_error(&missing), "dump.malformed", &["no dump files"]);
 }
 
 #[test]
@@ -57,7 +55,7 @@ fn invalid_json_is_rejected_with_its_position() {
         (b"{\"a\":".repeat(100_000), "Too deep nesting in Object"),
     ] {
         std::fs::write(&file, text).unwrap();
-        check(&RecordedLog::read(&file, None).unwrap_err(), "dump.malformed", &[part]);
+        check(&read_error(&file), "dump.malformed", &[part]);
     }
 }
 

@@ -157,7 +157,7 @@ pub mod natives {
     ///
     /// The result of `dump::agency` can be passed instead of the path of its archive.
     /// Each file in it may have up to 4 GiB. `-` is the standard input; pipes and devices are read completely.
-    /// Errors: `dump.unreadable` (number 14), `dump.malformed` (37), `permission.files` (11).
+    /// Errors: `dump.unreadable` (number 14), `dump.malformed` (37), `dump.too_large` (2), `permission.files` (11).
     ///
     /// ```rhai
     /// let path = fs::temp_dir() + "/state.json";
@@ -233,7 +233,7 @@ pub mod natives {
     /// A `Tree` is read like a map and passed in constant time, see `json::tree`; `to_map()` returns a mutable copy.
     /// `agent` is an id, name, process or URL; by default the leader. If the dump lacks that, it is the newest
     /// follower, and a note on stderr says that its copy may be stale.
-    /// Errors: `agency.unknown_agent` (number 10), `dump.missing` (14), `dump.malformed` (37).
+    /// Errors: `agency.unknown_agent` (number 10), `dump.missing` (14), `dump.malformed` (37), `dump.too_large` (2).
     ///
     /// ```rhai
     /// agency::set("Test/tree", 7);
