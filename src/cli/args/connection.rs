@@ -16,6 +16,7 @@ use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
 use agencysh_logging::secrets::mask_endpoint;
 use agencysh_natives::with_causes;
+use agencysh_os::text::{decode, decode_document};
 use agencysh_runtime::lock;
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::parser::ValueSource;
@@ -607,7 +608,7 @@ impl ConnectionArgs {
         let files = [&self.jwt_secret_file, &self.password_file].into_iter().flatten();
         let texts = files
             .filter(|file| file.is_file())
-            .filter_map(|file| String::from_utf8(file.read().ok()?).ok());
+            .filter_map(|file| decode(file.read().ok()?).ok());
         for secret in texts.chain(self.jwt_token.clone()).chain(self.password.clone()) {
             agencysh_logging::secrets::register(secret.trim());
         }
@@ -678,7 +679,7 @@ impl ConnectionArgs {
             (Some(_), Some(file)) => {
                 let text = file
                     .read()
-                    .and_then(|bytes| std::io::read_to_string(&*bytes))
+                    .and_then(|bytes| decode_document(bytes).map_err(std::io::Error::from))
                     .map_err(|error| UsageError::option("--password-file", format!("'{}': {error}", file.display())))?;
                 Ok(Some(text.trim_end_matches(['\r', '\n']).to_owned()))
             }

@@ -13,7 +13,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use agencysh_runtime::script::paths::{Search, has_extension, is_file_path, normalized, suffixed};
-use agencysh_runtime::script::{ScriptFileError, read_script_lossy};
+use agencysh_runtime::script::{ScriptFileError, read_script, read_script_lossy};
 use agencysh_runtime::{NativeError, lock, with_causes};
 use agencysh_syntax::file_kind::FileKind;
 
@@ -139,7 +139,16 @@ pub struct CheckedFiles<F>(pub F);
 impl<F: Fn(&Path) -> Result<(), NativeError> + Sync> SourceFiles for CheckedFiles<F> {
     fn read(&self, file: &Path) -> io::Result<String> {
         self.0(file).map_err(|error| io::Error::other(error.message().to_owned()))?;
-        read_script_lossy(file).map_err(|error| match error {
+
+        // Of a manifest, only `main` is needed, so an author's name in Latin-1 does no harm.
+        let is_data = has_extension(file, "json") && !file.ends_with("package.json");
+        #[expect(clippy::disallowed_methods, reason = "the file has been checked")]
+        let text = if is_data {
+            read_script(file)
+        } else {
+            read_script_lossy(file)
+        };
+        text.map_err(|error| match error {
             ScriptFileError::Missing { .. } => io::ErrorKind::NotFound.into(),
             other => io::Error::other(with_causes(&other)),
         })
