@@ -69,6 +69,7 @@ impl VpackError {
             Self::Trailing { .. } => "vpack.trailing",
             Self::DuplicateName { .. } => "vpack.duplicate_name",
             Self::TooManyValues => "vpack.too_many_values",
+            Self::OutOfMemory(_) => "limit.address_space",
         }
     }
 }
