@@ -138,7 +138,9 @@ fn run(steps, work, options) {
         let cluster = operation::cluster_in(options);
         let groups = checked_groups(cluster, steps);
         let lines = groups.flat().map(|step| `    ${source_of(step)},` + "\n").join("");
-        errors::add_note("to repeat these faults, or some of them:\nnemesis::run([\n" + lines + "]);");
+        // Without a placeholder, the pasted call would inject the faults into the current cluster.
+        let rest = if options.cluster == () { "" } else { ", (), #{ cluster: CLUSTER }" };
+        errors::add_note("to repeat these faults, or some of them:\nnemesis::run([\n" + lines + `]${rest});`);
 
         cluster.wait_until_healthy(limit);
         for group in groups {

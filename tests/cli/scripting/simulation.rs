@@ -372,6 +372,14 @@ fn a_seed_repeats_the_outcomes_of_a_writer() {
 }
 
 #[test]
+fn the_printed_schedule_for_a_named_cluster_asks_for_that_cluster() {
+    let code = "nemesis::run([], (), #{ cluster: cluster::current() }); assert(false);";
+    let failed = agencysh(&["--simulated=1,1,1", "eval", code]);
+
+    assert!(failed.stderr.contains("], (), #{ cluster: CLUSTER });"), "{failed:?}");
+}
+
+#[test]
 fn a_failure_prints_a_schedule_of_faults_that_can_be_pasted() {
     let run = |code: &str| agencysh(&["--simulated=3,2,1", "eval", code]);
     let failed = run("nemesis::run(nemesis::schedule(#{ count: 2, max_seconds: 1 })); assert(false);");
