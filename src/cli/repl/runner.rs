@@ -342,6 +342,13 @@ impl<'o> EntryRunner<'o> {
             );
             return;
         }
+        if expand_path(url).is_file() {
+            self.fail(
+                &format!("'{url}' is a file, but `:target` needs a URL"),
+                Some("for a topology file, start another session with --topology"),
+            );
+            return;
+        }
         match self.connect(url) {
             Ok(()) => {
                 self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));

@@ -107,13 +107,39 @@ fn collections_and_servers_stay_with_the_former_target() {
     assert_contains(&repl.run("orders.shards()[0].leader().url"), &url(&first, "dbserver1"));
 
     repl.run(":language javascript");
-    repl.run("var server = instanceManager.arangods[1], following = [db, db.orders, arango, agencyMgr]");
+    repl.run("var server = instanceManager.arangods[1], following = [db, arango, agencyMgr]");
     repl.run("server");
     let shown = repl.run(&format!(":target {}", url(&first, "agent1")));
     assert_contains(&shown, "former cluster: _last, others, server\r\n");
     assert_contains(
         &repl.run("server"),
         url(&second, "dbserver1").trim_start_matches("http://"),
+    );
+    repl.leave();
+}
+
+#[test]
+fn objects_of_arangosh_do_not_follow_to_a_new_target() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "coordinator1")]);
+    repl.run(":language javascript");
+    repl.run("var former = db._create('orders'), index = former.ensureIndex({ type: 'persistent', fields: ['a'] });");
+
+    repl.run(&format!(":target {}", url(&second, "coordinator1")));
+    repl.run("db._create('orders').insert({});");
+    for entry in ["former.truncate()", "former.drop()", "former.dropIndex(index)"] {
+        assert_contains(&repl.run(entry), "belongs to a former target");
+    }
+    assert_contains(&repl.run("db.orders.count() + 1000"), "1001");
+
+    repl.run(&format!(":target {}", url(&first, "coordinator1")));
+    assert_contains(&repl.run("db.orders.count() + 2000 + 1"), "2001");
+    assert_contains(
+        &repl.run(&format!(
+            ":target {}",
+            concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")
+        )),
+        "is a file",
     );
     repl.leave();
 }

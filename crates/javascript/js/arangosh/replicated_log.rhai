@@ -11,6 +11,7 @@
 //! assert::equal(log.at(log.insert(#{ coins: 3 }).index).payload.coins, 3);
 //! ```
 
+import "<stdlib>/arangosh/support/api" as api;
 import "<stdlib>/arangosh/support/requests" as requests;
 import "<stdlib>/arangosh/support/values" as values;
 
@@ -101,7 +102,10 @@ fn drop() { requests::send("DELETE", path_of(this)); }
 /// `replicated_log.toString() -> string`
 fn toString() { `[object ArangoReplicatedLog ${this._id}]` }
 
-private fn path_of(log) { `${requests::database_path(log._dbName)}/_api/log/${values::encoded(log._id)}` }
+private fn path_of(log) {
+    api::check_target(log);
+    `${requests::database_path(log._dbName)}/_api/log/${values::encoded(log._id)}`
+}
 
 private fn get(log, path, query) { requests::send("GET", path_of(log) + path + values::query(query)).result }
 

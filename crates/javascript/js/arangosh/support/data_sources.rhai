@@ -59,4 +59,6 @@ fn forget_all() { js::handle(global::HANDLES).clear(); () }
 private fn remember(kind, handle) { js::handle(global::HANDLES).set(key_of(kind, handle), handle); () }
 
 /// Returns the key in `HANDLES`. It includes the connection and the database, since names are unique only there.
-private fn key_of(kind, handle) { `${arango::handle().split("/")[0]}/${kind}/${handle._dbName}/${handle._name}` }
+private fn key_of(kind, handle) {
+    `${arango::target_number()}/${arango::handle().split("/")[0]}/${kind}/${handle._dbName}/${handle._name}`
+}

@@ -12,7 +12,7 @@ pub mod requests;
 mod target_guard;
 pub mod verbs;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use agencysh_client::connection::{
@@ -39,6 +39,8 @@ pub struct ArangoTarget {
     first_database: String,
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
+    /// How often the target has been replaced.
+    replacements: AtomicU32,
     /// The connections that have been selected since the first one. The latest is last.
     selected: Mutex<Vec<Weak<Connection>>>,
     /// The message of the error for a use without a server.
@@ -59,6 +61,7 @@ impl ArangoTarget {
             first: Mutex::default(),
             first_database: SYSTEM_DATABASE.to_owned(),
             has_reconnected: AtomicBool::new(false),
+            replacements: AtomicU32::new(0),
             selected: Mutex::default(),
             no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
                 .to_owned(),
@@ -108,6 +111,7 @@ impl ArangoTarget {
         let connection = Connection::new(options).map_err(|error| to_script_error(error, "arango", None))?;
         self.connections.set_current(Arc::new(connection));
         self.has_reconnected.store(false, Ordering::Relaxed);
+        self.replacements.fetch_add(1, Ordering::Relaxed);
         self.record_selection();
         Ok(())
     }

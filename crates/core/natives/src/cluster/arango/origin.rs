@@ -4,6 +4,7 @@
 //! another coordinator, and stays behind after one to another cluster. That is decided at its next use, so that a
 //! reconnect costs no further request.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, Weak};
 
 use agencysh_client::connection::Connection;
@@ -187,6 +188,20 @@ pub mod natives {
     /// ```
     fn origin(run: &Run) -> Result<Dynamic> {
         Ok(Dynamic::from(Origin::current(run)?))
+    }
+
+    /// Returns how often `:target` has replaced the target.
+    ///
+    /// `arango::target_number() -> integer`
+    ///
+    /// Internal: arangosh's objects keep it, since they follow a reconnect, but not a new target.
+    ///
+    /// ```rhai
+    /// assert::equal(arango::target_number(), 0);
+    /// ```
+    fn target_number(run: &Run) -> Result<INT> {
+        let target = run.extension::<ArangoTarget>();
+        Ok(target.replacements.load(Ordering::Relaxed).into())
     }
 
     /// Returns the cluster for a result of `arango::origin`.
