@@ -53,7 +53,7 @@ fn a_file_with_settings_may_have_16_mib() {
     let settings = "[server]\nendpoint = none\n#";
     folder.file(
         "full.conf",
-        settings.to_owned() + &"x".repeat(16 * MIB - settings.len()),
+        settings.to_owned() + "x".repeat(16 * MIB - settings.len()).as_str(),
     );
     let result = agencysh_in(&folder, &["--configuration", "full.conf", "eval", "1"]);
     assert_exit(&result, 0, "");
