@@ -117,6 +117,30 @@ fn javascript_tells_the_null_of_the_agency_from_a_missing_key() {
 }
 
 #[test]
+fn null_stays_null_on_its_way_through_a_rhai_script() {
+    let folder = tempfile::tempdir().unwrap();
+    let write = |name: &str, code: &str| {
+        let file = folder.path().join(name);
+        std::fs::write(&file, code).unwrap();
+        json!(file)
+    };
+    let host = host();
+    eval_json(&host, "agency::set(`Lock`, #{ holder: () })");
+
+    let reader = "fn read() { [agency::get(`Lock/holder`), agency::get(`Lock`), #{ holder: () }] }";
+    let module = write("lock.rhai", reader);
+    let code = format!("var lock = require({module}).read(); lock[0] === null && JSON.stringify(lock)");
+    assert_eq!(javascript(&host, &code), r#"[null,{"holder":null},{}]"#);
+
+    let module = write(
+        "show.js",
+        "exports.show = function (value) { return JSON.stringify(value); };",
+    );
+    let code = format!("let shown = js::require({module}); shown.show(agency::get(`Lock`))");
+    assert_eq!(eval_json(&host, &code), r#"{"holder":null}"#);
+}
+
+#[test]
 fn undefined_is_not_written() {
     let host = host();
     javascript(&host, &format!("{AGENCY} agency.set('Shop', {{ list: [1] }});"));

@@ -26,7 +26,7 @@ use crate::loader::arangosh_module::{INHERITED_METHODS, follows_conventions};
 use crate::loader::modules::FileObjects;
 use crate::objects::object::{JsObject, ObjectKind};
 use crate::objects::properties::INDEX_GETTER;
-use crate::values::convert::{Undefined, from_result, is_function, to_js, to_manager, undefined_message};
+use crate::values::convert::{Undefined, from_result, from_script, is_function, to_js, to_manager, undefined_message};
 use crate::{Call, MethodResult, Result, error, run_of};
 
 /// The manager's name for a map of options.
@@ -126,9 +126,9 @@ pub(crate) fn call_linked(
 pub(crate) struct Wrappers(Mutex<HashMap<(&'static str, String), Vec<Dynamic>>>);
 
 impl Wrappers {
-    /// Like `to_js`, and wraps the handles in a value at any depth.
+    /// Like `from_script`, and wraps the handles in a value at any depth.
     pub(crate) fn convert(&self, value: Dynamic) -> Dynamic {
-        to_js(self.wrapped(value))
+        from_script(self.wrapped(value))
     }
 
     /// Wraps the handles in a value at any depth, and converts nothing else.
@@ -181,11 +181,11 @@ fn new_wrapper(handle: Dynamic) -> Dynamic {
     wrapper.into()
 }
 
-/// Like `to_js`, for a value that enters JavaScript: its handles are wrapped.
+/// Like `from_script`, for a value that enters JavaScript: its handles are wrapped.
 pub(crate) fn to_javascript(ctx: &Call, value: Dynamic) -> Result {
     // Every argument of a call comes here, and most cannot contain a handle.
     if value.is_int() || value.is_string() || value.is::<DataHandle>() || value.is_fnptr() || value.is_unit() {
-        return Ok(to_js(value));
+        return Ok(from_script(value));
     }
     Ok(run_of(ctx)?.extension::<Wrappers>().convert(value))
 }

@@ -87,6 +87,17 @@ pub(crate) fn from_result(value: Dynamic) -> Dynamic {
     }
 }
 
+/// Like [`to_js`], for a value of a script, which may mix literals and data: what was null in some data stays `null`.
+pub(crate) fn from_script(value: Dynamic) -> Dynamic {
+    if is_null_in_data(&value) {
+        null()
+    } else if value.is_array() || value.is_map() {
+        convert(value, from_script)
+    } else {
+        to_js(value)
+    }
+}
+
 /// Converts parsed JSON; objects keep the order of their properties.
 pub(crate) fn from_json(value: &Value) -> Dynamic {
     match value {
