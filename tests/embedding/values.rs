@@ -184,6 +184,25 @@ fn sets_and_maps_arrive_with_their_contents() {
 }
 
 #[test]
+fn an_object_with_private_state_is_written_by_its_to_json_or_not_at_all() {
+    let host = host();
+    let write = |method: &str| {
+        let class = format!("class Price {{ #cents = 5; {method} }}");
+        try_javascript(&host, &format!("{AGENCY} {class} agency.set('Prices', [new Price()]);"))
+    };
+
+    write("toJSON() { return { cents: this.#cents }; }").unwrap();
+    for (method, problem) in [
+        ("", "only private members at [0]"),
+        ("toJSON() { return this.cents; }", "value[0] is undefined"),
+    ] {
+        let error = write(method).unwrap_err();
+        assert!(error.message().contains(problem), "{error}");
+    }
+    assert_eq!(eval_json(&host, "agency::get(`Prices`)"), json!([{"cents": 5}]));
+}
+
+#[test]
 fn what_json_cannot_hold_is_refused_with_its_path() {
     let host = host();
     for (code, part) in [
@@ -191,6 +210,10 @@ fn what_json_cannot_hold_is_refused_with_its_path() {
         ("({ get a() { return 1; } })", r#"a getter at ["a"]"#),
         ("var a = {}; a.own = a; a", r#"a circular reference at ["own"]"#),
         ("[class Shop {}]", "a function at [0]"),
+        (
+            "class Price { #cents = 5; } [new Price()]",
+            "an object with only private members at [0]",
+        ),
     ] {
         let error = try_javascript(&host, code).unwrap_err();
         assert_eq!(error.message(), format!("{part} cannot be represented in JSON"));

@@ -20,6 +20,7 @@ use serde_json::Value;
 use crate::builtins::{buffer, date};
 use crate::collections::collection::{iterable_elements, own_entries};
 use crate::error::inherits_from_error;
+use crate::functions::function::invoke;
 use crate::objects::handles;
 use crate::objects::object::{
     Accessor, Inner, JsObject, ObjectContent, ObjectKind, Properties, define, new_array, new_object,
@@ -181,6 +182,10 @@ pub(crate) fn is_function(value: &Dynamic) -> bool {
     value.is_fnptr() || JsObject::of(value).is_some_and(|object| object.function().is_some())
 }
 
+fn is_plain(object: &JsObject) -> bool {
+    object.with(|content| matches!(content.kind, ObjectKind::Plain))
+}
+
 /// The content of an array, a `Set` or a `Map`; `None` for other objects.
 ///
 /// Only strings can be the names of members, so a `Map` with other keys is a list of pairs.
@@ -201,9 +206,10 @@ fn collection_content(object: &JsObject) -> Option<HandleContent> {
 }
 
 /// The properties that JSON would have: those that are enumerable, defined, and not functions.
-fn data_members(content: ObjectContent) -> Vec<(ImmutableString, Dynamic)> {
+fn data_members(content: ObjectContent) -> HandleContent {
     // The accessors of arangosh's modules stand for functions, and not for their state.
     let is_module = content.module.is_some();
+    let has_private_members = content.private.is_some();
 
     let mut members = Vec::new();
     for (key, value) in content.properties.into_entries() {
@@ -217,7 +223,11 @@ fn data_members(content: ObjectContent) -> Vec<(ImmutableString, Dynamic)> {
             Some(_) => {}
         }
     }
-    members
+
+    if members.is_empty() && has_private_members {
+        return HandleContent::Opaque("an object with only private members");
+    }
+    HandleContent::Members(members)
 }
 
 /// Whether an argument of the agency manager may contain `undefined`.
@@ -260,7 +270,7 @@ impl ManagerConversion {
         if is_function(&value) {
             return handles::callback(value, Undefined::Allowed);
         }
-        let value = to_js(value);
+        let value = self.replaced(ctx, to_js(value))?;
         let Some(object) = JsObject::of(&value) else {
             return Ok(into_plain(value));
         };
@@ -269,8 +279,7 @@ impl ManagerConversion {
             return Err(error::type_error(ctx, &message));
         }
 
-        let is_plain = object.with(|content| matches!(content.kind, ObjectKind::Plain));
-        let content = if is_plain {
+        let content = if is_plain(&object) && object.has_own_keys() {
             Some(HandleContent::Members(own_entries(ctx, &value)?))
         } else {
             collection_content(&object)
@@ -297,6 +306,18 @@ impl ManagerConversion {
         };
         self.enclosing.pop();
         Ok(converted)
+    }
+
+    /// Returns the result of the `toJSON` that a script has given to an object, and any other value as it is.
+    fn replaced(&self, ctx: &Call, value: Dynamic) -> Result {
+        let Some(object) = JsObject::of(&value).filter(is_plain) else {
+            return Ok(value);
+        };
+        match invoke(ctx, &object, "toJSON", &[])? {
+            Some(result) if result.is_unit() => Err(error::type_error(ctx, &undefined_message(&self.path))),
+            Some(result) => Ok(result),
+            None => Ok(value),
+        }
     }
 
     /// Converts the element or member that `step` leads to.
@@ -332,7 +353,7 @@ impl SharedData for Inner {
             "RegExp" => HandleContent::Opaque("a regular expression"),
             "Function" => HandleContent::Opaque("a function"),
             "Generator" => HandleContent::Opaque("a generator"),
-            _ => HandleContent::Members(data_members(object.content())),
+            _ => data_members(object.content()),
         }
     }
 
@@ -350,7 +371,7 @@ impl SharedData for Inner {
         if let Some(elements) = iterable_elements(&object) {
             return HandleContent::Elements(elements.into_iter().map(printable).collect());
         }
-        if !object.with(|content| matches!(content.kind, ObjectKind::Plain)) || inherits_from_error(&object) {
+        if !is_plain(&object) || inherits_from_error(&object) {
             return HandleContent::Text(non_array_to_string(&object));
         }
 
