@@ -226,6 +226,30 @@ fn what_json_cannot_hold_is_refused_with_its_path() {
 }
 
 #[test]
+fn a_thrown_value_without_a_json_form_is_shown_without_its_secrets() {
+    let host = host();
+    let login = "{ host: 'north' + 'ern', password: 'hunter' + '-two', check: PART }";
+    let in_rhai = format!("#{}", login.replace('\'', "`").replace("PART", "|| 1"));
+    let in_javascript = login.replace("PART", "/x/");
+
+    for (name, code) in [
+        ("list.rhai", format!("throw [{in_rhai}];")),
+        ("map.rhai", format!("throw {in_rhai};")),
+        ("list.js", format!("throw [{in_javascript}];")),
+        (
+            "error.js",
+            format!("var e = new Error('no'); e.login = {in_javascript}; throw e;"),
+        ),
+    ] {
+        let report = host.run(Script::text(name, code.as_str())).unwrap_err().report();
+        assert!(
+            report.contains("northern") && !report.contains("hunter-two"),
+            "{report}"
+        );
+    }
+}
+
+#[test]
 fn an_object_that_an_earlier_run_has_kept_has_the_current_environment() {
     let host = host();
     host.eval("env::set(`TENANT`, `north`); env::set(`GONE`, `x`)").unwrap();

@@ -11,7 +11,7 @@ use agencysh_macros::natives;
 use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::link::{CurrentLine, is_gateway_name};
 use agencysh_runtime::script::abort;
-use agencysh_runtime::{DataHandle, EngineErrorKind, to_json, to_plain};
+use agencysh_runtime::{DataHandle, EngineErrorKind, masked, to_json, to_plain};
 use agencysh_store::ErrorCode;
 use rhai::{Dynamic, EvalAltResult, ImmutableString, Map};
 
@@ -281,8 +281,13 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
         return None;
     }
     let mut properties = to_plain(value).try_cast::<Map>().unwrap_or_default();
-    // A report has the context as JSON, and one regular expression must not cost it all other members.
-    properties.retain(|_, member| to_json(member).is_ok());
+    // A report has the context as JSON, so a member that contains a regular expression or a cycle becomes text.
+    for member in properties.values_mut() {
+        if to_json(member).is_err() {
+            *member = masked(member).into();
+        }
+    }
+
     let Some(name) = name_of(&object) else {
         return Some(properties);
     };

@@ -1,9 +1,9 @@
 //! Errors thrown by scripts and built-in functions.
 
 use agencysh_logging::secrets::{MASK, mask_json};
-use agencysh_runtime::DataHandle;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::{ScriptError, split_causes};
+use agencysh_runtime::{DataHandle, masked};
 use rhai::{Dynamic, Map as RhaiMap};
 use serde_json::{Map, Value};
 
@@ -24,7 +24,7 @@ pub(super) fn explain(interpreter: &Interpreter, value: &Dynamic) -> ScriptError
     let number = |key: &str| map.get(key).and_then(|number| number.as_int().ok());
     let json = masked_json(value).unwrap_or_default();
     let kind = text("kind").unwrap_or_else(|| "script.thrown".to_owned());
-    let message = text("message").unwrap_or_else(|| json.to_string());
+    let message = text("message").unwrap_or_else(|| masked_text(value));
 
     // Our own errors have a `kind` and a `context` member. For any other map, the whole map is the context.
     let mut context = match json {
@@ -55,6 +55,11 @@ fn masked_json(value: &Dynamic) -> Option<Value> {
     Some(json)
 }
 
+/// Formats a value as JSON, or as `print` does if it has no JSON form.
+fn masked_text(value: &Dynamic) -> String {
+    masked_json(value).map_or_else(|| masked(value), |json| json.to_string())
+}
+
 /// Message for a thrown value other than a map.
 fn thrown_text(value: &Dynamic) -> String {
     if value.is_unit() {
@@ -64,7 +69,7 @@ fn thrown_text(value: &Dynamic) -> String {
         return "a function was thrown".to_owned();
     }
     if value.is_array() || value.is::<DataHandle>() {
-        return masked_json(value).map_or_else(|| value.to_string(), |json| json.to_string());
+        return masked_text(value);
     }
 
     match value.to_string() {
