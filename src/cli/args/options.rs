@@ -163,9 +163,7 @@ impl GlobalOptions {
     }
 
     pub(crate) fn reporter(&self) -> Reporter {
-        let mut reporter = Reporter::new(self.colors_stderr());
-        reporter.has_expiring_tokens = self.connection.jwt_secret_file.is_some() && !self.connection.omits_expiry;
-        reporter
+        Reporter::new(self.colors_stderr())
     }
 
     /// Reports an error and returns the exit code.

@@ -30,8 +30,6 @@ enum Calls {
 /// Prints every error that agencysh reports.
 pub(crate) struct Reporter {
     renderer: Renderer,
-    /// Whether the run signs tokens with an end, which a server rejects if its clock is too far ahead.
-    pub(crate) has_expiring_tokens: bool,
 }
 
 impl Reporter {
@@ -39,7 +37,6 @@ impl Reporter {
         let renderer = if colored { Renderer::styled() } else { Renderer::plain() };
         Self {
             renderer: renderer.decor_style(DecorStyle::Ascii),
-            has_expiring_tokens: false,
         }
     }
 
@@ -104,11 +101,6 @@ impl Reporter {
         }
         for line in error.notes(call_stack(error, calls)) {
             group = group.element(Level::NOTE.message(escape(&line)));
-        }
-        // The errors of the agency's client have this in their message. Others only repeat what the server says.
-        if self.has_expiring_tokens && error.code == Some(401) && error.kind != "agency.unauthorized" {
-            let cause = "the JWT secret may be wrong, or this machine's clock an hour or more behind";
-            group = group.element(Level::NOTE.message(cause));
         }
         if let Some(hint) = &option_hints::full_hint(error) {
             group = group.element(Level::HELP.message(escape(hint)));

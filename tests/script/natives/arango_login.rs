@@ -141,6 +141,30 @@ fn a_forgotten_session_is_renewed() {
 }
 
 #[test]
+fn the_rejection_of_a_signed_token_names_the_clock() {
+    let server = MockServer::start(|_| respond_json(401, "{}"));
+    let reconnect = format!(
+        "arango::reconnect(`{}`, #{{ jwt_secret: `s3cret`, warn: false }})",
+        server.url
+    );
+
+    for (auth, code, names_clock) in [
+        (
+            ClientAuth::secret(JwtSecret::new(b"s3cret").unwrap()),
+            "arango::get(`/x`)",
+            true,
+        ),
+        (ClientAuth::token("a.b.c".to_owned()), "arango::get(`/x`)", false),
+        (ClientAuth::None, reconnect.as_str(), true),
+    ] {
+        let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], auth);
+        let host = Host::builder().target(target).build().unwrap();
+        let report = host.eval(code).unwrap_err().report();
+        assert_eq!(report.contains("clock"), names_clock, "{report}");
+    }
+}
+
+#[test]
 fn a_secret_signs_tokens_of_arangosh() {
     let server = server(|_| respond_json(200, "1"));
     let engine = TestEngine::new();

@@ -79,12 +79,19 @@ impl ClientAuth {
         }
     }
 
+    /// Returns whether these are signed tokens with an end, which a server rejects if its clock is too far ahead.
+    pub fn depends_on_clock(&self) -> bool {
+        matches!(self, Self::Signed(source) if source.lifetime().is_some())
+    }
+
     /// Likely reason why a server responded with status 401.
     pub fn rejection_reason(&self) -> &'static str {
         match self {
             Self::None => "no token or secret was given",
-            Self::Signed(source) if source.lifetime().is_none() => "the JWT secret is wrong",
-            Self::Signed(_) => "the JWT secret is wrong, or this machine's clock is an hour or more behind",
+            Self::Signed(_) if self.depends_on_clock() => {
+                "the JWT secret is wrong, or this machine's clock is an hour or more behind"
+            }
+            Self::Signed(_) => "the JWT secret is wrong",
             Self::Token(token) => match token_problem(token) {
                 Some(TokenError::Expired) => "the token has expired",
                 Some(_) => "the token is malformed",

@@ -420,13 +420,18 @@ pub mod natives {
         server.hosts = hosts;
 
         let endpoint = server.configured_address.clone();
+        let auth = server.access.auth.clone();
         // Switching before the first request keeps the new server current even if that request fails.
         if options.is_set("force")? {
             target.replace(server.clone())?;
             target.mark_reconnected();
         }
         if let Err(error) = target.connections.reconnect(server, &run.control) {
-            let error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
+            let mut error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
+            if error.code() == Some(401) && auth.depends_on_clock() {
+                error = error.with_context("likely_reason", auth.rejection_reason());
+            }
+
             // A deadline or an interrupt says nothing about the server.
             if warn && error.stop().is_none() {
                 let text = format!("cannot connect to '{endpoint}': {}", error.message());

@@ -21,6 +21,8 @@ use agencysh_runtime::{EngineError, ErrorName, NativeError, missing_key};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{EvalAltResult, Position};
 
+use crate::cluster::arango::ArangoTarget;
+
 pub use engine::{DATA_RACE_HINT, describe, stop_error};
 pub use thrown::hint_for;
 
@@ -93,8 +95,23 @@ impl Explainer<'_> {
         if let Some(hint) = self.hint_for_origin(&explained, &message, script, &name, position) {
             explained.hint = Some(hint);
         }
+        if explained.hint.is_none() {
+            explained.hint = self.hint_for_rejection(&explained);
+        }
         let explained = explained.with_identity_of(error, &self.interpreter.context);
         sources.with_original_locations(explained)
+    }
+
+    /// Names the clock as a possible cause of a status 401, which the server's own message does not.
+    fn hint_for_rejection(&self, error: &ScriptError) -> Option<String> {
+        if error.code != Some(401) {
+            return None;
+        }
+
+        let connection = self.interpreter.context.extension::<ArangoTarget>().existing()?;
+        let auth = connection.auth();
+        auth.depends_on_clock()
+            .then(|| format!("perhaps {}", auth.rejection_reason()))
     }
 
     /// Returns a better hint than the error's own if it comes from a special place: `eval`, a ported file, or the last
