@@ -68,6 +68,7 @@ fn another_separator_is_an_error_unless_one_is_given() {
     for (content, advice) in [
         ("name;price\napples;1,5\n", r#"`separator: ";"`"#),
         ("\r\n\"apples\";1,5\r\n", r#"`separator: ";"`"#),
+        ("Prices\nname;price\napples;1,5\n", r#"`separator: ";"`"#),
         ("name\tprice\n", r#"`separator: "\t"`"#),
     ] {
         let engine = TestEngine::new();
@@ -80,6 +81,25 @@ fn another_separator_is_an_error_unless_one_is_given() {
     assert_eq!(rows("a;b", r#"#{ separator: "," }"#), r#"[["a;b"]]"#);
     assert_eq!(rows("\"a;b\"\nc;d", "#{}"), r#"[["a;b"],["c;d"]]"#);
     assert_eq!(rows("a,b,c;d", "#{}"), r#"[["a","b","c;d"]]"#);
+}
+
+#[test]
+fn a_row_for_excel_names_the_separator_and_is_skipped() {
+    for content in [
+        "sep=;\r\na;b\r\n",
+        "\u{feff}sep=\t\na\tb",
+        "\"sep=|\"\ra|b",
+        "sep=,\na,b",
+    ] {
+        assert_eq!(rows(content, "#{}"), r#"[["a","b"]]"#, "{content:?}");
+    }
+
+    assert_eq!(rows("sep=;\na;b", r#"#{ separator: ";" }"#), r#"[["a","b"]]"#);
+    assert_eq!(
+        rows("sep=;\na;b", "#{ keep_blank: true }"),
+        r#"[["sep=",""],["a","b"]]"#
+    );
+    assert_eq!(rows("sep=a,b\nsep=c", "#{}"), r#"[["sep=a","b"],["sep=c"]]"#);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use agencysh_os::text::{TextError, TextReader};
 use agencysh_runtime::check_room;
 use agencysh_runtime::prelude::*;
 use agencysh_store::allocation::check_available;
-use csv::{ByteRecord, ReaderBuilder, StringRecord};
+use csv::{ReaderBuilder, StringRecord};
 
 use super::files::DeadlineFile;
 use super::{BUFFER_BYTES, ELEMENT_BYTES, fs_error, invalid_text, io_error, path_string, resolve};
@@ -25,6 +25,9 @@ const MAX_RECORD_BYTES: u64 = 1 << 30;
 
 /// What spreadsheets and databases write in place of a comma.
 const OTHER_SEPARATORS: &[u8] = b";\t|";
+
+/// Rows at the beginning of a file that are examined for another separator.
+const EXAMINED_ROWS: usize = 20;
 
 /// A reader that rejects records too large for memory. An unclosed quote, for example, turns a whole file into one row.
 struct RecordReader<'d> {
@@ -106,24 +109,39 @@ fn ascii_character(option: &str, text: &str) -> Result<u8> {
     }
 }
 
-/// Fails if another separator fits the first row at least as well as the comma, which would yield wrong fields.
+/// The separator that a first row such as `sep=;` announces to Excel, and the length of that row.
+fn announced_separator(start: &[u8]) -> Option<(u8, usize)> {
+    let row = start.split(|byte| matches!(byte, b'\r' | b'\n')).next()?;
+    match row {
+        [b's', b'e', b'p', b'=', separator] | [b'"', b's', b'e', b'p', b'=', separator, b'"'] => {
+            Some((*separator, row.len()))
+        }
+        _ => None,
+    }
+}
+
+/// Fails if another separator fits the first row at least as well as the comma, which would yield wrong fields. If that
+/// row is a single field, such as a title, most of the first rows decide.
 fn check_separator(path: &Path, start: &[u8], options: &CallOptions) -> Result<()> {
     let mut builder = reader_builder(options)?;
-    let mut count_fields = |separator: u8| {
-        let mut row = ByteRecord::new();
-        let read = builder
-            .delimiter(separator)
-            .from_reader(start)
-            .read_byte_record(&mut row);
-        read.map_or(0, |_| row.len())
+    let mut count_fields = |separator: u8| -> Vec<usize> {
+        let rows = builder.delimiter(separator).from_reader(start).into_byte_records();
+        rows.take(EXAMINED_ROWS).flatten().map(|row| row.len()).collect()
     };
 
-    let needed_fields = count_fields(b',').max(2);
+    let by_comma = count_fields(b',');
+    let has_title = by_comma.first() == Some(&1);
     for &separator in OTHER_SEPARATORS {
-        if count_fields(separator) >= needed_fields {
+        let counts = count_fields(separator).into_iter().zip(&by_comma);
+        let fits: Vec<bool> = counts
+            .map(|(fields, &comma_fields)| fields >= comma_fields.max(2))
+            .collect();
+        let fits_most = 2 * fits.iter().filter(|fit| **fit).count() > fits.len();
+
+        if fits.first() == Some(&true) || (has_title && fits_most) {
             let separator = separator.escape_ascii();
             let message = format!(
-                "the first row of '{}' seems to be separated by \"{separator}\": pass the option \
+                "the fields of '{}' seem to be separated by \"{separator}\": pass the option \
                  `separator: \"{separator}\"`, or `separator: \",\"` if that is wrong",
                 path.display()
             );
@@ -173,10 +191,10 @@ pub(crate) mod natives {
     /// ignored. Quoted fields may contain separators and line breaks, and a doubled quote stands for one. Empty lines
     /// are skipped, and so are rows of blank fields. The first row is not treated as a header. The text is decoded as
     /// by `fs::read`, and a row has at most 1073741824 bytes.
-    /// Option `separator: string`: by default a comma, and it is an error if the first row has as many fields between
-    ///   semicolons, tabs or vertical bars.
+    /// Option `separator: string`: by default the one that a first row such as `sep=;` names, or else a comma. It is an
+    ///   error if semicolons, tabs or vertical bars fit the first rows as well as that comma.
     /// Option `quote: string = "\""`: "" disables quoting.
-    /// Option `keep_blank: boolean = false`: does not skip rows of blank fields, such as `,,`.
+    /// Option `keep_blank: boolean = false`: also passes rows of blank fields, such as `,,`, and the row `sep=`.
     /// Option `lossy: boolean = false`: replaces invalid text with U+FFFD.
     /// Errors: errors of `f`; `fs.bad_separator` (TypeError) for an option that is not one ASCII character;
     /// `fs.ambiguous_separator`; `fs.invalid_text`; `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
@@ -190,7 +208,7 @@ pub(crate) mod natives {
     /// assert::equal(stock, #{ apples: 7, pears: 2 });
     /// ```
     fn each_csv_row(ctx: &Call, run: &Run, path: &str, f: FnPtr, options: CallOptions) -> Result<()> {
-        let builder = reader_builder(&options)?;
+        let mut builder = reader_builder(&options)?;
         let path = &resolve(run, path)?;
         let file = DeadlineFile::open(path, &run.control)?;
         let mut file = if options.is_set("lossy")? {
@@ -198,12 +216,23 @@ pub(crate) mod natives {
         } else {
             TextReader::new(file)
         };
+
+        let start = file.fill_buf().map_err(|error| csv_read_error(path, error))?;
+        let announced = announced_separator(start);
         if options.string("separator")?.is_none() {
-            let start = file.fill_buf().map_err(|error| csv_read_error(path, error))?;
-            check_separator(path, start, &options)?;
+            if let Some((separator, _)) = announced {
+                builder.delimiter(separator);
+            } else {
+                check_separator(path, start, &options)?;
+            }
         }
 
         let keeps_blank = options.is_set("keep_blank")?;
+        if !keeps_blank && let Some((_, row_bytes)) = announced {
+            // Its line break remains, and is skipped as an empty line.
+            file.consume(row_bytes);
+        }
+
         let mut reader = builder.from_reader(RecordReader::of_rows(file));
         let mut record = StringRecord::new();
         let mut row_number = 0;
