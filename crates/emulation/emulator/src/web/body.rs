@@ -185,6 +185,11 @@ fn parse_as(format: BodyFormat, bytes: &[u8]) -> Result<Option<Value>, Malformed
         return Ok(None);
     }
     match format {
+        // Values take many times the memory of their text. The decoder of VelocyPack has the same limit.
+        BodyFormat::Json if json::has_too_many_values(bytes) => {
+            let message = format!("more than {} values", json::MAX_VALUES);
+            Err(MalformedBody::Json(serde::de::Error::custom(message)))
+        }
         BodyFormat::Json => json::parse(bytes).map(Some).map_err(MalformedBody::Json),
         BodyFormat::VelocyPack => vpack::decode(bytes).map(Some).map_err(MalformedBody::VelocyPack),
     }
@@ -198,6 +203,14 @@ mod tests {
     use flate2::write::GzEncoder;
 
     use super::*;
+
+    #[test]
+    fn the_values_of_a_json_body_are_limited() {
+        // The values are counted before they are parsed, so their separators are enough.
+        let body = format!("[{}]", ",".repeat(json::MAX_VALUES));
+        let error = parse_as(BodyFormat::Json, body.as_bytes()).unwrap_err();
+        assert_eq!(error.to_string(), "more than 16777216 values");
+    }
 
     #[test]
     fn decompressed_bodies_are_limited() {
