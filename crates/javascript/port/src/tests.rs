@@ -442,3 +442,10 @@ fn a_comment_in_a_module_of_the_user_does_not_change_a_translation() {
     let documented = translated_with("/// `helper::count() -> boolean`\nfn count() { 0 }");
     assert_eq!(documented, translated_with("fn count() { 0 }"));
 }
+
+#[test]
+fn a_variable_may_have_thousands_of_assignments() {
+    // The bound of each product depends on all assignments to `x`, and so do the bounds of their operands.
+    let source = format!("let x = 1;\n{}print(x);", "x = x * 2;\n".repeat(2000));
+    assert_eq!(translation(&source).text.matches("x = js::mul(x, 2);").count(), 2000);
+}

@@ -26,7 +26,8 @@ impl<'a> Emitter<'a> {
     }
 
     fn has_member_reads(&self, id: BindingId) -> bool {
-        self.scopes.bindings[id].uses().any(|name| self.starts_link(name))
+        let search = || self.scopes.bindings[id].uses().any(|name| self.starts_link(name));
+        *self.uses[id].has_member_reads.get_or_init(search)
     }
 
     /// Returns whether an expression is the `a` of `a.b`, `a[b]` or `a(b)`.

@@ -8,6 +8,8 @@
 //! This module finds the places where one of these could be observed, so that only they get a longer translation. The
 //! answers err on the safe side: a closure whose callers are unknown may be called by any code.
 
+use std::cell::OnceCell;
+
 use super::Emitter;
 use crate::operator::BinaryOp;
 use crate::rhai;
@@ -83,6 +85,33 @@ const SIMPLE_METHODS: &[&str] = &[
     "values",
 ];
 
+/// Caches what follows from all uses of a variable, since each single use asks for it.
+#[derive(Clone, Default)]
+pub(super) struct VariableUses {
+    writes: OnceCell<Offsets>,
+    is_written_by_closure: OnceCell<bool>,
+    /// See [`Emitter::entry_points`].
+    entry_points: OnceCell<Option<Offsets>>,
+    pub(super) has_member_reads: OnceCell<bool>,
+}
+
+/// Places in the source, in ascending order.
+#[derive(Clone)]
+struct Offsets(Vec<usize>);
+
+impl Offsets {
+    fn new(offsets: impl Iterator<Item = usize>) -> Self {
+        let mut offsets: Vec<usize> = offsets.collect();
+        offsets.sort_unstable();
+        Self(offsets)
+    }
+
+    fn has_any_in(&self, span: Span) -> bool {
+        let first = self.0.partition_point(|at| *at < span.start);
+        self.0.get(first).is_some_and(|at| span.contains(*at))
+    }
+}
+
 impl<'a> Emitter<'a> {
     /// Returns whether a closure captures a variable. Callbacks that become loops do not count, nor does a `fn`.
     pub(super) fn is_captured(&self, id: BindingId) -> bool {
@@ -136,7 +165,7 @@ impl<'a> Emitter<'a> {
         }
 
         match variable {
-            Some(id) => self.is_variable(id) && self.is_captured(id) && self.known_users(id).is_none(),
+            Some(id) => self.is_variable(id) && self.is_captured(id) && self.entry_points(id).is_none(),
             None => matches!(root.kind, ExprKind::This) && self.this() != rhai::Expr::name("this"),
         }
     }
@@ -153,13 +182,17 @@ impl<'a> Emitter<'a> {
             return true;
         }
 
+        let uses = &self.uses[id];
+        let writes = uses
+            .writes
+            .get_or_init(|| Offsets::new(self.writes(id).map(|write| write.at)));
+        if writes.has_any_in(span) {
+            return true;
+        }
+
         // A write in another function happens here only if this code calls that function.
-        self.writes(id).any(|write| {
-            if span.contains(write.at) {
-                return true;
-            }
-            write.function != binding.function && self.may_call_user_of(id, span)
-        })
+        let search = || self.writes(id).any(|write| write.function != binding.function);
+        *uses.is_written_by_closure.get_or_init(search) && self.may_call_user_of(id, span)
     }
 
     /// Returns whether the code in a part of the source may run a function that uses a variable.
@@ -229,30 +262,27 @@ impl<'a> Emitter<'a> {
             }
             _ => return false,
         };
-        let link_races = may_be_getter && variable.is_none_or(|id| self.known_users(id).is_none());
+        let link_races = may_be_getter && variable.is_none_or(|id| self.entry_points(id).is_none());
         link_races || self.chain_races(user, variable)
     }
 
     /// Returns whether a variable may be used by the functions that the code in `span` contains or calls.
     fn is_reached_from(&self, id: BindingId, span: Span) -> bool {
-        let Some(functions) = self.known_users(id) else {
-            return true;
-        };
-        let references = &self.scopes.bindings[id].references;
-        let mut calls = functions
-            .into_iter()
-            .flat_map(|function| &self.scopes.bindings[function].references);
-
-        references
-            .iter()
-            .any(|reference| self.begins_in(reference.function, span))
-            || calls.any(|call| span.contains(call.at))
+        self.entry_points(id).is_none_or(|places| places.has_any_in(span))
     }
 
-    fn begins_in(&self, id: FunctionId, span: Span) -> bool {
-        self.scopes.functions[id]
-            .function
-            .is_some_and(|function| span.contains(function.span.start))
+    /// The places where a function that uses a variable begins or is called; `None` if any code might call one.
+    fn entry_points(&self, id: BindingId) -> Option<&Offsets> {
+        let search = || {
+            let bindings = &self.scopes.bindings;
+            let users = self.known_users(id)?.into_iter();
+            let calls = users.flat_map(|user| &bindings[user].references).map(|call| call.at);
+
+            let references = bindings[id].references.iter();
+            let functions = references.filter_map(|reference| self.scopes.functions[reference.function].function);
+            Some(Offsets::new(functions.map(|function| function.span.start).chain(calls)))
+        };
+        self.uses[id].entry_points.get_or_init(search).as_ref()
     }
 
     /// Follows the closures that capture a variable, then the closures that capture those closures, and so on.

@@ -48,6 +48,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
+use captures::VariableUses;
 use foldhash::{HashMap, HashSet};
 use jumps::{ControlFrame, Tail};
 
@@ -86,6 +87,7 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
         suite: unit.suite.as_ref(),
         form,
         captured: vec![Cell::new(None); scopes.bindings.len()],
+        uses: vec![VariableUses::default(); scopes.bindings.len()],
         out: EmittedScript::default(),
         at: EmitContext::default(),
     };
@@ -179,6 +181,7 @@ struct Emitter<'a> {
     form: &'a Form,
     /// Caches for each variable whether a closure captures it.
     captured: Vec<Cell<Option<bool>>>,
+    uses: Vec<VariableUses>,
     out: EmittedScript,
     at: EmitContext<'a>,
 }

@@ -5,15 +5,15 @@
 use super::Types;
 use crate::interface::{Module, ModuleFunction, ModuleMember};
 use crate::paths::{Path, is_inherited};
-use crate::scopes::ValueSource;
+use crate::scopes::{BindingId, ValueSource};
 use crate::syntax::{Expr, ExprKind};
 
 /// Maximum number of variables through which a value is followed.
 const MAX_VARIABLES: usize = 8;
 
 /// The type of a result in a signature.
-#[derive(PartialEq)]
-enum HandleKind {
+#[derive(Clone, PartialEq)]
+pub(super) enum HandleKind {
     Handle(Module),
     ListOf(Module),
 }
@@ -62,7 +62,12 @@ impl Types<'_> {
                 ModuleMember::Getter(getter) => result_of(&getter),
                 _ => None,
             },
-            _ => self.kind_of_variable(expr, variables_left.checked_sub(1)?),
+            _ => {
+                let id = self.scopes.binding_of(expr)?;
+                let variables_left = variables_left.checked_sub(1)?;
+                self.handle_kinds
+                    .get(id, variables_left, || self.kind_of_variable(id, variables_left))
+            }
         }
     }
 
@@ -77,8 +82,7 @@ impl Types<'_> {
     /// The kind that all values of a variable have.
     ///
     /// Literals are ignored, so that `let c = null; c = db._create("c");` counts as a collection.
-    fn kind_of_variable(&self, name: &Expr, variables_left: usize) -> Option<HandleKind> {
-        let id = self.scopes.binding_of(name)?;
+    fn kind_of_variable(&self, id: BindingId, variables_left: usize) -> Option<HandleKind> {
         if self.scopes.part_keys.contains_key(&id) {
             return None;
         }

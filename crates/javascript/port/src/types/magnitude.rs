@@ -49,13 +49,13 @@ impl Types<'_> {
             ExprKind::Binary(operator, left, right) => self.bound_of_operation(*operator, left, right, variables_left),
             ExprKind::Member { name, .. } if name == "length" => MAX_LENGTH,
             _ => match self.scopes.binding_of(expr) {
-                Some(id) if variables_left > 0 => {
+                Some(id) if variables_left > 0 => self.bounds.get(id, variables_left, || {
                     let sources = self.scopes.bindings[id].sources.iter();
                     // The bounds are summed, because `+=` adds to what the other sources have assigned.
                     sources
                         .map(|source| self.bound_of_source(*source, variables_left - 1))
                         .sum()
-                }
+                }),
                 _ => f64::INFINITY,
             },
         }

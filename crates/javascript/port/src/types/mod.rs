@@ -12,11 +12,16 @@ mod kinds;
 mod magnitude;
 mod results;
 
+use std::cell::RefCell;
+
+use foldhash::HashMap;
+
 use crate::numbers;
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::scopes::{BindingId, FunctionId, Parent, Scopes, ValueSource};
 use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, Stmt, StmtKind, for_each_child};
 
+use handles::HandleKind;
 pub(crate) use kinds::{Kinds, Type};
 use results::builtin_type;
 
@@ -40,11 +45,29 @@ const ELEMENT_METHODS: &[&str] = &[
 /// Other members of arrays that neither change the array nor return it.
 const READING_MEMBERS: &[&str] = &["concat", "includes", "indexOf", "join", "length", "reduce", "slice"];
 
+/// Remembers what all values of a variable have in common, so that not each of its uses looks at all its assignments.
+#[derive(Default)]
+struct VariableCache<T>(RefCell<HashMap<(BindingId, usize), T>>);
+
+impl<T: Clone> VariableCache<T> {
+    /// The result also depends on the number of further variables that `compute` may follow.
+    fn get(&self, id: BindingId, variables_left: usize, compute: impl FnOnce() -> T) -> T {
+        let known = self.0.borrow().get(&(id, variables_left)).cloned();
+        known.unwrap_or_else(|| {
+            let result = compute();
+            self.0.borrow_mut().insert((id, variables_left), result.clone());
+            result
+        })
+    }
+}
+
 /// The inferred type of each variable, and of the result of each function.
 pub(crate) struct Types<'a> {
     scopes: &'a Scopes<'a>,
     bindings: Vec<Type>,
     results: Vec<Type>,
+    bounds: VariableCache<f64>,
+    handle_kinds: VariableCache<Option<HandleKind>>,
 }
 
 impl<'a> Types<'a> {
@@ -75,6 +98,8 @@ impl<'a> Types<'a> {
             scopes,
             bindings: vec![initial; scopes.bindings.len()],
             results: vec![initial; scopes.functions.len()],
+            bounds: VariableCache::default(),
+            handle_kinds: VariableCache::default(),
         }
     }
 
