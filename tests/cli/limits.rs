@@ -104,6 +104,27 @@ fn every_command_that_reads_a_dump_respects_the_memory_limit() {
 
 #[cfg(target_os = "linux")]
 #[test]
+fn a_dump_that_fits_into_memory_is_converted_only_if_the_result_does() {
+    let folder = Folder::new();
+    folder.file("empty.json", r#"{"arango":{}}"#);
+    folder.file("d.json.gz", dump_of_numbers(1));
+    let entry = r#"{"log":[{"_key":"1","request":{"/arango/a":["#;
+    folder.file("log.json.gz", gzip(entry, &"0,".repeat(100_000), 10, "0]}}]}"));
+    let run = |command: &[&str]| agencysh_in(&folder, &[&["--max-memory", "100000000"][..], command].concat());
+
+    assert_exit(&run(&["dump", "diff", "empty.json", "d.json.gz"]), 5, "");
+    assert_exit(&run(&["dump", "log", "log.json.gz"]), 0, "");
+    for (command, code) in [
+        (&["dump", "diff", "empty.json", "d.json.gz", "--json"][..], 1),
+        (&["dump", "log", "log.json.gz", "--json"], 1),
+        (&["cluster", "up", "--from", "d.json.gz"], 2),
+    ] {
+        assert_exit(&run(command), code, "exceeded its limit of 100000000 bytes");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
 fn a_file_whose_values_exceed_the_memory_limit_is_refused() {
     let folder = Folder::new();
     folder.file("numbers.json", format!("[{}0]", "0,".repeat(3_000_000)));

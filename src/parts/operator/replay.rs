@@ -5,13 +5,14 @@
 
 use std::path::PathBuf;
 
-use agencysh_dump::replay::{RecordedLog, ReplayError, ReplayResult};
+use agencysh_control::RunControl;
+use agencysh_dump::replay::{RecordedLog, ReplayError, ReplayProblem, ReplayResult};
 use agencysh_natives::{escape_control_characters, with_causes};
 use agencysh_store::TreeChange;
 use clap::Args;
 use serde_json::json;
 
-use super::dump::short_json;
+use super::dump::{print_changes, short_json};
 use crate::cli::{ExitCode, GlobalOptions, output};
 
 #[derive(Debug, Args)]
@@ -33,15 +34,16 @@ pub(crate) fn run(options: &GlobalOptions, replay: &ReplayArgs) -> ExitCode {
 }
 
 fn try_run(options: &GlobalOptions, replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
-    let dump = RecordedLog::read(&replay.dump, replay.agent.as_deref(), &options.memory_control())?;
+    let control = options.memory_control();
+    let dump = RecordedLog::read(&replay.dump, replay.agent.as_deref(), &control)?;
     let replayed = dump.replay(None)?;
     for failed in &replayed.failed {
         output::note(&format!("entry {} has no effect: {}", failed.index, failed.error));
     }
 
     match dump.lagging_tree_index() {
-        Some(index) => verify_follower(options, &dump, &replayed, index),
-        None => verify(options, &dump, &replayed),
+        Some(index) => verify_follower(options, &dump, &replayed, index, &control),
+        None => verify(options, &dump, &replayed, &control),
     }
 }
 
@@ -55,6 +57,7 @@ fn verify_follower(
     dump: &RecordedLog,
     whole: &ReplayResult,
     index: u64,
+    control: &RunControl,
 ) -> Result<ExitCode, ReplayError> {
     if index == 0 {
         let code = output::print_data(options, json!([]), || {
@@ -68,11 +71,16 @@ fn verify_follower(
         "the recorded tree is that of index {index}, as at a follower; later entries, up to {}, cannot be verified",
         whole.index
     ));
-    verify(options, dump, &dump.replay(Some(index))?)
+    verify(options, dump, &dump.replay(Some(index))?, control)
 }
 
 /// Prints the differences between the replayed tree and the recorded one.
-fn verify(options: &GlobalOptions, dump: &RecordedLog, replayed: &ReplayResult) -> Result<ExitCode, ReplayError> {
+fn verify(
+    options: &GlobalOptions,
+    dump: &RecordedLog,
+    replayed: &ReplayResult,
+    control: &RunControl,
+) -> Result<ExitCode, ReplayError> {
     let differences = replayed.differences(dump)?;
     let verdict = match differences.len() {
         0 => format!("equal: {}", summary(replayed)),
@@ -80,11 +88,8 @@ fn verify(options: &GlobalOptions, dump: &RecordedLog, replayed: &ReplayResult) 
     };
 
     let lines = || differences.iter().map(line).chain([verdict]).collect();
-    let code = output::print_data(options, json!(differences), lines);
-    if code == ExitCode::OK && !differences.is_empty() {
-        return Ok(ExitCode::FINDINGS);
-    }
-    Ok(code)
+    let printed = print_changes(options, &differences, lines, control);
+    printed.map_err(|error| ReplayError::new(&dump.file, ReplayProblem::Dump(error)))
 }
 
 fn line(change: &TreeChange) -> String {

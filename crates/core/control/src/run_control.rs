@@ -442,6 +442,14 @@ impl RunControl {
         self.inner.memory.get().map_or(0, MemoryMeter::in_use)
     }
 
+    /// Fails if this many more bytes would exceed the memory limit. It is for work that cannot be cancelled.
+    pub fn check_room(&self, bytes: u64) -> Result<(), Stop> {
+        match self.inner.memory.get() {
+            Some(memory) => memory.check_room(bytes).map_err(|max| Stop::TooMuchMemory { max }),
+            None => Ok(()),
+        }
+    }
+
     /// Returns true once after the memory limit has been exceeded. If the run goes on growing, it is stopped.
     pub fn take_memory_excess(&self) -> bool {
         self.inner.memory.get().is_some_and(MemoryMeter::take_excess)

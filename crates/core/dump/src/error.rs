@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use agencysh_client::ClientError;
 use agencysh_control::{RunControl, Stop};
 use agencysh_store::LenientParseError;
+use agencysh_store::allocation::OutOfMemory;
 
 /// A dump that cannot be written or read.
 #[derive(Debug, thiserror::Error)]
@@ -31,6 +32,9 @@ pub enum DumpError {
     /// A file of the dump is beyond a limit, or does not fit into the process.
     #[error("the dump '{}' is too large: {reason}", .path.display())]
     TooLarge { path: PathBuf, reason: String },
+    /// The values that have been read do not fit into the process a second time.
+    #[error("the dump is too large: {0}")]
+    TooLargeToConvert(OutOfMemory),
     /// A part of the dump is missing.
     #[error("the dump '{}' has no {part}", .path.display())]
     Missing { path: PathBuf, part: String },
@@ -73,6 +77,7 @@ impl DumpError {
             | Self::Unreadable { .. }
             | Self::NotADump { .. }
             | Self::TooLarge { .. }
+            | Self::TooLargeToConvert(_)
             | Self::Malformed { .. }
             | Self::Missing { .. } => true,
             Self::Client(_) | Self::UnknownAgent { .. } | Self::Forbidden { .. } | Self::Stopped(_) => false,
@@ -88,7 +93,7 @@ impl DumpError {
             Self::Forbidden { .. } => "permission.files",
             Self::Unreadable { .. } => "dump.unreadable",
             Self::NotADump { .. } | Self::Malformed { .. } => "dump.malformed",
-            Self::TooLarge { .. } => "dump.too_large",
+            Self::TooLarge { .. } | Self::TooLargeToConvert(_) => "dump.too_large",
             Self::Missing { .. } => "dump.missing",
             Self::Stopped(_) => "run.stopped",
         }

@@ -10,11 +10,12 @@
 //! * `filter`: masks secrets
 //! * `pack`: zip, gzip, or a directory
 //! * `manifest`: `manifest.json`
-//! * `read`: reads dumps
+//! * `read`: reads dumps; `conversion`: checks that their values fit into memory again
 //! * `discover`: finds the agents of a client
 //! * [`replay`]: applies a recorded log again
 //! * [`source`]: a dump or a running cluster, read in the same way
 
+mod conversion;
 mod create;
 mod discover;
 mod entry;
@@ -29,6 +30,7 @@ mod read;
 pub mod replay;
 pub mod source;
 
+pub use conversion::check_room_to_convert;
 pub use create::{
     CompletedDump, DumpDeduplicator, DumpProgress, cluster_dump_stem, dump_agency, failure_dump_timeout,
     timestamped_dump_stem, utc_time,

@@ -120,6 +120,15 @@ impl MemoryMeter {
         }
     }
 
+    /// Returns the limit as an error if this many more bytes would exceed it.
+    pub fn check_room(&self, bytes: u64) -> Result<(), u64> {
+        let account = lock(&self.account);
+        if account.held.saturating_add(bytes) > account.limit {
+            return Err(account.limit);
+        }
+        Ok(())
+    }
+
     /// Whether the limit was exceeded since the last call.
     pub fn take_excess(&self) -> bool {
         std::mem::take(&mut lock(&self.account).has_unreported_excess)

@@ -104,6 +104,20 @@ pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, Leni
 /// Memory that each value takes as a `serde_json::Value`, with its key and its share of an object's table.
 pub const ORDERED_VALUE_BYTES: usize = 128;
 
+/// Estimates the memory of a value as a `serde_json::Value`, in which equal parts are not shared.
+pub fn ordered_bytes(value: &Value) -> usize {
+    let content_bytes = match value {
+        Value::String(text) => text.len(),
+        Value::Array(elements) => elements.iter().map(ordered_bytes).sum(),
+        Value::Object(members) => members
+            .iter()
+            .map(|(key, member)| key.len() + ordered_bytes(member))
+            .sum(),
+        _ => 0,
+    };
+    ORDERED_VALUE_BYTES + content_bytes
+}
+
 /// Like [`parse_lenient`], but keeps the order of the members.
 ///
 /// # Errors

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use agencysh_client::truncated;
 use agencysh_control::RunControl;
-use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
+use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, check_room_to_convert, dump_log_entries};
 use agencysh_model::Gap;
 use agencysh_natives::{escape_control_characters, with_causes};
 use agencysh_store::{TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
@@ -139,7 +139,7 @@ fn show(options: &GlobalOptions, command: &ReadCommand, control: &RunControl) ->
                 None
             };
             let path = path.as_ref().map_or_else(|| "/".to_owned(), |path| absolute_path(path));
-            let code = show_log(options, &dump_log_entries(&log, &path));
+            let code = show_log(options, &dump_log_entries(&log, &path), control)?;
             Ok(report_gaps(&gap, code, output::note))
         }
         ReadCommand::Agents { file } => Ok(show_agents(options, &open(file, control)?)),
@@ -162,8 +162,27 @@ fn diff(options: &GlobalOptions, before: &Tree, after: &Tree, control: &RunContr
     let changes = diff_trees(before, after, &control.cancel_check()).unwrap_or_default();
     control.check()?;
 
-    let rows = serde_json::to_value(&changes).unwrap_or_default();
-    let code = output::print_data(options, rows, || changes.iter().map(change_line).collect());
+    print_changes(options, &changes, || changes.iter().map(change_line).collect(), control)
+}
+
+/// Prints the differences between two trees, as `lines` if the format is text. Any difference is a finding.
+pub(crate) fn print_changes(
+    options: &GlobalOptions,
+    changes: &[TreeChange],
+    lines: impl FnOnce() -> Vec<String>,
+    control: &RunControl,
+) -> Result<ExitCode, DumpError> {
+    let rows = if options.format == OutputFormat::Text {
+        Value::Null
+    } else {
+        let values = changes
+            .iter()
+            .flat_map(|change| change.before.iter().chain(&change.after));
+        check_room_to_convert(values, control)?;
+        json!(changes)
+    };
+
+    let code = output::print_data(options, rows, lines);
     if code == ExitCode::OK && !changes.is_empty() {
         return Ok(ExitCode::FINDINGS);
     }
@@ -187,12 +206,21 @@ pub(crate) fn short_json(value: &Tree) -> String {
     truncated(&serde_json::to_string(value).unwrap_or_default(), MAX_VALUE_CHARS)
 }
 
-fn show_log(options: &GlobalOptions, entries: &[DumpLogEntry]) -> ExitCode {
+fn show_log(options: &GlobalOptions, entries: &[DumpLogEntry], control: &RunControl) -> Result<ExitCode, DumpError> {
+    if options.format != OutputFormat::Text {
+        let operations = entries.iter().flat_map(|entry| &entry.operations);
+        let null = Tree::Null;
+        let values = operations.map(|operation| operation.value.as_ref().unwrap_or(&null));
+        check_room_to_convert(values, control)?;
+    }
+
     let value = match options.format {
+        OutputFormat::Text => Value::Null,
         OutputFormat::Json => entries.iter().map(entry_json).collect(),
         _ => entries.iter().flat_map(operation_rows).collect(),
     };
-    output::print_data(options, value, || entries.iter().flat_map(entry_lines).collect())
+    let lines = || entries.iter().flat_map(entry_lines).collect();
+    Ok(output::print_data(options, value, lines))
 }
 
 fn entry_json(entry: &DumpLogEntry) -> Value {

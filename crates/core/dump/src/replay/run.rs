@@ -12,6 +12,7 @@ use serde_json::{Map, Value as Json};
 use super::RecordedEntry;
 use super::error::{ReplayError, ReplayProblem};
 use super::recording::{RecordedLog, read_dump};
+use crate::check_room_to_convert;
 
 /// Result of a replay.
 #[derive(Clone, Debug)]
@@ -143,7 +144,7 @@ impl ReplayResult {
 /// file that contains a tree, or the response to a read of `/`. The gap says that the dump lacks the leader.
 ///
 /// # Errors
-/// The file cannot be read, or has no tree, or `control` has stopped.
+/// The file cannot be read, has no tree or too large a one, or `control` has stopped.
 pub fn read_tree(file: &Path, control: &RunControl) -> Result<(Map<String, Json>, Option<Gap>), ReplayError> {
     let (state, is_of_leader, gap) = read_dump(file, control, |dump, cancel| {
         Ok((
@@ -152,21 +153,27 @@ pub fn read_tree(file: &Path, control: &RunControl) -> Result<(Map<String, Json>
             dump.leader_gap(cancel)?,
         ))
     })?;
-    Ok((find_tree(file, &state, is_of_leader)?, gap))
+    Ok((find_tree(file, &state, is_of_leader, control)?, gap))
 }
 
 /// The committed tree of a recording with a log, or else the bare tree in it. A lack of both gives `NoTree`.
-fn find_tree(file: &Path, recorded: &Value, is_of_leader: Option<bool>) -> Result<Map<String, Json>, ReplayError> {
+fn find_tree(
+    file: &Path,
+    recorded: &Value,
+    is_of_leader: Option<bool>,
+    control: &RunControl,
+) -> Result<Map<String, Json>, ReplayError> {
     let tree = match RecordedLog::of_agent(file, recorded, is_of_leader) {
-        Ok(recording) => recording.committed_tree()?.into(),
+        Ok(recording) => recording.committed_tree()?,
         Err(ReplayError {
             problem: ReplayProblem::NoLog | ReplayProblem::NotADump,
             ..
-        }) => extract_tree(recorded).map(Json::from).unwrap_or_default(),
+        }) => extract_tree(recorded).unwrap_or_default(),
         Err(error) => return Err(error),
     };
 
-    match tree {
+    check_room_to_convert([&tree], control).map_err(|error| ReplayError::new(file, ReplayProblem::Dump(error)))?;
+    match Json::from(tree) {
         Json::Object(tree) => Ok(tree),
         _ => Err(ReplayError::new(file, ReplayProblem::NoTree)),
     }
@@ -179,7 +186,8 @@ mod tests {
     use super::*;
 
     fn tree(text: &str) -> Result<String, &'static str> {
-        let tree = find_tree(Path::new("file"), &json::parse(text.as_bytes()).unwrap(), None);
+        let recorded = json::parse(text.as_bytes()).unwrap();
+        let tree = find_tree(Path::new("file"), &recorded, None, &RunControl::default());
         tree.map(|tree| Json::from(tree).to_string())
             .map_err(|error| error.kind())
     }
