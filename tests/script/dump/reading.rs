@@ -237,6 +237,8 @@ fn a_file_in_another_format_is_described_but_not_quoted() {
     for (content, description) in [
         (&b"HTTP/1.1 200 OK\r\nSet-Cookie: hidden\r\n\r\n{}"[..], "HTTP headers"),
         (b"* Connected to hidden\n< HTTP/2 200\n{}", "HTTP headers"),
+        (b"HTTP/2 200\r\n\r\n\x1f\x8b\x08\0hidden", "HTTP headers"),
+        (b"[2024-01-01] hidden\n{}", "text that is not a JSON object"),
         (b"\xff\xfeH\0T\0T\0P\0/\0", "HTTP headers"),
         (b"\n<!DOCTYPE html><title>hidden</title>", "HTML"),
         (b"Defaulted container hidden\n{}", "text that is not a JSON object"),

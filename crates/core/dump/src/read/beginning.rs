@@ -36,11 +36,12 @@ pub(super) fn describe(content: &[u8]) -> Option<&'static str> {
 
     match start.chars().next() {
         None if content.len() <= EXAMINED_BYTES => Some("it is empty"),
-        None | Some('{' | '[') => None,
-        _ if start.contains(is_binary) => Some("it begins with binary data"),
+        None | Some('{' | '[') if !begins_with_tag(start) => None,
+        // A compressed body may follow.
         _ if has_status_line(start) => Some("it begins with HTTP headers, which `curl` saves with -i or -v"),
+        _ if start.contains(is_binary) => Some("it begins with binary data"),
         Some('<') => Some("it begins with HTML or XML, such as the page of a proxy"),
-        Some(_) => Some("it begins with text that is not a JSON object or array"),
+        _ => Some("it begins with text that is not a JSON object or array"),
     }
 }
 
@@ -48,4 +49,10 @@ pub(super) fn describe(content: &[u8]) -> Option<&'static str> {
 fn has_status_line(text: &str) -> bool {
     text.lines()
         .any(|line| line.trim_start_matches(['<', ' ']).starts_with("HTTP/"))
+}
+
+/// The lines of logs and prompts begin like an array, as in `[INFO] text`.
+fn begins_with_tag(text: &str) -> bool {
+    let parts = text.strip_prefix('[').and_then(|rest| rest.split_once(']'));
+    parts.is_some_and(|(tag, rest)| !tag.is_empty() && !tag.contains(['[', '{', '"']) && !rest.trim().is_empty())
 }
