@@ -457,6 +457,7 @@ fn the_debug_package_of_the_operator_is_a_dump() {
         "2 deployments",
     );
     assert_output(&get(&[], &[]), 2, "", "without agency/dump.json");
+    assert_output(&get(&[(dump.0, "<html>")], &[]), 2, "", "begins with HTML");
 
     // The file name has 2 MiB, so tar stores it in an extension header.
     let mut archive = tar::Builder::new(Vec::new());

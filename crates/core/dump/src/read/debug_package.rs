@@ -12,7 +12,8 @@ use std::path::Path;
 use agencysh_store::{CancelCheck, Value};
 use flate2::read::MultiGzDecoder;
 
-use super::content::{GZIP_MAGIC, cancelled, not_a_dump, parse, read_all};
+use super::content::{GZIP_MAGIC, cancelled, not_a_dump, read_all};
+use super::source::parse_file;
 use crate::Result;
 
 /// The files of a deployment; the first one has the log, too.
@@ -144,7 +145,7 @@ fn parse_only_deployment(path: &Path, deployments: Deployments, cancel: CancelCh
             if let Some(text) = text
                 && result.is_err()
             {
-                result = parse(path, &format!("{folder}{file}"), text, cancel);
+                result = parse_file(path, &format!("{folder}{file}"), text, cancel);
             }
         }
     }

@@ -209,7 +209,7 @@ fn parse_whole_file(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> R
 }
 
 /// Parses a decompressed file. If it is something other than JSON, the error says what.
-fn parse_file(path: &Path, part: &str, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
+pub(super) fn parse_file(path: &Path, part: &str, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
     let description = beginning::describe(&content);
     let parsed = to_utf8(path, part, content).and_then(|text| parse(path, part, text, cancel));
 
