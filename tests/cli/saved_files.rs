@@ -146,6 +146,19 @@ fn a_byte_order_mark_is_no_part_of_a_password() {
 }
 
 #[test]
+fn the_mark_before_a_token_applies_to_the_rest_of_stdin() {
+    for input in saved_forms("a.b.c\nKöln\n") {
+        let server = MockServer::start(|_| json(200, "1"));
+        let code = "arango::get(`/x`); print(term::read_line())";
+        let args = ["--endpoint", server.url.as_str(), "--jwt-token", "-", "eval", code];
+        assert_prints(&run_with("a", &input, &args), "Köln\n");
+
+        let request = server.requests().pop().unwrap();
+        assert_eq!(request.header("authorization").unwrap(), "bearer a.b.c");
+    }
+}
+
+#[test]
 fn a_topology_file_may_have_a_byte_order_mark() {
     let servers = Servers::start(1, 0, 0);
     let url = &servers.0.agent_urls().unwrap()[0];

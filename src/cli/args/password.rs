@@ -1,10 +1,10 @@
 //! The prompts for a password and for a token.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, IsTerminal, Read};
+use std::io::{self, IsTerminal, Read};
 use std::os::fd::AsFd;
 
-use agencysh_os::text::decode_document;
+use agencysh_os::text::{check_encoding, decode_stdin};
 use nix::sys::termios::{FlushArg, tcflush};
 
 /// Far more than a server accepts in a header.
@@ -38,10 +38,19 @@ pub(super) fn read_token() -> io::Result<String> {
 
 /// Reads without a buffer, since the rest of the input belongs to the script.
 fn first_line_of_stdin() -> io::Result<String> {
-    let input = File::from(io::stdin().as_fd().try_clone_to_owned()?);
-    let mut line = Vec::new();
-    BufReader::with_capacity(1, input.take(MAX_TOKEN_BYTES)).read_until(b'\n', &mut line)?;
-    Ok(decode_document(line)?)
+    let mut input = File::from(io::stdin().as_fd().try_clone_to_owned()?).take(MAX_TOKEN_BYTES);
+    let mut line = String::new();
+    while !line.ends_with('\n') {
+        let mut byte = [0];
+        let count = input.read(&mut byte)?;
+        decode_stdin(&byte[..count], &mut line)?;
+        if count == 0 {
+            break;
+        }
+    }
+
+    check_encoding(line.as_bytes())?;
+    Ok(line)
 }
 
 fn prompt(text: &str) -> io::Result<String> {

@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 use std::io::{self, BufRead, Read};
+use std::sync::{LazyLock, Mutex};
 
 use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8};
 
@@ -79,6 +80,17 @@ pub fn decode_document(bytes: Vec<u8>) -> Result<String, TextError> {
 /// Decodes a text, and replaces invalid bytes with U+FFFD.
 pub fn decode_lossy(bytes: &[u8]) -> Cow<'_, str> {
     UTF_8.decode(bytes).0
+}
+
+/// Appends bytes that have been read from the standard input to `text`. No bytes mean the end of the input.
+///
+/// # Errors
+/// As [`TextDecoder::push`].
+pub fn decode_stdin(bytes: &[u8], text: &mut String) -> Result<(), TextError> {
+    // The input belongs to the process, and the byte order mark before its first line applies to all lines.
+    static DECODER: LazyLock<Mutex<TextDecoder>> = LazyLock::new(Mutex::default);
+
+    crate::lock(&DECODER).push(bytes, bytes.is_empty(), text)
 }
 
 /// Refuses the encodings that would be decoded without an error, but with NULs between the characters.

@@ -3,11 +3,11 @@
 use std::fmt::Display;
 use std::io::{self, IsTerminal, Stdin};
 use std::os::fd::AsFd;
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_os::POLL_INTERVAL;
-use agencysh_os::text::{TextDecoder, TextError, decode_document};
+use agencysh_os::text::{TextError, decode_document, decode_stdin};
 use agencysh_runtime::check_room;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::printing::{escape_control_characters, escape_within_lines, format_value};
@@ -32,9 +32,6 @@ const MAX_LINE_BYTES: usize = 16 << 20;
 /// Bytes that `read_to_end` asks for at a time: the capacity of a pipe.
 const BLOCK_BYTES: usize = 64 << 10;
 
-/// The standard input belongs to the process, and the byte order mark before its first line applies to all lines.
-static INPUT_DECODER: LazyLock<Mutex<TextDecoder>> = LazyLock::new(Mutex::default);
-
 fn unreadable(reason: impl Display) -> NativeError {
     let message = format!("cannot read the standard input: {reason}");
     NativeError::arango("term.unreadable", ErrorCode::SysError, message)
@@ -42,12 +39,6 @@ fn unreadable(reason: impl Display) -> NativeError {
 
 fn invalid_input(problem: TextError) -> NativeError {
     NativeError::plain("term.invalid_text", format!("the standard input is {problem}"))
-}
-
-/// Appends bytes that have been read to `text`. No bytes mean the end of the input.
-fn decode_input(bytes: &[u8], text: &mut String) -> Result<()> {
-    let decoded = lock(&INPUT_DECODER).push(bytes, bytes.is_empty(), text);
-    decoded.map_err(invalid_input)
 }
 
 fn color_code(name: &str) -> Option<usize> {
@@ -93,13 +84,13 @@ pub fn next_line(run: &Run) -> Result<Option<String>> {
         // Read byte by byte without a buffer, so that the input after the line is left for the next reader.
         let mut byte = [0];
         let count = read_input(run, &mut byte)?;
-        validity = validity.and(decode_input(&byte[..count], &mut line));
+        validity = validity.and(decode_stdin(&byte[..count], &mut line));
         if count == 0 {
             break;
         }
     }
 
-    validity?;
+    validity.map_err(invalid_input)?;
     if line.is_empty() {
         return Ok(None);
     }
@@ -407,7 +398,7 @@ pub(crate) mod natives {
         let mut bytes = [0; MAX_POLLED_BYTES];
         let count = nix::unistd::read(&input, &mut bytes).map_err(unreadable)?;
         let mut text = String::new();
-        decode_input(&bytes[..count], &mut text)?;
+        decode_stdin(&bytes[..count], &mut text).map_err(invalid_input)?;
         Ok(text)
     }
 
