@@ -186,6 +186,21 @@ fn arangosh_reads_a_piped_session_and_keeps_its_results() {
 }
 
 #[test]
+fn javascript_may_have_invalid_bytes_by_name_and_on_stdin() {
+    let source = &b"// K\xf6ln\nprint(1);\n"[..];
+    let folder = Folder::new();
+    folder.file("a.js", source);
+
+    let arangosh = folder.install_program("arangosh");
+    for script in ["a.js", "-"] {
+        let mut command = assert_cmd::Command::new(&arangosh);
+        command.env("HOME", folder.path()).current_dir(folder.path());
+        command.args(["--server.endpoint=none", "--javascript.execute", script]);
+        assert_prints(&output_of(command.write_stdin(source)), "1\n");
+    }
+}
+
+#[test]
 fn a_suite_is_found_and_ported_in_any_encoding() {
     for source in saved_forms(SUITE) {
         let folder = Folder::new();

@@ -17,6 +17,7 @@ use agencysh_natives::cluster::Clusters;
 use agencysh_natives::{open_source, source_error};
 use agencysh_runtime::script::file_kind::follow_forwarder;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
+use agencysh_runtime::script::read_script_lossy_from;
 
 use super::watch::FileWatch;
 use crate::cli::args::options;
@@ -233,12 +234,13 @@ fn suggest_command(file: &Path) -> String {
 /// Runs a script from stdin.
 pub(crate) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> CommandResult {
     let host = options.script_host()?;
-    let result = read_and_run(options, &host, read_stdin, |text| {
-        let kind = if options.is_javascript(Path::new("-")) {
-            ScriptKind::JavaScript
-        } else {
-            ScriptKind::Program
-        };
+    let kind = if options.is_javascript(Path::new("-")) {
+        ScriptKind::JavaScript
+    } else {
+        ScriptKind::Program
+    };
+    let read = || read_stdin(kind);
+    let result = read_and_run(options, &host, read, |text| {
         host.run(Script::of_kind(kind, STDIN, text).arguments(arguments))
     });
     drop(host);
@@ -246,8 +248,14 @@ pub(crate) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> Comman
     Ok(report_result(options, &result, |_| ExitCode::OK))
 }
 
-pub(crate) fn read_stdin() -> Result<String, HostError> {
-    Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?)
+/// Reads a script from stdin, and decodes it like a file of its language.
+pub(crate) fn read_stdin(kind: ScriptKind) -> Result<String, HostError> {
+    let input = std::io::stdin().lock();
+    let text = match kind {
+        ScriptKind::JavaScript => read_script_lossy_from(input, Path::new(STDIN)),
+        _ => read_script_from(input, Path::new(STDIN)),
+    };
+    Ok(text?)
 }
 
 /// Reads a script and runs it.

@@ -76,7 +76,7 @@ pub(crate) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResul
             without_exit_command(text),
         ))
     };
-    let result = read_and_run(options, &host, read_stdin, run);
+    let result = read_and_run(options, &host, || read_stdin(ScriptKind::JavaScript), run);
     // The objects in a value are valid only as long as the host.
     let mut session = ReplSession::new(host);
     let result = result.and_then(|outcome| print_handles(&mut session, outcome));

@@ -31,6 +31,6 @@ pub use exit::{ExitRequest, abort, exit};
 pub use script_text::{
     MAX_SCRIPT_BYTES, ScriptFileError, decode as decode_script, read as read_script, read_bytes as read_script_bytes,
     read_bytes_from as read_script_bytes_from, read_from as read_script_from, read_lossy as read_script_lossy,
-    strip_bom_and_shebang,
+    read_lossy_from as read_script_lossy_from, strip_bom_and_shebang,
 };
 pub use timeout_trace::{TimeoutTrace, WaitingCall};

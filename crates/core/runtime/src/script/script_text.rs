@@ -119,9 +119,20 @@ fn check_room_to_parse(script: &[u8]) -> Result<(), OutOfMemory> {
 /// [`ScriptFileError`].
 #[expect(clippy::disallowed_methods, reason = "the caller has checked the path")]
 pub fn read_lossy(path: &Path) -> Result<String, ScriptFileError> {
-    let bytes = read_bytes(path)?;
-    text::check_encoding(&bytes).map_err(not_text(path))?;
-    Ok(strip_bom_and_shebang(text::decode_lossy(&bytes).into_owned()))
+    decode_lossy(&read_bytes(path)?, path)
+}
+
+/// As [`read_lossy`], from `source`.
+///
+/// # Errors
+/// [`ScriptFileError`].
+pub fn read_lossy_from(source: impl Read, path: &Path) -> Result<String, ScriptFileError> {
+    decode_lossy(&read_bytes_from(source, path)?, path)
+}
+
+fn decode_lossy(bytes: &[u8], path: &Path) -> Result<String, ScriptFileError> {
+    text::check_encoding(bytes).map_err(not_text(path))?;
+    Ok(strip_bom_and_shebang(text::decode_lossy(bytes).into_owned()))
 }
 
 /// Decodes a script as an editor shows it, with its shebang line.
