@@ -96,6 +96,15 @@ fn invalid_bytes_are_an_error_that_names_the_input() {
 }
 
 #[test]
+fn transactions_in_utf16_without_a_mark_are_refused_with_the_cause() {
+    for args in [&["--embedded=1", "txn", "a.json"][..], &["--embedded=1", "txn"]] {
+        let result = run_with("a.json", b"[\0]\0", args);
+        assert_ne!(result.code, Some(0), "{args:?}");
+        assert_contains(&result.stderr, "UTF-16 without a byte order mark");
+    }
+}
+
+#[test]
 fn values_on_stdin_reach_the_agency() {
     let servers = Servers::start(1, 0, 0);
     let pipe =

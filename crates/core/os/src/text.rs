@@ -41,7 +41,7 @@ impl From<TextError> for io::Error {
 /// Decodes any text, including one with NULs.
 ///
 /// # Errors
-/// [`TextError::Invalid`].
+/// [`TextError::Invalid`], [`TextError::Utf32`].
 pub fn decode(bytes: Vec<u8>) -> Result<String, TextError> {
     // UTF-8 is not copied, since a dump can have gigabytes.
     let error = match String::from_utf8(bytes) {
@@ -62,6 +62,9 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, TextError> {
             offset,
         });
     }
+
+    // The mark of UTF-32 begins with that of UTF-16.
+    check_encoding(bytes)?;
 
     let mut text = String::new();
     TextDecoder::default().push(bytes, true, &mut text)?;
@@ -358,6 +361,7 @@ mod tests {
             let error = io::read_to_string(TextReader::new(bytes)).unwrap_err();
             assert_eq!(error.downcast::<TextError>().unwrap(), expected);
         }
+        assert_eq!(decode(b"\xff\xfe\0\0a\0\0\0".to_vec()), Err(TextError::Utf32));
         assert_eq!(decode(b"a\0b\0".to_vec()).unwrap(), "a\0b\0");
     }
 }

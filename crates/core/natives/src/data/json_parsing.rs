@@ -1,6 +1,6 @@
 //! Parses JSON into the values of scripts, for `json` and for the JSON Lines of `fs`.
 
-use agencysh_os::text::{decode_document, without_mark};
+use agencysh_os::text::{check_encoding, decode_document, without_mark};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{JsonParser, stop_error};
@@ -33,7 +33,7 @@ pub(crate) fn parse_text(run: &Run, text: &str) -> Result<Dynamic> {
     // The parser also fails when the deadline passes.
     parsed.map_err(|error| match run.control.check_run() {
         Err(stop) => stop.into(),
-        Ok(()) => malformed(error.to_string()),
+        Ok(()) => syntax_error(text, error),
     })
 }
 
@@ -43,7 +43,15 @@ pub(crate) fn parse_tree(run: &Run, text: &str) -> Result<Dynamic> {
         Ok(value) => Ok(to_tree(&value)),
         Err(LenientParseError::Cancelled) => Err(stop_error(run)),
         Err(LenientParseError::OutOfMemory(error)) => Err(error.into()),
-        Err(error) => Err(malformed(error.to_string())),
+        Err(error) => Err(syntax_error(text, error)),
+    }
+}
+
+/// `fs::read` accepts NULs, so its result may be in another encoding, of which a position would say nothing.
+fn syntax_error(text: &str, error: impl ToString) -> NativeError {
+    match check_encoding(text.as_bytes()) {
+        Ok(()) => malformed(error.to_string()),
+        Err(problem) => malformed(format!("the text is {problem}")),
     }
 }
 
