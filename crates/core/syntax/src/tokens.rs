@@ -76,6 +76,7 @@ const OPERATORS: &[&str] = &[
     "??", "?.", "::", ":=", "..", "**", "++", "--", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "->",
 ];
 
+/// An editor may send its text with this mark, and then counts it in all positions of the first line.
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Splits code into tokens without gaps.
@@ -320,6 +321,13 @@ mod tests {
         let tokens = tokenize(text);
         let tokens = tokens.iter().filter(|token| token.kind != TokenKind::Whitespace);
         tokens.map(|token| (token.kind, token.text(text))).collect()
+    }
+
+    #[test]
+    fn a_byte_order_mark_keeps_its_place_as_white_space() {
+        let text = "\u{feff}#!/bin/sh";
+        assert_eq!(without_blanks(text), [(TokenKind::Comment, "#!/bin/sh")]);
+        assert_eq!(tokenize(text)[1].start, 3);
     }
 
     #[test]

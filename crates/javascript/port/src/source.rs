@@ -25,9 +25,9 @@ pub(crate) struct JsSource {
 pub(crate) type SourceEdit = (Span, String);
 
 impl JsSource {
-    /// Parses a file, after removing its byte order mark and converting its line ends to `\n`.
+    /// Parses a file, after converting its line ends to `\n`.
     pub(crate) fn parse(text: &str) -> Result<Self, TranslateError> {
-        Self::parse_again(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"), None)
+        Self::parse_again(text.replace("\r\n", "\n"), None)
     }
 
     /// Parses normalized text. `edited` is the tree of its previous version, if any, whose unchanged parts are reused.

@@ -449,3 +449,9 @@ fn a_variable_may_have_thousands_of_assignments() {
     let source = format!("let x = 1;\n{}print(x);", "x = x * 2;\n".repeat(2000));
     assert_eq!(translation(&source).text.matches("x = js::mul(x, 2);").count(), 2000);
 }
+
+#[test]
+fn a_byte_order_mark_is_white_space() {
+    let text = translation("\u{feff}print(1);\u{feff}print(2);").text;
+    assert_eq!(text.matches("print").count(), 2, "{text}");
+}

@@ -3,7 +3,7 @@
 //! The translator's parser is not used for this. The loader asks about every module, also in builds without that
 //! parser, and a file with a syntax error has to give the same tokens as the correct one.
 
-use agencysh_os::text::without_mark;
+use crate::values::number::is_white_space;
 
 /// The operators that must not be taken for `=` or `.`.
 const LONG_OPERATORS: [&str; 10] = ["...", "===", "!==", "=>", "==", "!=", "<=", ">=", "++", "--"];
@@ -24,7 +24,7 @@ pub fn tokens(source: &str) -> Vec<&str> {
     // For each open parenthesis, whether a statement follows it, as in `if (…)`.
     let mut parentheses = Vec::new();
     let mut is_value_next = true;
-    let mut rest = without_mark(source);
+    let mut rest = source;
     if rest.starts_with("#!") {
         rest = after_line(rest);
     }
@@ -102,7 +102,7 @@ fn precedes_value(token: &str) -> bool {
 /// Skips white space and comments.
 fn after_blanks(mut text: &str) -> &str {
     loop {
-        text = text.trim_start();
+        text = text.trim_start_matches(is_white_space);
         if text.starts_with("//") {
             text = after_line(text);
         } else if let Some((_, rest)) = text.strip_prefix("/*").and_then(|comment| comment.split_once("*/")) {
@@ -159,7 +159,7 @@ mod tests {
     #[test]
     fn comments_are_left_out_and_literals_are_whole() {
         for (source, expected) in [
-            ("\u{FEFF}#!/bin/sh\na /* b */ // c\n.é", "a|.|é"),
+            ("#!/bin/sh\n\u{FEFF}a /* b */ // c\n.é", "a|.|é"),
             (r#"f('a\'"', "//")"#, r#"f|(|'a\'"'|,|"//"|)"#),
             (r"x = /['/]\//g", r"x|=|/['/]\//|g"),
             ("a / b / (c) / d++ / e", "a|/|b|/|(|c|)|/|d|++|/|e"),
