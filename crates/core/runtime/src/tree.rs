@@ -13,6 +13,7 @@ use std::any::TypeId;
 use std::convert::Infallible;
 use std::sync::Arc;
 
+use agencysh_store::allocation::check_available;
 use agencysh_store::{Object, Value, equal};
 use rhai::{EvalAltResult, FuncRegistration, Module, Position};
 
@@ -211,10 +212,12 @@ pub fn open_tree(value: Dynamic) -> Dynamic {
     of_tree(&value).map_or(value, |json| top_level(&json))
 }
 
-/// Converts JSON to maps and arrays. `check` is called for each map and array, and can stop the conversion.
-pub fn expand<E>(value: &Value, check: &mut impl FnMut() -> Result<(), E>) -> Result<Dynamic, E> {
-    if matches!(value, Value::Array(_) | Value::Object(_)) {
-        check()?;
+/// Converts JSON to maps and arrays. `check` gets the length of each of them, and can stop the conversion.
+pub fn expand<E>(value: &Value, check: &mut impl FnMut(usize) -> Result<(), E>) -> Result<Dynamic, E> {
+    match value {
+        Value::Array(elements) => check(elements.len())?,
+        Value::Object(members) => check(members.len())?,
+        _ => {}
     }
     convert_level(value, |part| expand(part, check))
 }
@@ -228,7 +231,7 @@ pub fn expand_trees(mut value: Dynamic) -> Dynamic {
 /// Unlike Rhai's `deep_scan`, this leaves out the variables that a closure has captured, since they may be locked.
 fn expand_in_place(value: &mut Dynamic) {
     if let Some(json) = of_tree(value) {
-        let Ok(plain) = expand::<Infallible>(&json, &mut || Ok(()));
+        let Ok(plain) = expand::<Infallible>(&json, &mut |_| Ok(()));
         *value = plain;
         return;
     }
@@ -247,12 +250,15 @@ fn expand_in_place(value: &mut Dynamic) {
 /// Converts JSON to maps and arrays.
 ///
 /// # Errors
-/// The run has to end.
+/// The run has to end; `limit.address_space`.
 pub fn script_value(run: &Run, value: &Value) -> Result<Dynamic> {
     const CONTAINERS_BETWEEN_CHECKS: u32 = 256;
+    // A growing array holds its former block beside one of twice the size.
+    const BYTES_PER_MEMBER: usize = 3 * size_of::<Dynamic>();
 
     let mut containers = 0_u32;
-    expand(value, &mut || {
+    expand(value, &mut |length| {
+        check_available(length * BYTES_PER_MEMBER)?;
         containers = containers.wrapping_add(1);
         if containers.is_multiple_of(CONTAINERS_BETWEEN_CHECKS) {
             run.control.check_run()?;
