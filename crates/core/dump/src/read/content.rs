@@ -33,6 +33,10 @@ pub(super) fn read_file(path: &Path, cancel: CancelCheck<'_>) -> Result<Vec<u8>>
 pub(super) fn read_all(path: &Path, mut from: impl Read, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
     let mut text = Vec::new();
     loop {
+        // If the buffer is exactly full, `read_to_end` grows it in a way that aborts for lack of memory.
+        let room = text.try_reserve(CHUNK_BYTES as usize + 1);
+        room.map_err(|_| too_large(path, OutOfMemory))?;
+
         let length = from.by_ref().take(CHUNK_BYTES).read_to_end(&mut text);
         let length = length.map_err(|source| read_error(path, source))?;
         check_size(path, text.len() as u64)?;
