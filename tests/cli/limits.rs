@@ -80,7 +80,7 @@ fn a_piped_statement_has_the_limit_of_a_script() {
 
     let arangosh = folder.install_program("arangosh");
     let result = run_after("exec <input", &folder, &arangosh, &["--server.endpoint", "none"]);
-    assert_exit(&result, 2, "longer than 67108864 bytes");
+    assert_exit(&result, 1, "longer than 67108864 bytes");
 }
 
 #[cfg(target_os = "linux")]

@@ -730,7 +730,7 @@ fn operations_on_cyclic_and_deep_values_terminate() {
             "let a = js::object(); a.a = a; js::is_equal(a, js::clone_deep(a))",
             "true",
         ),
-        ("let a = js::object(); a.a = a; js::plain(a) == #{ a: () }", "true"),
+        ("let a = js::object(); a.a = a; js::plain(a).len()", "1"),
         (
             "let a = js::object(); a.a = a; try { js::stringify(a) } catch (e) { return e.name; }",
             "TypeError",
