@@ -425,7 +425,7 @@ fn an_error_names_the_option_as_it_was_written() {
         ("log.level", "loud"),
         ("log.file", "/no/such/log"),
     ] {
-        folder.file("a.conf", &format!("\n{name} = {value}\n"));
+        folder.file("a.conf", format!("\n{name} = {value}\n"));
         let configured = agencysh_in(&folder, &["-c", "a.conf", "eval", "1"]);
         assert_exit(&configured, 2, &format!("{name} (a.conf:2)"));
 
@@ -434,7 +434,7 @@ fn an_error_names_the_option_as_it_was_written() {
     }
 
     for value in ["many", "2 # even"] {
-        folder.file("a.conf", &format!("[agency]\nactivate = true\nsize = {value}\n"));
+        folder.file("a.conf", format!("[agency]\nactivate = true\nsize = {value}\n"));
         let result = agencysh_in(&folder, &["arangod", "-c", "a.conf"]);
         assert_exit(&result, 2, "agency.size (a.conf:3)");
     }

@@ -3,8 +3,8 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use agencysh::Host;
 use agencysh::unstable::Target;
+use agencysh::{Host, Permissions};
 use agencysh_client::auth::verify;
 use agencysh_client::http::Endpoint;
 use agencysh_client::{ClientAuth, JwtSecret};
@@ -158,7 +158,11 @@ fn the_rejection_of_a_signed_token_names_the_clock() {
         (ClientAuth::None, reconnect.as_str(), true),
     ] {
         let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], auth);
-        let host = Host::builder().target(target).build().unwrap();
+        let host = Host::builder()
+            .target(target)
+            .permissions(Permissions::all())
+            .build()
+            .unwrap();
         let report = host.eval(code).unwrap_err().report();
         assert_eq!(report.contains("clock"), names_clock, "{report}");
     }
