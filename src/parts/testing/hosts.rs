@@ -24,9 +24,9 @@ use serde_json::{Map, Value};
 
 use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
+#[cfg(feature = "cli")]
 use crate::host::debugging::PausedFailures;
 use crate::host::run::{Callee, explainer};
-#[cfg(feature = "cli")]
 use crate::host::target_choice::TARGET_VARIABLES;
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 use crate::parts::CATALOGUE;
