@@ -40,7 +40,7 @@ fn logs_of(collection, options) {
 /// Option `timeout: seconds = 120`.
 /// Options of `logs_of` except `timeout`.
 /// Errors: those of `logs_of`, and `argument.invalid` if an election could not succeed, before anything is written;
-/// those of `wait::poll`.
+/// those of `log.bump_term` and `wait::poll`.
 /// arangosh equivalent: `agencyMgr.bumpTermOfLogsAndWaitForConfirmation`.
 fn recover(collection) { recover(collection, #{}) }
 fn recover(collection, options) {

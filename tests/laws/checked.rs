@@ -5,7 +5,7 @@
 
 use std::cell::OnceCell;
 use std::rc::Rc;
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use agencysh::HostError;
@@ -50,7 +50,7 @@ fn what_was_checked_is_required() {
     let law = Law {
         test: "checked::",
         agents: 1,
-        sampled_in_full: &["agency::shift", "state::update", "logs::create"],
+        sampled_in_full: &["agency::shift", "state::update", "logs::create", "log::bump_term"],
         sample_step: 30,
         cases,
         check,
@@ -144,6 +144,14 @@ fn race(world: &mut World, operation: &Operation, rival: &str, turn: RivalTurn) 
         RivalTurn::Last => {}
     }
     let call = world.call(&operation.call(), interception);
+    // A rival that comes last may undo the effect, so the orders cannot show whether it was there at the return.
+    if let (Ok(_), Some(code)) = (&call.result, operation.postcondition) {
+        assert_eq!(
+            world.other.value(code).as_bool(),
+            Ok(true),
+            "it has succeeded without {code}"
+        );
+    }
     let rival_result = received.try_recv().unwrap_or_else(|_| world.other.eval(rival));
 
     for error in [&call.result, &rival_result]
@@ -185,6 +193,32 @@ fn as_json(world: &World, result: &Result<Dynamic, HostError>) -> Value {
             agencysh::to_json(&client.value("fixture::comparable(result)")).unwrap()
         }
         Err(error) => error.kind().into(),
+    }
+}
+
+#[test]
+fn a_call_whose_term_is_overwritten_fails_at_once() {
+    let mut world = World::start(Subject::Shard, 1, agencysh_test_setup::seed());
+    let keeping = row("", &[]).before("fixture::keep_plan(logs::of_shard(shard))");
+    for code in [
+        "logs::of_shard(shard).bump_term()",
+        r#"recovery::recover("orders")"#,
+        r#"import "arangosh/agency_mgr" as manager;
+        manager::bumpTermOfLogsAndWaitForConfirmation("shop", #{ _name: "orders" })"#,
+    ] {
+        world.prepare(&keeping);
+        let other = world.other.clone();
+        let rival = "if !agency.exists(`Fixture/is_overwritten`) && !fixture::has_former_term() {
+            fixture::write_plan_back();
+        }";
+        *world.gate.before_each.lock().unwrap() = Some(Arc::new(move || other.run(rival)));
+        let call = world.call(code, None);
+        *world.gate.before_each.lock().unwrap() = None;
+
+        let error = call.result.unwrap_err();
+        assert_eq!(error.kind(), "log.term_overwritten", "{code}: {}", error.report());
+        assert!(error.message().contains("call bump_term"), "{}", error.report());
+        assert!(call.duration < Duration::from_secs(5), "{code}: {:?}", call.duration);
     }
 }
 

@@ -77,6 +77,10 @@ private fn reset_log() {
 
 private fn reset_shards(cluster) {
     create_database();
+    if cluster.agency().exists("Fixture/is_overwritten") {
+        db::drop("orders");
+        cluster.agency().remove("Fixture/is_overwritten");
+    }
     try { cluster.shards("orders", "shop"); } catch {
         db::create("orders", #{ numberOfShards: 2, replicationFactor: 3, writeConcern: 2 });
     }
@@ -193,6 +197,22 @@ fn elections_in(log) {
     let path = `/arango/Plan/ReplicatedLogs/shop/${log.id}`;
     let writes = agency.poll(agency.get("Fixture/start")).log.map(|entry| entry.operations.get(path));
     writes.filter(|write| write?.op == "set" && write["new"].currentTerm.leader == ()).len()
+}
+
+/// Keeps the Plan of a log for `write_plan_back` and `has_former_term`.
+fn keep_plan(log) {
+    agency::current().set("Fixture/former", #{ path: `Plan/ReplicatedLogs/shop/${log.id}`, plan: log.read().plan });
+}
+
+/// Does what a supervision does that acts on an old snapshot.
+fn write_plan_back() {
+    let former = agency::current().get("Fixture/former");
+    state::update([[former.path, former.plan], ["Fixture/is_overwritten", true]].to_map(), #{ bump: ["Plan/Version"] });
+}
+
+fn has_former_term() {
+    let former = agency::current().get("Fixture/former");
+    agency::current().get(`${former.path}/currentTerm/term`) == former.plan.currentTerm.term
 }
 
 fn increments(count) {

@@ -54,6 +54,7 @@ pub(crate) struct Operation {
     pub(crate) before: Option<Code>,
     pub(crate) effect: Option<Code>,
     pub(crate) is_result_compared: bool,
+    pub(crate) postcondition: Option<Code>,
     pub(crate) rivals: Vec<Code>,
     pub(crate) victims: &'static [Code],
     pub(crate) request: Code,
@@ -99,6 +100,12 @@ impl Operation {
     /// Says that the result depends only on the order of the calls, unlike a log index or a new id.
     pub(crate) fn compare_result(mut self) -> Self {
         self.is_result_compared = true;
+        self
+    }
+
+    /// Gives a condition that holds when the call succeeds, whatever a rival has done during it.
+    pub(crate) fn ensures(mut self, code: Code) -> Self {
+        self.postcondition = Some(code);
         self
     }
 

@@ -283,8 +283,10 @@ fn changes_of_logs() -> Vec<Operation> {
         row("log::update_plan", &[next_generation]).effect("log.read().plan.participantsConfig.generation"),
         row("log::bump_term", &[])
             .within(3.0)
-            .before("log.set_leader((), #{ wait: false })")
+            .before("log.set_leader((), #{ wait: false }); fixture::keep_plan(log)")
             .effect("fixture::elections_in(log)")
+            .rival("fixture::write_plan_back()")
+            .ensures("!fixture::has_former_term()")
             .ready_for("log.append(1)", &["server"]),
         row("log::reconfigure", &[])
             .exempt(OtherJobs, QUEUED_JOBS)
@@ -331,7 +333,10 @@ fn shards() -> Vec<Operation> {
         row("recovery::logs_of", &[r#""orders""#]),
         row("recovery::recover", &[r#""orders""#])
             .within(3.0)
+            .before("fixture::keep_plan(logs::of_shard(shard))")
             .effect("fixture::elections_in(logs::of_shard(shard))")
+            .rival("fixture::write_plan_back()")
+            .ensures("!fixture::has_former_term()")
             .ready_for("fixture::use_shard(shard)", replicas),
     ]
 }

@@ -263,6 +263,7 @@ fn Log.set_leader(server, options) {
 /// Option `wait: boolean = true`: returns when the change has taken effect and the log is ready again. Without it,
 ///   the change is written at once, even if the log cannot become ready after it.
 /// Option `timeout: seconds = 120`.
+/// Errors: `log.term_overwritten` as soon as the wait sees an earlier term in the Plan.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
 fn Log.bump_term() { this.bump_term(#{}) }
 fn Log.bump_term(options) {

@@ -2,7 +2,8 @@
 //!
 //! ArangoDB's supervision writes the Plan of a log without a precondition. If it acts on a snapshot from before our
 //! write, it overwrites the new term, and the participants stay as they are for good. So a supervision that is still
-//! working on a log gets some time to finish. That makes the fault rarer, but cannot exclude it.
+//! working on a log gets some time to finish. That makes the fault rarer, but cannot exclude it. So a wait for a new
+//! term also checks that the Plan still has it.
 
 import "<stdlib>/agency/support/feasibility" as feasibility;
 import "<stdlib>/agency/support/operation" as operation;
@@ -17,8 +18,32 @@ const MAX_SETTLE_SECONDS = 5.0;
 /// `find` returns the `logs`, and `related` paths on which their state is known to depend. The model would find those
 /// by itself, but it would have to read the logs once more for that. `name` stands for the logs in errors.
 fn start(name, options, find) {
+    write(name, options, find, |subject| if options.wait {
+        wait_until_ready(subject, #{ label: `${name} to be ready`, timeout: options.timeout });
+    })
+}
+
+/// Starts a new term of a log at once, and returns it for `check_kept`.
+fn start_now(log) {
+    write(log, #{ wait: false, timeout: 120 }, || #{ logs: [log], related: [] }, |subject| subject.terms[0])
+}
+
+/// Throws if the `plan` of a log has gone back behind the `term` that has been written.
+///
+/// The records of the former term are still there, so the log would look ready although its servers have left it.
+fn check_kept(log, plan, term) {
+    let planned = plan.currentTerm?.term ?? 0;
+    if planned < term {
+        let message = `term ${term} of ${log} has been overwritten, and its Plan has term ${planned}`;
+        let context = #{ database: log.database, log_id: log.id, term: term };
+        throw errors::of_kind("log.term_overwritten", `${message}; call bump_term on it again`, context);
+    }
+}
+
+/// Writes the terms, and returns the result of `confirm`. That gets the `logs`, their `terms`, `cluster` and `paths`.
+private fn write(name, options, find, confirm) {
     let may_settle = options.wait;
-    let write = || {
+    let attempt = || {
         let found = find.call();
         let logs = found.logs;
         let paths = logs.map(|log| store::status_paths(log)).flat() + found.related;
@@ -31,25 +56,26 @@ fn start(name, options, find) {
             decision = decide(subject, options);
         }
         operation::commit(subject.cluster.agency(), decision.transaction, decision.preconditions, operation::CONFLICT);
-        subject
+        subject + #{ terms: decision.terms }
     };
 
-    operation::write_once(`the new term of ${name}`, options, write, |subject| if options.wait {
-        wait_until_ready(subject, #{ label: `${name} to be ready`, timeout: options.timeout });
-    })
+    operation::write_once(`the new term of ${name}`, options, attempt, confirm)
 }
 
-/// Reads all logs at once, and returns that `model`, the `transaction` and its `preconditions`.
+/// Reads all logs at once, and returns that `model`, the new `terms`, the `transaction` and its `preconditions`.
 ///
 /// The preconditions are taken before `busy_log` asks the model, so a log that keeps changing its state still gets its
 /// term.
 private fn decide(subject, options) {
     let model = model::read(subject.cluster, subject.paths);
     let transaction = #{};
+    let terms = [];
     for log in subject.logs {
-        transaction += operation::log_transaction(log, "Plan", next_plan(log, model, options));
+        let plan = next_plan(log, model, options);
+        terms.push(plan.currentTerm.term);
+        transaction += operation::log_transaction(log, "Plan", plan);
     }
-    #{ model: model, transaction: transaction, preconditions: model.preconditions() }
+    #{ model: model, terms: terms, transaction: transaction, preconditions: model.preconditions() }
 }
 
 /// Returns the Plan of a log with its next term. With `options.wait`, it throws if that term would get no leader.
@@ -99,10 +125,12 @@ private fn let_supervision_finish(subject, options) {
 /// Waits once for all logs, since each wait needs new heartbeats.
 private fn wait_until_ready(subject, options) {
     model::wait_for(subject.cluster, subject.paths, |model| {
-        for log in subject.logs {
-            if store::planned_database(model, log.database) == () || model.get(operation::log_path(log, "Plan")) == () {
+        for (log, index) in subject.logs {
+            let plan = model.get(operation::log_path(log, "Plan"));
+            if store::planned_database(model, log.database) == () || plan == () {
                 store::throw_dropped(log);
             }
+            check_kept(log, plan, subject.terms[index]);
         }
         let late = model.logs().find(|status| status.problem != ());
         if late == () {

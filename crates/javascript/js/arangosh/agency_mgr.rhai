@@ -14,6 +14,7 @@
 import "<stdlib>/agency/support/election" as election;
 import "<stdlib>/agency/support/specs" as specs;
 import "<stdlib>/agency/support/store" as store;
+import "<stdlib>/agency/support/terms" as terms;
 import "<stdlib>/arangosh/support/logs" as logs;
 import "<stdlib>/arangosh/support/operations" as operations;
 import "<stdlib>/arangosh/support/servers" as servers;
@@ -340,12 +341,17 @@ fn getCollectionShardsAndLogs(db, collection) {
 fn bumpTermOfLogsAndWaitForConfirmation(database, collection) {
     let location = #{ cluster: cluster::current(), database: database };
     let affected = recovery::logs_of(collection._name, location);
-    for log in affected {
+    let written = affected.map(|log| {
         log.set_leader((), #{ wait: false });
-        log.bump_term(#{ wait: false });
-    }
-    for log in affected {
-        logs::wait_for_leader(log, || logs::not_established(log, (), []));
+        terms::start_now(log)
+    });
+
+    for (log, index) in affected {
+        logs::wait_for_leader(log, || {
+            let problem = logs::not_established(log, (), []);
+            terms::check_kept(log, store::read_part(log, "Plan"), written[index]);
+            problem
+        });
     }
 }
 
