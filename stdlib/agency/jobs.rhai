@@ -11,7 +11,8 @@
 //!
 //! Clean-outs and resignations that start in the same round of the supervision can block each other for ever. So while
 //! one is in ToDo, the call for another server waits until it has started. In maintenance mode, that call is refused.
-//! A call that needs a resigning server as a destination waits until that resignation has finished.
+//! A call that needs a resigning server as a destination waits until that resignation has finished. A clean-out waits
+//! for the end of any such job, since their moves would collide.
 //!
 //! ```rhai
 //! let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
@@ -77,9 +78,9 @@ fn move_shard(shard, options) {
 ///
 /// With replication version 2, ArangoDB may finish the job while the server still has logs, which then have to be
 /// moved one by one. The agency has no indexes, so this reads the whole tree once.
-/// Option `timeout: seconds = 120`.
-/// Errors: `change.refused`; `argument.invalid` unless it is a DB-server; `cluster.unknown_server`; `wait.timeout` if
-/// the job of another server does not start.
+/// Option `timeout: seconds = 120`: includes the wait for the end of another clean-out or resignation.
+/// Errors: `change.refused`; `argument.invalid` unless it is a DB-server; `cluster.unknown_server`; `wait.timeout`,
+/// which names the job of another server that is in the way.
 fn clean_out(server) { clean_out(server, #{}) }
 fn clean_out(server, options) {
     let options = errors::check_options(options, global::START_OPTIONS);

@@ -258,6 +258,22 @@ fn the_second_of_two_equal_jobs_ends_without_harm() {
     }
 }
 
+/// A job that is queued and started between two requests may leave no trace in `Target/ToDo`.
+#[test]
+fn a_clean_out_is_not_queued_beside_a_job_that_has_started_since_its_last_read() {
+    let mut world = World::start(Subject::Job, 1, agencysh_test_setup::seed());
+    let clean_out = row("jobs::clean_out", &["spare"]).effect("fixture::queued_jobs().len()");
+    let requests = world.requests_of(&clean_out);
+    let last_write = requests.iter().rposition(|request| request.is_write).unwrap();
+
+    let rival = r#"agency.set("Target/Pending/7", #{ type: "resignLeadership", jobId: "7", server: server.id })"#;
+    let (ending, error) = race(&mut world, &clean_out, rival, RivalTurn::BeforeRequest(last_write));
+    // The supervision is in maintenance, so the call does not wait for that job.
+    let error = error.unwrap();
+    assert!(error.message().contains("until job 7 "), "{}", error.report());
+    assert_eq!(ending.times_applied, Some(0.0));
+}
+
 /// The rolling restart has too many cases for the sample, so this is the one that matters most.
 #[test]
 fn a_rolling_restart_leaves_the_maintenance_that_an_operator_has_started_meanwhile() {

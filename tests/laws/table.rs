@@ -33,6 +33,7 @@ const NEW_ID: &str = "an id is reserved by compare-and-swap";
 const WHOLE_LIST: &str = "it requires the list whose element it returns";
 const QUEUED_JOBS: &str = "only Target/ToDo as a whole shows that no further job is queued for the log";
 const SAME_ROUND: &str = "only Target/ToDo as a whole shows that no other job will lock a server in the same round";
+const OPEN_JOBS: &str = "only the open jobs as a whole show that no other server is being vacated";
 const NO_OPEN_JOB: &str = "a cluster is healthy only without open jobs";
 const CHECKED_AGAIN: &str = "both may queue the job, which the supervision checks again";
 
@@ -379,7 +380,7 @@ fn jobs() -> Vec<Operation> {
             .rival(remove_spare)
             .rival(another_resigns),
         row("jobs::clean_out", &["spare"])
-            .exempt(OtherJobs, SAME_ROUND)
+            .exempt(OtherJobs, OPEN_JOBS)
             .exempt(OtherIds, NEW_ID)
             .exempt(Cheap, ALL_REPLICAS)
             .effect(queued)

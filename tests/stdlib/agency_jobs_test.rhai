@@ -1,4 +1,4 @@
-//! Clean-outs and resignations never start in the same round of the supervision.
+//! Clean-outs and resignations never start in the same round of the supervision, and no clean-out starts beside one.
 
 fn cluster() { #{ agents: 1, dbservers: 4, coordinators: 1 } }
 
@@ -25,6 +25,20 @@ fn test_the_second_job_is_queued_when_the_first_has_started_and_both_finish() {
         assert(first.state() != "ToDo");
 
         first.wait_until_finished();
+        second.wait_until_finished();
+        agency::current().set("Target/CleanedServers", []);
+        cluster::current().wait_until_healthy();
+    }
+}
+
+fn test_a_clean_out_is_queued_when_the_job_of_another_server_has_ended() {
+    for start in [|server| jobs::resign_leadership(server), |server| jobs::clean_out(server)] {
+        let used = db::collection("orders").shards()[0];
+        let follower = used.followers()[0];
+        let first = start.call(used.leader());
+        let second = jobs::clean_out(follower);
+        assert::equal(first.state(), "Finished");
+
         second.wait_until_finished();
         agency::current().set("Target/CleanedServers", []);
         cluster::current().wait_until_healthy();

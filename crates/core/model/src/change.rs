@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::paths::ancestors;
-use crate::{Advice, Job, Lock, Node, Read, Reads, Snapshot, Transaction, Tree, paths};
+use crate::{Advice, Job, JobKind, Lock, Node, Read, Reads, Snapshot, Transaction, Tree, paths};
 
 /// Sections whose version the servers watch.
 const VERSIONED_SECTIONS: [&str; 2] = [paths::PLAN, paths::CURRENT];
@@ -63,8 +63,8 @@ pub struct Step {
     pub irreversible: Option<&'static str>,
     /// The id of the job that does the work. The step is complete when that job has finished.
     pub job: Option<String>,
-    /// The id of the server, if it queues a job that [vacates one](crate::JobKind::vacates_server).
-    pub(crate) vacated_server: Option<String>,
+    /// The type of the job and the id of its server, if it queues one that [vacates a server](JobKind::vacates_server).
+    pub(crate) server_job: Option<(JobKind, String)>,
 }
 
 impl Step {
@@ -77,7 +77,7 @@ impl Step {
             warnings: Vec::new(),
             irreversible: None,
             job: None,
-            vacated_server: None,
+            server_job: None,
         }
     }
 
@@ -299,27 +299,32 @@ impl Change {
         Some(self.reads.add_preconditions(self.operations(values), &self.before))
     }
 
-    /// Returns whether all of `Target/ToDo` is a precondition, although most jobs in it do not matter. On a busy
-    /// cluster, that list is soon out of date, so such a change is sent as [`Self::transaction_for_queue`].
-    pub fn depends_on_queue(&self) -> bool {
-        self.vacated_servers().next().is_some()
+    /// The paths of the lists of jobs that are preconditions as a whole, although most jobs in them do not matter. On a
+    /// busy cluster, they are soon out of date, so a change that has any is sent as [`Self::transaction_for_queue`].
+    pub fn required_job_lists(&self) -> Vec<String> {
+        let states = self.server_jobs().flat_map(|(kind, _)| kind.blocking_states());
+        states.map(|state| state.path()).collect()
     }
 
-    fn vacated_servers(&self) -> impl Iterator<Item = &str> {
-        self.steps.iter().filter_map(|step| step.vacated_server.as_deref())
+    fn server_jobs(&self) -> impl Iterator<Item = &(JobKind, String)> {
+        self.steps.iter().filter_map(|step| step.server_job.as_ref())
     }
 
-    /// As [`Self::transaction`], but requires the `Target/ToDo` of a more recent tree, which must also have the locks
-    /// of servers. Returns `None` if a job for which the change has to wait has been queued since the decision, or if
-    /// one for the same server has already left the queue again.
+    /// As [`Self::transaction`], but takes the [lists of jobs](Self::required_job_lists) from a more recent tree, which
+    /// must also have the locks of servers. Returns `None` if a job for which the change has to wait has appeared since
+    /// the decision, or if one for the same server has already left the queue again.
     pub fn transaction_for_queue(&self, recent: &Tree) -> Option<Transaction> {
-        let is_taken = |id| matches!(recent.server(id).lock(), Lock::Exclusive(_));
-        if Job::queued_for_server(recent).is_some() || self.vacated_servers().any(is_taken) {
-            return None;
+        for (kind, server) in self.server_jobs() {
+            let is_taken = matches!(recent.server(server).lock(), Lock::Exclusive(_));
+            if is_taken || Job::blocking(recent, *kind).is_some() {
+                return None;
+            }
         }
 
         let mut queue = Reads::default();
-        queue.add(paths::TODO_JOBS.to_owned(), Read::Value);
+        for path in self.required_job_lists() {
+            queue.add(path, Read::Value);
+        }
         Some(queue.add_preconditions(self.transaction()?, recent))
     }
 

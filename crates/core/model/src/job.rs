@@ -106,6 +106,18 @@ impl JobKind {
     pub fn vacates_server(self) -> bool {
         matches!(self, Self::CleanOutServer | Self::ResignLeadership)
     }
+
+    /// The states in which a job that [vacates a server](Self::vacates_server) delays the queuing of one of this type.
+    ///
+    /// A clean-out also waits for running jobs. It takes no account of their moves, so it may choose the same
+    /// destination for a shard, or take their destination away, and one of the two then fails.
+    pub(crate) fn blocking_states(self) -> &'static [JobState] {
+        match self {
+            Self::CleanOutServer => &JobState::OPEN,
+            Self::ResignLeadership => &[JobState::ToDo],
+            _ => &[],
+        }
+    }
 }
 
 impl fmt::Display for JobKind {
@@ -161,9 +173,10 @@ impl Job {
         JobState::OPEN.into_iter().flat_map(|state| Self::all(tree, state))
     }
 
-    /// Finds a job in `ToDo` that [vacates a server](JobKind::vacates_server).
-    pub(crate) fn queued_for_server(tree: &Tree) -> Option<Self> {
-        Self::all(tree, JobState::ToDo).find(|job| job.kind().is_some_and(JobKind::vacates_server))
+    /// Finds a job for which a new one of this type [has to wait](JobKind::blocking_states).
+    pub(crate) fn blocking(tree: &Tree, kind: JobKind) -> Option<Self> {
+        let mut jobs = kind.blocking_states().iter().flat_map(|state| Self::all(tree, *state));
+        jobs.find(|job| job.kind().is_some_and(JobKind::vacates_server))
     }
 
     /// Returns the path of the job's entry in the agency.

@@ -189,7 +189,7 @@ impl CommandContext<'_> {
             self.run.require(Permission::AgencyWrites)?;
             if clock.since(start) >= client.timeout() {
                 let message = self.text_of(advice![
-                    format!("nothing is changed: timeout while waiting until {until}; see `"),
+                    format!("nothing is changed: timeout while waiting until {until}; raise --timeout, or see `"),
                     Advice::inspection("jobs"),
                     "`"
                 ]);
@@ -371,7 +371,7 @@ impl CommandContext<'_> {
 
         let mut result = client.commit(change);
         for _ in 1..MAX_ATTEMPTS {
-            if !matches!(result, Ok(CommitResult::QueueChanged)) {
+            if !matches!(result, Ok(CommitResult::QueueChanged(_))) {
                 break;
             }
             result = client.commit(change);
@@ -396,7 +396,7 @@ impl CommandContext<'_> {
         let failed_paths = match result? {
             CommitResult::Applied => return Ok(ChangeOutcome::Applied),
             CommitResult::Overtaken => return Ok(ChangeOutcome::Overtaken),
-            CommitResult::QueueChanged => vec![paths::TODO_JOBS.to_owned()],
+            CommitResult::QueueChanged(list) => vec![list],
             CommitResult::Outdated(paths) => paths,
         };
         let changed = failed_paths.first().map_or("the cluster", |path| paths::short(path));

@@ -24,8 +24,8 @@ pub(crate) enum ServerSubcommand {
     ///
     /// Ctrl-C only stops the progress display. Run the same command to watch again, or add --abort to stop the job.
     ///
-    /// If another clean-out or resignation is queued, this waits until that one has started. If it needs a resigning
-    /// server as a destination, it waits until that one has finished.
+    /// If another clean-out or resignation is queued or running, this first waits until that one has ended, for at most
+    /// --timeout seconds.
     #[command(after_help = after_help(&[
         "server clean-out DBServer0003",
         "server clean-out --abort 7012",

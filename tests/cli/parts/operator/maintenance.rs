@@ -238,6 +238,26 @@ fn a_resignation_waits_for_a_queued_clean_out_and_for_no_other_job() {
 }
 
 #[test]
+fn a_clean_out_waits_for_the_end_of_a_running_one() {
+    let cluster = Cluster::start(3);
+    let ids = cluster.dbserver_ids();
+    let clean_out = format!("server clean-out {}", ids[1]);
+    let start_another = || {
+        // A job runs for as long as it has an open part, and a part of an unknown type never starts.
+        let part = json!({"type": "unknown", "jobId": "7-0", "creator": "7"});
+        cluster.set("Target/ToDo/7-0", part);
+        let job = json!({"type": "cleanOutServer", "jobId": "7", "creator": "test", "server": ids[0]});
+        cluster.set("Target/Pending/7", job);
+    };
+
+    let awaited = "until job 7 (cleanOutServer of DBServer0001) has finished";
+    let overtaken = cluster.agree_after(&format!("{clean_out} --timeout 2"), start_another);
+    assert_eq!(overtaken, Some(1));
+    assert_exit(&cluster.run(&format!("{clean_out} --yes --timeout 2")), 1, awaited);
+    assert!(cluster.done(&format!("{clean_out} --dry-run")).contains(awaited));
+}
+
+#[test]
 fn servers_are_emptied_and_filled_again() {
     let cluster = Cluster::start(3);
     cluster.create_collection("a", 12, 2);

@@ -10,8 +10,9 @@ use super::{AgencyClient, CheckedWrite, ClientError, Result};
 pub enum CommitResult {
     /// The change has been made, or there was nothing to write.
     Applied,
-    /// `Target/ToDo` has changed since it was read. The decision may still hold, so the change can be sent again.
-    QueueChanged,
+    /// The list of jobs at this absolute path has changed since it was read. The decision may still hold, so the change
+    /// can be sent again.
+    QueueChanged(String),
     /// Another client has queued a job that concerns the change, so it has to be decided again.
     Overtaken,
     /// The basis of the decision has changed at these absolute paths.
@@ -19,15 +20,16 @@ pub enum CommitResult {
 }
 
 impl AgencyClient {
-    /// Makes one attempt to write a change. If it [depends on the queue](Change::depends_on_queue) of jobs, that is
-    /// read last, since reading a large tree or asking a user takes longer than the queue of a busy cluster stays the
-    /// same.
+    /// Makes one attempt to write a change. The [lists of jobs that it requires](Change::required_job_lists) are read
+    /// last, since reading a large tree or asking a user takes longer than those of a busy cluster stay the same.
     ///
     /// # Errors
     /// As for [`AgencyClient::write_checked`].
     pub fn commit(&self, change: &Change) -> Result<CommitResult> {
-        let transaction = if change.depends_on_queue() {
-            let queue = Tree::new(self.read_value(&[paths::TODO_JOBS, paths::SERVER_LOCKS])?);
+        let lists = change.required_job_lists();
+        let transaction = if !lists.is_empty() {
+            let wanted: Vec<&str> = lists.iter().map(String::as_str).chain([paths::SERVER_LOCKS]).collect();
+            let queue = Tree::new(self.read_value(&wanted)?);
             let Some(transaction) = change.transaction_for_queue(&queue) else {
                 return Ok(CommitResult::Overtaken);
             };
@@ -41,8 +43,8 @@ impl AgencyClient {
         match self.write_checked(&transaction) {
             Ok(CheckedWrite::Applied { .. }) => Ok(CommitResult::Applied),
             Ok(CheckedWrite::PreconditionFailed { paths: failed }) => {
-                if change.depends_on_queue() && failed.iter().any(|path| path == paths::TODO_JOBS) {
-                    return Ok(CommitResult::QueueChanged);
+                if let Some(list) = lists.into_iter().find(|list| failed.contains(list)) {
+                    return Ok(CommitResult::QueueChanged(list));
                 }
                 Ok(CommitResult::Outdated(failed))
             }

@@ -39,7 +39,7 @@ pub(super) fn postponed(snapshot: &Snapshot, action: String, until: String) -> R
 /// The supervision checks these again before it starts a job: it searches the Plan for the shards concerned, waits for
 /// the locks of other jobs, and fails a job that has become impossible (cluster-model.md §7.4). So two clients that ask
 /// for the same job at the same moment may both queue it, and the second one then fails or finds nothing to do. What
-/// it does not check is [whether jobs start in the same round](JobKind::vacates_server).
+/// it does not check is [whether the jobs of two servers collide](JobKind::vacates_server).
 pub(super) fn leave_to_supervision(snapshot: &Snapshot) {
     for path in [
         paths::PLAN_VERSION,

@@ -121,12 +121,14 @@ fn server_job(
         ));
     }
 
-    // The queue is read after this, so that it stays a precondition.
+    // The lists of jobs are read after this, so that they stay preconditions.
     job::leave_to_supervision(snapshot);
-    if let Some(other) = Job::queued_for_server(tree) {
-        return Err(behind(snapshot, step.action(), &other, "started"));
+    if let Some(other) = Job::blocking(tree, kind) {
+        let waits_for_end = kind.blocking_states().contains(&JobState::Pending);
+        let reached = if waits_for_end { "finished" } else { "started" };
+        return Err(behind(snapshot, step.action(), &other, reached));
     }
-    step.vacated_server = Some(server.id.to_owned());
+    step.server_job = Some((kind, server.id.to_owned()));
     job::create(snapshot, step, kind, parameters)
 }
 
@@ -227,7 +229,7 @@ pub fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<Strin
 ///
 /// # Errors
 /// The server is unknown, not `GOOD` or busy, or the others cannot take its shards. [`Refusal::NotYet`] while another
-/// clean-out or resignation is queued, or while a server that has to take shards is resigning.
+/// clean-out or resignation is queued or running.
 pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
     let server = find_server(snapshot, name, Some(Role::DbServer))?;
     // The job finds the replicas itself, so they need not be preconditions.
@@ -261,7 +263,8 @@ fn check_clean_out(snapshot: &Snapshot, server: &Server<'_>, step: Step) -> Deci
 /// move back afterwards.
 ///
 /// # Errors
-/// The server is unknown, not `GOOD` or busy. [`Refusal::NotYet`] as for [`clean_out`].
+/// The server is unknown, not `GOOD` or busy. [`Refusal::NotYet`] while another clean-out or resignation is queued, or
+/// while a server that has to take over is resigning.
 pub fn resign(snapshot: &Snapshot, name: &str, undo_moves: bool) -> Decision {
     let server = find_server(snapshot, name, Some(Role::DbServer))?;
     let step = Step::new("move", format!("the leaderships of {} to its followers", server.name()));

@@ -332,6 +332,36 @@ fn a_job_for_a_server_waits_for_another_one_and_requires_the_queue() {
 }
 
 #[test]
+fn a_clean_out_waits_for_the_end_of_any_job_that_vacates_a_server_and_requires_the_open_jobs() {
+    let clean_out_b = |snapshot: &Snapshot| server::clean_out(snapshot, "PRMR-B");
+    let resign_b = |snapshot: &Snapshot| server::resign(snapshot, "PRMR-B", true);
+    let early = Change::of(&group().snapshot(), clean_out_b).unwrap();
+    let resignation = Change::of(&group().snapshot(), resign_b).unwrap();
+
+    for kind in ["cleanOutServer", "resignLeadership"] {
+        for state in ["ToDo", "Pending"] {
+            let mut cluster = group();
+            let renewed = early.transaction_for_queue(&cluster.snapshot().tree).unwrap();
+            let other = json!({"type": kind, "jobId": "7", "server": "PRMR-A"});
+            cluster.set(&format!("Target/{state}/7"), other);
+
+            let awaited = format!("waiting until job 7 ({kind} of DBServer0001) has finished");
+            assert_refused(&cluster, clean_out_b, &awaited);
+            assert_eq!(early.transaction_for_queue(&cluster.snapshot().tree), None);
+            assert!(!cluster.apply(&early.transaction().unwrap()));
+            assert!(!cluster.apply(&renewed));
+            assert_eq!(cluster.apply(&resignation.transaction().unwrap()), state == "Pending");
+        }
+    }
+
+    // A running move does not matter.
+    let mut cluster = group();
+    cluster.set("Target/Pending/5", json!({"type": "moveShard", "jobId": "5"}));
+    let renewed = early.transaction_for_queue(&cluster.snapshot().tree);
+    assert!(cluster.apply(&renewed.unwrap()));
+}
+
+#[test]
 fn a_refused_removal_lists_the_moves_that_take_the_server_out_of_its_logs() {
     let remove = |snapshot: &Snapshot| server::remove(snapshot, "PRMR-C");
     let mut cluster = group();

@@ -263,14 +263,13 @@ impl ChangeAttempts<'_> {
             Err(refusal) => return Ok(Err(refusal)),
         };
 
-        let queue = [paths::TODO_JOBS.to_owned()];
         match self.agency.commit(&change)? {
             CommitResult::Applied => Ok(Ok(change.job().map(str::to_owned))),
-            CommitResult::QueueChanged => {
+            CommitResult::QueueChanged(list) => {
                 self.kept = Some(change);
-                Err(conflict(&queue))
+                Err(conflict(&[list]))
             }
-            CommitResult::Overtaken => Err(conflict(&queue)),
+            CommitResult::Overtaken => Err(conflict(&change.required_job_lists())),
             CommitResult::Outdated(paths) => Err(conflict(&paths)),
         }
     }
@@ -530,7 +529,7 @@ pub mod natives {
     /// The `type` of a change is "move_shard" with `shard`, `from` and `to`; "clean_out" or "remove_server" with
     /// `server`; "resign" with `server` and `undo_moves`; "abort_job" with `id`; "maintenance_on" with `seconds`; or
     /// "maintenance_off" with `force`. If the same job is open already, its id is returned. While another clean-out or
-    /// resignation is queued, such a job waits until that one has started.
+    /// resignation is open, a clean-out waits for its end, and a resignation for its start.
     /// "own_maintenance_on" and "own_maintenance_off" leave the maintenance of other clients alone. Both take its end
     /// as `until`, in whole Unix seconds by the cluster's clock. The `database` and `collection_id` of a shard are
     /// optional, and save a search of the whole tree. Without `from`, the leader moves.
