@@ -67,13 +67,18 @@ impl<'a> WaitForGraph<'a> {
     }
 
     /// Removes jobs until none of `members` is in a deadlock, and returns the commands that have this effect.
-    fn resolve(&mut self, members: &BTreeSet<&str>) -> Vec<Advice> {
+    fn resolve(&mut self, tree: &Tree, members: &BTreeSet<&str>) -> Vec<Advice> {
+        let failing = jobs_with_failed_parts(tree);
         let mut commands = Vec::new();
         loop {
             let stuck = members.iter().filter(|id| !self.deadlock_of(id).is_empty());
             let choices = stuck.map(|id| (*id, self.aborts_of(id)));
-            // A clean-out gives way before a resignation, and among equals the later job does.
-            let effort = |(id, aborts): &(&str, Vec<Advice>)| (!self.is_clean_out(id), aborts.len());
+            // A job with a failed part has to be repeated anyway, so it gives way first. Then a clean-out does before a
+            // resignation, and among equals the later job.
+            let effort = |(id, aborts): &(&str, Vec<Advice>)| {
+                let can_succeed = !failing.contains(*id);
+                (can_succeed, !self.is_clean_out(id), aborts.len())
+            };
             let Some((id, aborts)) = choices.rev().min_by_key(effort) else {
                 return commands;
             };
@@ -96,6 +101,14 @@ impl<'a> WaitForGraph<'a> {
         let stuck = self.0[id].moves.iter().filter(|(_, holder)| members.contains(*holder));
         stuck.map(|(id, _)| abort_move(id)).collect()
     }
+}
+
+/// The ids of the jobs that have a failed sub-job.
+fn jobs_with_failed_parts(tree: &Tree) -> BTreeSet<String> {
+    // This only chooses the advice, so a dump without the failed jobs still shows the deadlock.
+    let tree = tree.without_recording();
+    let failed = Job::all(&tree, JobState::Failed);
+    failed.filter_map(|part| part.parent().map(str::to_owned)).collect()
 }
 
 /// The command that aborts a move.
@@ -133,7 +146,7 @@ pub(crate) fn deadlocks(tree: &Tree) -> Vec<Deadlock> {
     let mut found = Vec::new();
     for members in components {
         let jobs = members.iter().map(|id| graph.0[*id].job.clone()).collect();
-        let mut commands = graph.resolve(&members);
+        let mut commands = graph.resolve(tree, &members);
         if commands.len() > MAX_ADVISED_ABORTS {
             commands.truncate(MAX_ADVISED_ABORTS);
             commands.push(Advice::inspection("doctor"));

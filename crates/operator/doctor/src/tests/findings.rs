@@ -641,6 +641,17 @@ fn jobs_in_a_deadlock_are_one_finding_with_the_aborts_that_end_it() {
         );
     }
 
+    // A job with a failed part gives way, even if it is the earlier one, or a resignation.
+    for (jobs, part, expected) in [
+        (cases[0].0, "1-9", "server clean-out --abort 1"),
+        (cases[0].0, "11-9", "server clean-out --abort 2"),
+        (cases[1].0, "2-9", "shard move --abort 2-0"),
+    ] {
+        let mut changes = waiting_jobs(jobs);
+        changes[format!("Target/Failed/{part}")] = move_of_s11();
+        assert_eq!(next_steps(changes, "job-deadlock"), [expected], "{part}");
+    }
+
     let mut aborted = waiting_jobs(cases[0].0);
     aborted["Target/Pending/2"]["abort"] = json!(true);
     assert!(next_steps(aborted, "job-deadlock").is_empty());
