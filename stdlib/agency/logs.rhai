@@ -31,10 +31,11 @@ const CREATE_OPTIONS = READ_OPTIONS + #{
 /// `logs::create(config?: map, options?: map) -> Log`
 ///
 /// `config` may have `replicationFactor` (3), `writeConcern` (2, or 1 with only one participant), `softWriteConcern`
-/// and `waitForSync` (false). If too few servers are eligible, it waits for one that is back but still recorded as
-/// FAILED.
+/// and `waitForSync` (false). With `wait`, it is refused if FAILED participants leave too few for the write concern, or
+/// if one of them could become the first leader: then name a healthy `leader`. A server that it needs, and that is back
+/// but still recorded as FAILED, is awaited.
 /// Option `servers: array = []`: the participants.
-/// Option `leader: Server | string`: one of them.
+/// Option `leader: Server | string`: one of them; with `plan_only`, the first by default.
 /// Option `state_type: string = "black-hole"`.
 /// Option `plan_only: boolean = false`: creates a log without a Target, which the supervision leaves alone.
 /// Option `wait: boolean = true`: returns when it is ready.
@@ -64,8 +65,12 @@ fn create(config, options) {
                 store::check_planned(model, id);
                 store::check_not_cleaned(model, id, id);
             }
-            if leader != () && options.wait {
-                feasibility::refuse_failed_leader(cluster, leader, model, options);
+            if options.plan_only {
+                leader = leader ?? servers[0];
+            }
+            if options.wait {
+                let requested = #{ database: database, config: config, servers: servers, leader: leader };
+                feasibility::check_creation(cluster, requested, model, options);
             }
 
             log = log ?? store::log_handle(cluster, database, store::new_id(cluster));
@@ -159,7 +164,7 @@ private fn database_in(options) { options.database ?? arango::database() }
 private fn creation(log, config, servers, leader, options) {
     if options.plan_only {
         let planned = #{ effectiveWriteConcern: config.writeConcern, waitForSync: config.waitForSync };
-        let plan = specs::plan(log, planned, servers, leader ?? servers[0], options.state_type);
+        let plan = specs::plan(log, planned, servers, leader, options.state_type);
         return operation::log_transaction(log, "Plan", plan);
     }
 

@@ -363,6 +363,39 @@ fn test_a_creation_waits_for_a_server_that_is_back_but_still_recorded_as_failed(
     create.call().drop();
 }
 
+/// Spec: M52
+fn test_a_creation_with_a_failed_participant_needs_a_healthy_leader_and_enough_others() {
+    let all = cluster::current().servers("dbserver");
+    let failed = all[0];
+    let options = #{ servers: all.extract(0, 3) };
+    failed.suspend();
+    failed.wait_until_failed();
+
+    let before = logs::all();
+    for more in [#{}, #{ leader: failed }, #{ plan_only: true }] {
+        let error = assert::throws(|| logs::create(#{}, options + more), "argument.invalid");
+        assert::matches(error.message, `${failed} is FAILED.* leader: "(${all[1].name}|${all[2].name})"`);
+    }
+    for more in [#{}, #{ leader: all[1] }, #{ leader: all[1], plan_only: true }] {
+        let error = assert::throws(|| logs::create(#{ writeConcern: 3 }, options + more), "argument.invalid");
+        assert::contains(error.message, "writeConcern needs 3");
+    }
+    assert::equal(logs::all(), before);
+
+    // The supervision would choose another first leader for each of three consecutive ids.
+    let named = #{ leader: all[1] };
+    for more in [named, named, named, #{ plan_only: true, servers: [all[1], failed, all[2]] }] {
+        let log = logs::create(#{ softWriteConcern: 3 }, options + more);
+        log.append(1);
+        log.drop();
+    }
+    logs::create(#{ writeConcern: 3 }, options + #{ wait: false }).drop();
+
+    failed.resume();
+    logs::create(#{}, options).drop();
+    cluster::current().wait_until_healthy();
+}
+
 fn test_a_new_term_waits_for_the_election_of_the_last_one() {
     let log = logs::create();
     let term = log.term();

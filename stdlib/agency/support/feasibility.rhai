@@ -4,6 +4,8 @@
 //! is back, so a record that says FAILED is not enough to refuse.
 
 import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/specs" as specs;
+import "<stdlib>/agency/support/store" as store;
 
 // The time that a server has to answer, and the time in which one that runs sends a new heartbeat.
 const ANSWER_SECONDS = 1;
@@ -20,12 +22,39 @@ fn refuse_if(problem, log, participants, model, options) {
     }
 }
 
-/// Throws if the server with this id is FAILED, and so cannot be the first leader of a log.
-fn refuse_failed_leader(cluster, id, model, options) {
-    if is_failed(model, id) {
-        retry_if_back(cluster, [id], model, options);
-        throw errors::of_kind("argument.invalid", `${cluster.find(id)} is FAILED; choose another leader`);
+/// Throws if FAILED servers could keep a new log from becoming ready. `log` has its `database`, its `config`, and the
+/// ids of its `servers` and of its `leader`, which may be `()`. `options` are those of `logs::create`.
+fn check_creation(cluster, log, model, options) {
+    let failed = log.servers.filter(|id| is_failed(model, id));
+    if failed.is_empty() {
+        return;
     }
+
+    // Servers that were chosen at random are healthy, so there another leader also restores the write concern.
+    let target = #{ config: log.config, participants: specs::participants(log.servers) };
+    let problem = if !options.servers.is_empty() { model.target_problem(log.database, target, ()) };
+    if problem != () {
+        retry_if_back(cluster, failed, model, options);
+        throw errors::of_kind("argument.invalid", `the log would not become ready: ${problem}`);
+    }
+
+    // The supervision chooses the first leader by the log's id, even a FAILED one, and the next term then gets none.
+    let failed_leaders = failed.filter(|id| log.leader == () || id == log.leader);
+    if !failed_leaders.is_empty() {
+        retry_if_back(cluster, failed_leaders, model, options);
+        let verb = if log.leader == () { "may be chosen as" } else { "cannot be" };
+        let cause = `${cluster.find(failed_leaders[0])} is FAILED, and ${verb} the first leader of the log`;
+        throw errors::of_kind("argument.invalid", `${cause}; ${leader_advice(cluster, log.servers, options)}`);
+    }
+}
+
+/// Proposes a healthy leader for a new log on the servers with these `ids`.
+private fn leader_advice(cluster, ids, options) {
+    let healthy = store::eligible_servers(cluster).find(|id| options.servers.is_empty() || id in ids);
+    if healthy == () {
+        return "call wait_until_healthy() first";
+    }
+    `name a healthy one with the option leader: "${cluster.find(healthy).name}"`
 }
 
 /// If one of the DB-servers with these `ids` is only still recorded as FAILED in the `model`, this waits for its new
