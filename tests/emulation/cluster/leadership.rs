@@ -104,6 +104,40 @@ fn a_term_without_a_leader_causes_an_election() {
     assert!((2..=4).contains(&terms), "{terms}");
 }
 
+/// Spec: cluster-model.md §5.1
+#[test]
+fn an_overwritten_term_leaves_the_log_without_a_leader_until_it_is_planned_again() {
+    let cluster = TestCluster::with_members(3, 0);
+    let servers = cluster.dbservers();
+    let log = cluster.create_log(&servers, |_| {});
+    log.wait_established();
+
+    // No server may be elected, so that the new term stays until it is overwritten.
+    log.forbid_leaders();
+    let former = log.state();
+    let term = former.term() + 1;
+    log.empty_term();
+    log.wait("all participants in the new term", |state| {
+        servers
+            .iter()
+            .all(|id| state.current["localStatus"][id]["term"] == term)
+    });
+    log.edit_plan(&[("currentTerm", json!({ "op": "set", "new": former.plan["currentTerm"] }))]);
+
+    // A server that runs a later log has seen that Plan.
+    cluster.create_log(&servers, |_| {}).wait_established();
+    assert_eq!(log.state().term(), former.term());
+    for server in &servers {
+        let response = cluster.send_to(server, "GET", &log.url("/local-status"), None);
+        assert_eq!(response.body["result"]["term"], term);
+        assert_eq!(response.body["result"]["role"], "follower");
+    }
+
+    log.empty_term();
+    log.allow_leaders(&servers);
+    assert_eq!(log.wait_established().term(), term + 1);
+}
+
 /// Spec: S17
 #[test]
 fn a_term_with_a_chosen_leader_needs_no_election() {

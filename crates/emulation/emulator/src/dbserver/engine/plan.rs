@@ -1,9 +1,11 @@
 //! Starts, configures and drops logs as planned.
 //!
 //! Each new tree is compared with the previous one, and only the logs that the difference may affect are looked at. A
-//! log runs on this server while its Plan has a term and lists the server as a participant.
+//! log runs on this server while its Plan has a term and lists the server as a participant. If the Plan goes back to
+//! an earlier term, the participant stays in its own until the Plan has reached that again.
 
 use std::collections::BTreeSet;
+use std::collections::btree_map::Entry;
 
 use agencysh_model::paths::PLAN_LOGS;
 use agencysh_model::tree::{changed_database_entries, changed_keys, reboot_ids};
@@ -13,6 +15,7 @@ use tokio::time::Instant;
 
 use super::{LogEngine, ReplicatedLogError, RunningLog};
 use crate::dbserver::log::participant::{Participant, PlannedConfig};
+use crate::dbserver::log::persistent_state::{LogChange, PersistentState};
 use crate::dbserver::store::ReplicatedLogRecord;
 
 impl LogEngine {
@@ -41,14 +44,19 @@ impl LogEngine {
             affected.extend(self.store.names());
         }
 
+        // A log whose entry in Current has changed may have to report again. If it is ahead of the Plan, it may also
+        // have been created again with that very Plan.
+        let reported = changed_database_entries(&before, &self.tree, paths::CURRENT_LOGS).into_iter();
+        for name in reported.filter_map(|(database, id)| LogName::parse(&database, &id)) {
+            if self.logs.get(&name).is_some_and(|running| running.is_ahead_of_plan) {
+                affected.insert(name.clone());
+            }
+            self.dirty.insert(name);
+        }
+
         for name in affected {
             self.apply_plan(&name, now);
         }
-
-        // A log whose entry in Current has changed may have to report again.
-        let reported = changed_database_entries(&before, &self.tree, paths::CURRENT_LOGS).into_iter();
-        self.dirty
-            .extend(reported.filter_map(|(database, id)| LogName::parse(&database, &id)));
         self.reports.mark_changes(&before, &self.tree);
     }
 
@@ -136,32 +144,43 @@ impl LogEngine {
         };
         self.dirty.insert(name.clone());
 
-        match self.logs.get_mut(name) {
-            None => {
-                let persisted = self.store.get(name);
-                // A record without changes creates the log in the store.
-                if persisted.is_none() {
-                    let record = ReplicatedLogRecord {
-                        log: name.clone(),
-                        changes: Some(Vec::new()),
-                    };
-                    self.records.push(record);
-                }
+        // This server may have missed that the log was dropped and created again with the same id. Unlike a Plan that
+        // is written back, that removes its report from Current. The terms of the former log do not bind it then.
+        let is_new_log = !self
+            .tree
+            .has(&format!("{}/localStatus/{}", name.current(), me.server_id));
+        let start = |mut persisted: PersistentState, commit_index: u64| {
+            if is_new_log {
+                persisted.apply(&LogChange::Term(0));
+            }
+            Participant::start(me.clone(), planned, persisted, commit_index, now)
+        };
 
-                let persisted = persisted.unwrap_or_default();
+        let running = match self.logs.entry(name.clone()) {
+            Entry::Vacant(entry) => {
                 // The commit index is not stored, so the participant has to learn it again.
                 let commit_index = 0;
-                let participant = Participant::start(me, planned, persisted, commit_index, now);
+                let participant = start(self.store.get(name).unwrap_or_default(), commit_index);
                 let is_writable = plan.properties.implementation.accepts_client_entries();
-                self.logs
-                    .insert(name.clone(), RunningLog::new(participant, is_writable));
+                entry.insert(RunningLog::new(participant, is_writable))
             }
-            Some(running) if running.participant.must_restart(&me, planned) => {
+            Entry::Occupied(entry) => {
+                let running = entry.into_mut();
                 let old = &running.participant;
-                let new = Participant::start(me, planned, old.persisted.clone(), old.commit_index, now);
-                running.replace_participant(new);
+                if old.must_restart(&me, planned) || (is_new_log && old.is_ahead_of(planned)) {
+                    let new = start(old.persisted.clone(), old.commit_index);
+                    running.replace_participant(new);
+                } else {
+                    running.participant.configure(planned, now);
+                }
+                running
             }
-            Some(running) => running.participant.configure(planned, now),
+        };
+
+        let was_ahead = std::mem::replace(&mut running.is_ahead_of_plan, running.participant.is_ahead_of(planned));
+        if was_ahead {
+            // The reports of its shards have been held back.
+            self.reports.mark_log(name);
         }
     }
 

@@ -33,6 +33,9 @@ impl LogEngine {
     /// Reports the state of a log if Current is outdated.
     pub(super) fn report_log(&mut self, name: &LogName, now: Instant) {
         let Some(running) = self.logs.get_mut(name) else { return };
+        if running.is_ahead_of_plan {
+            return;
+        }
         // One report at a time, except for a new reboot id: until that is reported, the leader's requests are rejected.
         if running.is_reporting && !running.is_reboot_unreported {
             return;
@@ -63,7 +66,7 @@ impl LogEngine {
 
         let logs = &self.logs;
         let in_sync = |log: &LogName| {
-            let participant = &logs.get(log)?.participant;
+            let participant = &logs.get(log).filter(|running| !running.is_ahead_of_plan)?.participant;
             Some((participant.term, participant.in_sync()?))
         };
         for (path, report) in self.reports.pending_reports(&self.tree, in_sync) {

@@ -41,6 +41,8 @@ pub(crate) struct RunningLog {
     pub(super) is_reporting: bool,
     /// Set until a new reboot id is reported: before that, the leader's requests are rejected.
     pub(super) is_reboot_unreported: bool,
+    /// True while the Plan has an earlier term than the participant. The agency would reject every report then.
+    pub(super) is_ahead_of_plan: bool,
     /// Time of the next check if nothing happens before.
     pub(super) next_check: Option<Instant>,
     /// The servers in sync at the last check.
@@ -58,6 +60,7 @@ impl RunningLog {
             waiters: VecDeque::new(),
             is_reporting: false,
             is_reboot_unreported: false,
+            is_ahead_of_plan: false,
             next_check: None,
             in_sync: None,
             committed_shards: LogShards::default(),

@@ -206,6 +206,9 @@ impl Participant {
         let Some(active) = self.leader().map(|leader| Arc::clone(&leader.active)) else {
             return;
         };
+        if self.is_ahead_of(plan) {
+            return;
+        }
 
         let is_newer = plan.config.generation > active.config.generation;
         let config = if is_newer { plan.config } else { &active.config };

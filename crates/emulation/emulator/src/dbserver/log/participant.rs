@@ -26,6 +26,8 @@ pub(crate) struct Participant {
     pub(crate) persisted: PersistentState,
     pub(crate) commit_index: u64,
     pub(super) role: ParticipantRole,
+    /// True if the Plan had an earlier term at the start, and so could not tell who leads this one.
+    is_unconfigured: bool,
     /// Changes of `persisted` that are not stored yet.
     changes: Vec<LogChange>,
     /// True if `changes` must be synced to disk.
@@ -43,6 +45,8 @@ pub(super) enum ParticipantRole {
 impl Participant {
     /// Starts as the leader if the Plan names this server with this reboot id, else as a follower.
     /// `commit_index` is the last known commit index.
+    ///
+    /// If the stored term is later than the planned one, the participant stays in it, and follows nobody.
     pub(crate) fn start(
         me: ServerInstance,
         plan: PlannedConfig<'_>,
@@ -50,24 +54,34 @@ impl Participant {
         commit_index: u64,
         now: Instant,
     ) -> Self {
-        let is_leader = plan.term.leader.as_ref() == Some(&me);
-        let leader = plan.term.leader.as_ref().map(|leader| leader.server_id.clone());
+        let term = plan.term.term.max(persisted.term());
+        let is_unconfigured = term > plan.term.term;
+        let leader = if is_unconfigured {
+            None
+        } else {
+            plan.term.leader.as_ref()
+        };
+        let is_leader = leader == Some(&me);
+        let leader = leader.map(|leader| leader.server_id.clone());
         // Only committed entries are compacted, so the log itself gives a lower bound.
         let commit_index = commit_index.clamp(persisted.last_compacted().index, persisted.last().index);
 
         let mut participant = Self {
             me,
-            term: plan.term.term,
+            term,
             persisted,
             commit_index,
             role: ParticipantRole::Follower(FollowerState {
                 leader,
                 knows_commit: false,
             }),
+            is_unconfigured,
             changes: Vec::new(),
             sync: false,
             synced: 0,
         };
+
+        participant.apply(LogChange::Term(term));
         if is_leader {
             participant.become_leader(plan, now);
         }
@@ -210,12 +224,24 @@ impl Participant {
         }
     }
 
+    /// Returns whether the Plan has gone back to an earlier term. The participant then ignores it.
+    pub(crate) fn is_ahead_of(&self, plan: PlannedConfig<'_>) -> bool {
+        self.term > plan.term.term
+    }
+
     /// Returns whether the Plan requires starting a new participant instead of configuring this one.
     pub(crate) fn must_restart(&self, me: &ServerInstance, plan: PlannedConfig<'_>) -> bool {
+        if self.me != *me {
+            return true;
+        }
+        if self.is_ahead_of(plan) {
+            return false;
+        }
+
         let generation = self.leader().map(|leader| leader.active.config.generation);
-        self.term != plan.term.term
-            || self.me != *me
-            // The log was deleted and created again with the same id.
+        self.term < plan.term.term
+            || self.is_unconfigured
+            // The log was deleted and created again with the same id, or an earlier Plan was written back.
             || generation.is_some_and(|active| active > plan.config.generation)
     }
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::message::ReplicatedLogEntry;
 
-/// The entries of a log that are not compacted. Clones share the entries.
+/// The entries of a log that are not compacted, and the participant's term. Clones share the entries.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct PersistentState {
     /// The last compacted entry; (0,0) if there is none.
@@ -17,6 +17,7 @@ pub(crate) struct PersistentState {
     entries: VecDeque<Arc<ReplicatedLogEntry>>,
     released: u64,
     is_snapshot_missing: bool,
+    term: u64,
 }
 
 /// A change of the persistent state, as written to the journal.
@@ -34,6 +35,8 @@ pub(crate) enum LogChange {
     Reset(TermIndex),
     /// Sets whether the snapshot is available.
     Snapshot(bool),
+    /// Sets the term that the participant has begun.
+    Term(u64),
 }
 
 impl PersistentState {
@@ -55,6 +58,11 @@ impl PersistentState {
     /// Returns whether the state before the first entry is available.
     pub(crate) fn snapshot_available(&self) -> bool {
         !self.is_snapshot_missing
+    }
+
+    /// The term that the participant has begun last; 0 if none is recorded.
+    pub(crate) fn term(&self) -> u64 {
+        self.term
     }
 
     /// The term of a retained entry or of the last compacted one. Index 0 has term 0.
@@ -109,6 +117,7 @@ impl PersistentState {
                 self.released = base.index;
             }
             LogChange::Snapshot(available) => self.is_snapshot_missing = !*available,
+            LogChange::Term(term) => self.term = *term,
         }
         true
     }
@@ -119,6 +128,7 @@ impl PersistentState {
             LogChange::Reset(self.base),
             LogChange::Snapshot(!self.is_snapshot_missing),
             LogChange::Release(self.released),
+            LogChange::Term(self.term),
         ];
         changes.extend(self.entries.iter().map(|entry| LogChange::Append(Arc::clone(entry))));
         changes
@@ -168,6 +178,7 @@ pub(crate) mod tests {
             persisted.apply(&LogChange::Append(entry(1 + index / 4, index)));
         }
 
+        persisted.apply(&LogChange::Term(4));
         persisted.apply(&LogChange::Release(6));
         persisted.apply(&LogChange::Compact(4));
         persisted.apply(&LogChange::Truncate(9));

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use agencysh_model::{Transaction, Tree, paths};
+use agencysh_model::{LogName, Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
 use super::{ABC, DATABASE, DbServerCluster, current, plan};
 use crate::dbserver::LogStore;
-use crate::environment::simulate;
+use crate::environment::{Environment, simulate};
 use crate::member::MemberTiming;
 
 /// The Plan of a log of which PRMR-a is the leader.
@@ -16,6 +16,79 @@ fn plan_with_write_concern(id: u64, term: u64, generation: u64, write_concern: u
     let mut plan = plan(id, term, Some(("PRMR-a", 1)), generation, &ABC);
     plan["participantsConfig"]["config"]["effectiveWriteConcern"] = json!(write_concern);
     plan
+}
+
+/// Starts servers that have been in the terms 1 and 2 of log 1, and then writes the Plan of term 1 back.
+async fn cluster_ahead_of_its_plan(environment: Environment, store_of_b: LogStore) -> DbServerCluster {
+    let mut cluster = DbServerCluster::start(environment, &[]).await;
+    cluster.stores.insert("PRMR-b".into(), store_of_b);
+    for id in ABC {
+        cluster.launch(id).await;
+    }
+
+    for term in [1, 2] {
+        cluster.plan(1, plan(1, term, Some(("PRMR-a", 1)), 1, &ABC)).await;
+        cluster.wait_until_operational(1, term, 1, &ABC).await;
+    }
+    cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
+
+    // A server that runs a later log has seen that Plan.
+    cluster.plan(2, plan(2, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
+    cluster.wait_until_operational(2, 1, 1, &ABC).await;
+    cluster
+}
+
+async fn local_status(cluster: &DbServerCluster, server: &str) -> Json {
+    let (_, mut body) = cluster.get(server, "/_api/log/1/local-status").await;
+    body["result"].take()
+}
+
+/// Spec: cluster-model.md §5.1
+#[test]
+fn a_participant_keeps_its_later_term_even_across_a_restart() {
+    simulate(async |environment| {
+        let directory = tempfile::tempdir().unwrap();
+        let open = || LogStore::on_disk(directory.path()).unwrap();
+        let mut cluster = cluster_ahead_of_its_plan(environment, open()).await;
+        for id in ABC {
+            assert_eq!(local_status(&cluster, id).await["term"], 2, "{id}");
+        }
+
+        cluster.kill("PRMR-b").await;
+        cluster.stores.remove("PRMR-b");
+        cluster.stores.insert("PRMR-b".into(), open());
+        cluster.launch("PRMR-b").await;
+        let has_restarted = |tree: &Tree, id: u64| current(tree, id)["localStatus"]["PRMR-b"]["rebootId"] == 2;
+        cluster.wait_until("a report", |tree| has_restarted(tree, 2)).await;
+        let status = local_status(&cluster, "PRMR-b").await;
+        assert_eq!((&status["term"], status.get("leader")), (&json!(2), None));
+
+        // It learns who leads its term when the Plan has reached that again.
+        cluster.plan(1, plan(1, 2, Some(("PRMR-a", 1)), 1, &ABC)).await;
+        cluster.wait_until("a report", |tree| has_restarted(tree, 1)).await;
+        cluster.wait_until_operational(1, 2, 1, &ABC).await;
+    });
+}
+
+/// Spec: cluster-model.md §5.1
+#[test]
+fn a_log_that_is_created_again_begins_with_its_own_term() {
+    simulate(async |environment| {
+        let mut cluster = cluster_ahead_of_its_plan(environment, LogStore::default()).await;
+        cluster.kill("PRMR-b").await;
+
+        // To a server that misses the moment without the log, only Current changes.
+        let dropped = Transaction::new().delete(paths::current_log(DATABASE, 1_u64));
+        cluster.write(dropped).await;
+        cluster.launch("PRMR-b").await;
+
+        cluster.wait_until_operational(1, 1, 1, &ABC).await;
+        let name = LogName {
+            database: DATABASE.into(),
+            log: 1,
+        };
+        assert_eq!(cluster.stores["PRMR-b"].get(&name).unwrap().term(), 1);
+    });
 }
 
 #[test]
