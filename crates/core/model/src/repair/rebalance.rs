@@ -329,7 +329,8 @@ fn servers_after<'a>(shard: &Shard<'a>, job: Option<&'a Job>) -> HashSet<&'a str
     let mut servers: HashSet<&str> = shard.planned().into_iter().collect();
     if let Some(job) = job.filter(|job| job.kind() == Some(JobKind::MoveShard)) {
         servers.extend(job.string("toServer"));
-        let remains = job.get("remainsFollower") == Some(&Value::Bool(true));
+        // By default, a leader keeps its replica.
+        let remains = job.get("remainsFollower").or(job.get("isLeader")) == Some(&Value::Bool(true));
         servers.retain(|id| remains || job.string("fromServer") != Some(id));
     }
     servers

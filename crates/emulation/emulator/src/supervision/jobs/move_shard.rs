@@ -23,13 +23,19 @@ pub(super) struct MoveShard {
     pub(super) to_server: String,
     /// True if `from_server` is the leader.
     pub(super) is_leader: bool,
-    /// True if the old leader keeps its replica.
-    pub(super) remains_follower: bool,
+    remains_follower: Option<bool>,
     /// True if the leadership returns after a restart of `from_server`.
     #[serde(default)]
     try_undo: bool,
     /// The version of the log's Target that contains the move. Set when the job starts; replication version 2 only.
     expected_target_version: Option<u64>,
+}
+
+impl MoveShard {
+    /// Returns whether `from_server` keeps its replica. By default, a leader does, and a follower does not.
+    pub(super) fn remains_follower(&self) -> bool {
+        self.remains_follower.unwrap_or(self.is_leader)
+    }
 }
 
 /// Starts, advances or aborts the job.

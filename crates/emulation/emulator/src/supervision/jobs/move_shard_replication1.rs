@@ -9,7 +9,7 @@
 //! [A, B, C]    C copies the data
 //! [_A, B, C]   the `_` asks A to resign
 //! [C, B, A]    C takes over
-//! [C, B]       A drops its replica, unless `remainsFollower` is set
+//! [C, B]       A drops its replica, if `remainsFollower` is false
 //! ```
 //!
 //! Moving a follower needs only the first and the last step. Each step applies to the whole group of the shard: itself
@@ -46,20 +46,13 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
     if !parameters.is_leader && index.is_none_or(|index| index == 0) {
         return Err("the old server is not a follower".into());
     }
-
-    // If the new leader has a replica already, dropping the old one could leave the shard with too few. The two servers
-    // then swap their roles, which does not help a clean-out.
-    let mut added = json!({});
-    let has_surplus = shard.collection.replication_factor() < Some(shard.servers.len() as u64);
-    if has_replica && !parameters.remains_follower && !has_surplus {
-        if job.parent().is_some() {
-            return Err("the new server already has a replica".into());
-        }
-        added["remainsFollower"] = json!(true);
+    // A leader and its follower can only swap their roles.
+    if has_replica && !parameters.remains_follower() {
+        return Err("the new server already has a replica, so remainsFollower must not be false".into());
     }
 
     let started = job
-        .start(now, added)
+        .start(now, json!({}))
         .lock_shard(shard.name, &job.id)
         .lock_server_shared(to, &job.id);
     if has_replica {
@@ -129,7 +122,7 @@ fn next_servers<'a>(
         return Err("the planned servers of the shard have been changed".into());
     }
 
-    let removes_old = is_planned(from) && !parameters.remains_follower;
+    let removes_old = is_planned(from) && !parameters.remains_follower();
     if !parameters.is_leader {
         // The job does not wait for the old follower to leave Current: the leader decides when that happens.
         let is_ready = if is_planned(from) { is_in_sync(to) } else { all_in_sync };

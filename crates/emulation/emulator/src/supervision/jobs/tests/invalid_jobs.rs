@@ -61,7 +61,7 @@ fn complete_jobs() -> Vec<Json> {
         ),
         shard_job(
             "moveShard",
-            &json!({"fromServer": "PRMR-a", "toServer": "PRMR-b", "isLeader": true, "remainsFollower": true}),
+            &json!({"fromServer": "PRMR-a", "toServer": "PRMR-b", "isLeader": true}),
         ),
         json!({"type": "cleanOutServer", "jobId": "1", "creator": "x", "server": "PRMR-x"}),
         json!({"type": "resignLeadership", "jobId": "1", "creator": "x", "server": "PRMR-x"}),

@@ -67,6 +67,53 @@ fn queue_move(cluster: &mut SimulatedCluster, id: &str, from: &str, to: &str, is
     cluster.agency.set(&format!("/arango/Target/ToDo/{id}"), job);
 }
 
+/// Sets or removes `remainsFollower` in job 1.
+fn set_remains_follower(cluster: &mut SimulatedCluster, remains_follower: Option<bool>) {
+    let mut job = cluster.job("1").1;
+    job.as_object_mut().unwrap().remove("remainsFollower");
+    if let Some(remains_follower) = remains_follower {
+        job["remainsFollower"] = json!(remains_follower);
+    }
+    cluster.agency.set("/arango/Target/ToDo/1", job);
+}
+
+/// Spec: cluster-model.md §7.4
+#[test]
+fn a_leader_and_its_follower_swap_roles_unless_remains_follower_is_false() {
+    for (remains_follower, state, servers) in [
+        (None, "Finished", ["PRMR-b", "PRMR-a"]),
+        (Some(true), "Finished", ["PRMR-b", "PRMR-a"]),
+        (Some(false), "Failed", ["PRMR-a", "PRMR-b"]),
+    ] {
+        let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
+        move_shard(&mut cluster, "PRMR-a", "PRMR-b", true);
+        set_remains_follower(&mut cluster, remains_follower);
+        plans(&mut cluster, 10);
+
+        assert_eq!(cluster.job("1").0, state, "{remains_follower:?}");
+        assert_eq!(planned(&cluster, 5, "s6"), json!(servers), "{remains_follower:?}");
+        assert_eq!(cluster.agency.get("/arango/Supervision/Shards/s6"), None);
+    }
+}
+
+/// Spec: cluster-model.md §7.4
+#[test]
+fn without_remains_follower_only_a_leader_keeps_its_replica() {
+    for (from, is_leader, servers, surplus_replicas) in [
+        ("PRMR-a", true, ["PRMR-c", "PRMR-b"], 1),
+        ("PRMR-b", false, ["PRMR-a", "PRMR-c"], 0),
+    ] {
+        let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
+        move_shard(&mut cluster, from, "PRMR-c", is_leader);
+        set_remains_follower(&mut cluster, None);
+        plans(&mut cluster, 20);
+
+        assert_eq!(cluster.job("1").0, "Finished", "{from}");
+        assert_eq!(cluster.jobs("removeFollower").len(), surplus_replicas, "{from}");
+        assert_eq!(planned(&cluster, 5, "s6"), json!(servers), "{from}");
+    }
+}
+
 /// Spec: cluster-model.md §7.4
 #[test]
 fn the_second_of_two_moves_loses_no_replica() {
@@ -74,11 +121,12 @@ fn the_second_of_two_moves_loses_no_replica() {
     let follower = |to| ("PRMR-b", to, false);
     let no_leader = Some("fromServer must be the leader in plan for shard");
     let planned_already = Some("toServer must not be planned for a following shard");
+    let has_replica = Some("the new server already has a replica, so remainsFollower must not be false");
     for (first, second, failure) in [
         (leader("PRMR-c"), leader("PRMR-d"), no_leader),
         (leader("PRMR-c"), follower("PRMR-c"), planned_already),
         (follower("PRMR-c"), follower("PRMR-c"), planned_already),
-        (follower("PRMR-c"), leader("PRMR-c"), None),
+        (follower("PRMR-c"), leader("PRMR-c"), has_replica),
         (follower("PRMR-c"), leader("PRMR-d"), None),
     ] {
         let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
@@ -369,6 +417,7 @@ fn a_candidate_that_is_not_planned_is_not_added_as_a_follower() {
 fn a_cancelled_change_of_the_leader_keeps_the_follower() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     move_shard(&mut cluster, "PRMR-a", "PRMR-b", true);
+    set_remains_follower(&mut cluster, Some(true));
     cluster.run(1.0);
     assert_eq!(planned(&cluster, 5, "s6"), json!(["_PRMR-a", "PRMR-b"]));
 
