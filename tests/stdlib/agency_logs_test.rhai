@@ -418,6 +418,19 @@ fn test_a_log_that_stays_unready_gets_its_term_anyway_and_the_error_advises_anot
     log.drop();
 }
 
+fn test_a_new_term_is_later_than_one_that_was_confirmed_and_overwritten() {
+    let log = logs::create();
+    let former = log.read().plan;
+    log.bump_term();
+    let confirmed = log.term();
+    log.update_plan(|plan| former);
+
+    log.bump_term();
+    assert(log.term() > confirmed);
+    log.append(1);
+    log.drop();
+}
+
 fn test_a_new_term_without_a_target_has_the_present_reboot_id() {
     let log = logs::create(#{}, #{ plan_only: true });
     let reboot_id = log.leader().bump_reboot_id();

@@ -64,18 +64,27 @@ private fn write(name, options, find, confirm) {
 
 /// Reads all logs at once, and returns that `model`, the new `terms`, the `transaction` and its `preconditions`.
 ///
-/// The preconditions are taken before `busy_log` asks the model, so a log that keeps changing its state still gets its
-/// term.
+/// The preconditions are taken before `reported_term` and `busy_log` ask the model, so a log that keeps changing its
+/// state still gets its term.
 private fn decide(subject, options) {
     let model = model::read(subject.cluster, subject.paths);
-    let transaction = #{};
-    let terms = [];
-    for log in subject.logs {
-        let plan = next_plan(log, model, options);
-        terms.push(plan.currentTerm.term);
-        transaction += operation::log_transaction(log, "Plan", plan);
+    let plans = subject.logs.map(|log| next_plan(log, model, options));
+    let decision = #{ model: model, terms: [], transaction: #{}, preconditions: model.preconditions() };
+
+    for (log, index) in subject.logs {
+        let plan = plans[index];
+        plan.currentTerm.term = max(plan.currentTerm.term, reported_term(log, model) + 1);
+        decision.terms.push(plan.currentTerm.term);
+        decision.transaction += operation::log_transaction(log, "Plan", plan);
     }
-    #{ model: model, terms: terms, transaction: transaction, preconditions: model.preconditions() }
+    decision
+}
+
+/// Returns the latest term that a participant has confirmed. After an overwrite, that can be later than the Plan's.
+private fn reported_term(log, model) {
+    let reports = model.get(operation::log_path(log, "Current") + "/localStatus") ?? #{};
+    let terms = reports.values().map(|report| report?.term).filter(|term| type_of(term) == "i64");
+    terms.reduce(|latest, term| max(latest, term), 0)
 }
 
 /// Returns the Plan of a log with its next term. With `options.wait`, it throws if that term would get no leader.
