@@ -15,6 +15,7 @@ import "<stdlib>/agency/support/feasibility" as feasibility;
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/specs" as specs;
 import "<stdlib>/agency/support/store" as store;
+import "<stdlib>/agency/support/terms" as terms;
 
 const READ_OPTIONS = #{ database: "string", cluster: "Cluster", timeout: "seconds" };
 const CREATE_OPTIONS = READ_OPTIONS + #{
@@ -150,6 +151,52 @@ fn of_shard(shard, options) {
         throw errors::of_kind("log.not_found", `the Plan has no log for shard ${shard.name}; has it been dropped?`);
     }
     store::log_handle(shard.cluster, shard.database, shard.log_id)
+}
+
+/// Starts a new term of several logs in one transaction, and only then waits for them.
+///
+/// `logs::bump_terms(logs: array, options?: map) -> ()`
+///
+/// Each is a `Log`, or a name such as "shop/12". A log whose term has been overwritten can stall the others on its
+/// servers, so that `log.bump_term` for one after the other would time out before it reaches the cause.
+/// Option `wait: boolean = true`.
+/// Option `timeout: seconds = 120`.
+/// Option `cluster: Cluster`: that of the names; the current one by default.
+/// Errors: `log.not_found` and `argument.invalid`, before anything is written; those of `log.bump_term`.
+fn bump_terms(logs) { bump_terms(logs, #{}) }
+fn bump_terms(logs, options) {
+    let options = errors::check_options(options, #{
+        wait: #{ type: "boolean", "default": true },
+        timeout: #{ type: "seconds", "default": 120 },
+        cluster: "Cluster",
+    });
+    if type_of(logs) != "array" {
+        throw errors::of_kind("argument.type", `expected an array of logs, not a ${type_of(logs)}`);
+    }
+    if logs.is_empty() {
+        return;
+    }
+
+    terms::start("the logs", options, || {
+        let handles = logs.map(|log| if type_of(log) == "Log" { log } else { named_log(log, options) });
+        if handles.some(|log| log.cluster != handles[0].cluster) {
+            throw errors::of_kind("argument.invalid", "the logs must be those of one cluster");
+        }
+        #{ logs: handles, related: [] }
+    })
+}
+
+/// Returns the handle for a name such as "shop/12", whether that log exists or not.
+private fn named_log(name, options) {
+    let keys = `${name}`.split("/");
+    let id = ();
+    if keys.len() == 2 && store::is_key(keys[0]) {
+        try { id = parse_int(keys[1]); } catch {}
+    }
+    if id == () {
+        throw errors::of_kind("argument.invalid", `expected a Log or a name such as "shop/12", not '${name}'`);
+    }
+    store::log_handle(operation::cluster_in(options), keys[0], id)
 }
 
 private fn require_database(cluster, database) {

@@ -289,6 +289,11 @@ fn changes_of_logs() -> Vec<Operation> {
             .rival("fixture::write_plan_back()")
             .ensures("!fixture::has_former_term()")
             .ready_for("log.append(1)", &["server"]),
+        row("logs::bump_terms", &["[log]"])
+            .within(3.0)
+            .before("log.set_leader((), #{ wait: false })")
+            .effect("fixture::elections_in(log)")
+            .ready_for("log.append(1)", &["server"]),
         row("log::reconfigure", &[])
             .exempt(OtherJobs, QUEUED_JOBS)
             .exempt(OtherIds, NEW_ID)

@@ -1,4 +1,4 @@
-//! Starts new terms of replicated logs, for `log.bump_term` and `recovery::recover`.
+//! Starts new terms of replicated logs, for `log.bump_term`, `logs::bump_terms` and `recovery::recover`.
 //!
 //! ArangoDB's supervision writes the Plan of a log without a precondition. If it acts on a snapshot from before our
 //! write, it overwrites the new term, and the participants stay as they are for good. So a supervision that is still
