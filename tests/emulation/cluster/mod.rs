@@ -18,5 +18,6 @@ mod recorder;
 mod removal;
 mod replication;
 mod restarts;
+mod stalls;
 mod support;
 mod suspended;

@@ -11,6 +11,7 @@
 //! | [`Collection`], [`Shard`], [`ShardGroup`] | who holds every write, who may lead; locked, built, moved |
 //! | [`Log`] | the same for replicated logs, and whether one is ready |
 //! | [`Outage`] | why a shard or log cannot be read or written |
+//! | [`Stall`] | which logs lag on the same servers, and which of them need a new term |
 //! | [`Job`], [`Lock`], [`Lease`] | jobs and their locks; maintenance and hot backups |
 //! | [`repair`], [`Change`] | whether a change is allowed, and the transaction that makes it |
 //! | [`Advice`] | what to do next, with commands that get their target when they are shown |
@@ -43,6 +44,7 @@ mod scope;
 mod server;
 mod shard;
 mod snapshot;
+mod stall;
 mod supervision_config;
 pub mod timestamp;
 mod transaction;
@@ -78,6 +80,7 @@ pub use server::{
 };
 pub use shard::{Collection, Shard, ShardGroup, server_id};
 pub use snapshot::{AgentState, Agents, Snapshot};
+pub use stall::{Stall, TermAnswers};
 pub use supervision_config::SupervisionConfig;
 pub use transaction::Transaction;
 pub use tree::{Read, Reads, Tree, UnreadableValue, child_str, is_valid_key};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Gap, Snapshot};
+use crate::{Gap, Snapshot, TermAnswers};
 
 /// The servers whose health records were not confirmed by asking them and by reading their heartbeats.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
@@ -20,6 +20,10 @@ pub struct LivenessReport {
     pub unreachable: BTreeMap<String, BTreeSet<String>>,
     /// The ids of the running coordinators that could not be asked which servers they reach.
     pub unasked: BTreeSet<String>,
+    /// The terms that the participants of lagging logs are in, by the [name](crate::Log::name) of the log. They hold
+    /// only for the tree that was checked, and so a dump does not keep them.
+    #[serde(skip)]
+    pub terms: BTreeMap<String, TermAnswers>,
 }
 
 impl Snapshot {

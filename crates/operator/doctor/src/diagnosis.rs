@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use agencysh_model::{Change, Refusal, Snapshot, Step};
+use agencysh_model::{Advice, Change, Refusal, Snapshot, Stall, Step};
 use serde_json::Value as Json;
 
 use crate::Finding;
-use crate::checks::{self, Check, CheckScope, EntryKeys};
+use crate::checks::{self, Check, CheckScope, EntryKeys, Tag};
 use crate::finding::Problem;
 
 /// The meaning of each finding, under its id as a heading.
@@ -54,13 +54,14 @@ pub fn diagnose(snapshot: &Snapshot, only: &[&str]) -> Vec<Finding> {
         groups.entry((problem.impact, position)).or_default().push(traced);
     }
 
-    let mut findings: Vec<Finding> = groups.values().map(|group| merge(snapshot, group)).collect();
+    let stalls = snapshot.stalls();
+    let mut findings: Vec<Finding> = groups.values().map(|group| merge(snapshot, group, &stalls)).collect();
     findings.sort_by_cached_key(|finding| (finding.impact, finding.is_of_system_collections()));
     findings
 }
 
 /// The finding for a non-empty group of problems, with one transaction for all their fixes.
-fn merge(snapshot: &Snapshot, group: &[&TracedProblem]) -> Finding {
+fn merge(snapshot: &Snapshot, group: &[&TracedProblem], stalls: &[Stall]) -> Finding {
     let mut change = Change::new(snapshot);
     add_fixes(&mut change, group.iter().copied());
     let body = change
@@ -68,7 +69,29 @@ fn merge(snapshot: &Snapshot, group: &[&TracedProblem]) -> Finding {
         .map(|transaction| Json::Array(vec![transaction.to_value().into()]));
 
     let problems: Vec<&Problem> = group.iter().map(|traced| &traced.problem).collect();
-    Finding::new(snapshot, group[0].check, &problems, body)
+    let mut finding = Finding::new(snapshot, group[0].check, &problems, body);
+    if finding.tags.contains(&Tag::Term)
+        && let Some(advice) = stall_advice(stalls, &problems)
+    {
+        finding.next_step = advice;
+    }
+    finding
+}
+
+/// The advice of the stalls that include the logs of these problems. Neither waiting nor a new term of its own helps a
+/// log that another one stalls.
+fn stall_advice(stalls: &[Stall], problems: &[&Problem]) -> Option<Advice> {
+    let logs: Vec<&String> = problems.iter().filter_map(|problem| problem.log.as_ref()).collect();
+    let steps: Vec<Advice> = stalls
+        .iter()
+        .filter(|stall| logs.iter().any(|log| stall.logs.contains(*log)))
+        .map(|stall| stall.advice.clone())
+        .collect();
+    if steps.is_empty() {
+        None
+    } else {
+        Some(Advice::steps(steps))
+    }
 }
 
 /// The change that fixes all findings with these ids that have a fix.

@@ -21,7 +21,8 @@ const MAX_SUBJECTS: usize = 3;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Impact {
-    /// Reads or writes of clients fail. For shards and logs, [`agencysh_model::Outage`] decides that.
+    /// Reads or writes of clients fail. For shards and logs, [`agencysh_model::Outage`] decides that, unless a term has
+    /// been overwritten.
     Unavailable,
     /// Clients are served, but the cluster cannot do its own work, such as a failover.
     Blocked,
@@ -61,6 +62,7 @@ impl Impact {
             path: node.short_path(),
             subjects: Vec::new(),
             affected: Vec::new(),
+            log: None,
             consequence: consequence.into(),
             cause: cause.into(),
             next_step: None,
@@ -197,6 +199,8 @@ pub(crate) struct Problem {
     path: String,
     subjects: Vec<Subject>,
     affected: Vec<AffectedData>,
+    /// The name of the replicated log that it is about.
+    pub(crate) log: Option<String>,
     /// Printed after the names of the subjects, if any, so it must fit both singular and plural: `cannot be read`.
     pub(crate) consequence: String,
     pub(crate) cause: String,
@@ -247,7 +251,9 @@ impl Problem {
     }
 
     /// Makes it a problem of the shards of a log, or of the log itself if it has none.
-    pub(crate) fn of_log(self, log: &Log<'_>) -> Self {
+    pub(crate) fn of_log(mut self, log: &Log<'_>) -> Self {
+        self.log = Some(log.name());
+
         // These reads only supply names for the report. No fix depends on them, so they are not recorded.
         let tree = log.tree().without_recording();
         let shards = tree

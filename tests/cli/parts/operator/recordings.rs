@@ -255,6 +255,42 @@ fn clean_outs_that_block_each_other_are_reported_with_an_abort() {
 }
 
 #[test]
+fn logs_that_stall_each_other_get_one_command_that_includes_the_cause() {
+    let findings = diagnose(&open(Path::new(&incident("stalled-logs"))).snapshot().unwrap(), &[]);
+    assert_eq!(
+        (findings[0].id, &*findings[0].consequence),
+        (
+            "logs-stalled",
+            "r2/b0, r2/b1, r2/b2 and 1 more cannot be read or written"
+        )
+    );
+
+    for id in [
+        "logs-stalled",
+        "log-without-leader",
+        "log-term-not-established",
+        "log-participant-not-ready",
+    ] {
+        assert!(findings.iter().any(|finding| finding.id == id), "{id}");
+        for finding in findings.iter().filter(|finding| finding.id == id) {
+            let code = r#"logs::bump_terms(["r2/17","r2/19","r2/21","r2/23"])"#;
+            assert_contains(finding.next_step.without_target(), code);
+        }
+    }
+}
+
+#[test]
+fn no_other_recording_has_a_stalled_log() {
+    check_each(|dump, _| {
+        let findings = diagnose(
+            &open(dump).snapshot().unwrap(),
+            &["logs-stalled", "log-term-overwritten"],
+        );
+        findings.into_iter().map(|finding| finding.explanation).collect()
+    });
+}
+
+#[test]
 fn a_coordinator_has_not_restarted_when_the_supervision_raises_its_reboot_id() {
     let events = agencysh(&["events", &incident("dead-coordinator")]).stdout;
     let has_restart_at = |time| {

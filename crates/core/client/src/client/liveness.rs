@@ -6,7 +6,8 @@
 //! Every server starts as `Liveness::Unknown`, and the check gathers evidence in three steps. First it *probes* each
 //! server, that is, asks it for its version. Then it watches the heartbeats of those that are still in doubt, or has a
 //! coordinator probe them if no agent is in reach. Last, it asks the coordinators whether they reach the leaders of the
-//! shards, which reveals a broken *route* between two servers that are both alive.
+//! shards, which reveals a broken *route* between two servers that are both alive. At that point,
+//! it also has `terms` question the servers whose replicated logs lag.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -119,9 +120,10 @@ impl AgencyClient {
             self.probe_through_coordinator(&mut servers)?;
         }
 
-        // Without the agency, a coordinator may refuse to relay anything.
+        // Without the agency, a coordinator may refuse to relay anything, and the Plan cannot be read again.
         if gaps.is_empty() {
             self.probe_routes(tree, &alive_servers(&servers), &responding, &mut report)?;
+            report.terms = self.ask_for_terms(snapshot, &responding)?;
         }
 
         unchecked.extend(record_verdicts(servers, is_network_open, is_at_leader, &mut report));

@@ -20,6 +20,7 @@
 //! * `snapshot`: reads the leader's tree, or what a rule needs of it, into the model
 //! * `commit`: sends a change that the model has decided on
 //! * `liveness`: finds dead servers before the supervision does
+//! * `terms`: asks the participants of logs that lag for their own term
 //! * `replicas`: compares the checksums of the replicas of shards
 //! * `route`: what can be read through a forwarded port or a coordinator
 //! * `members`: lists the servers of the cluster, and decides which of them may be used
@@ -53,6 +54,7 @@ mod selection;
 mod silence;
 mod snapshot;
 mod status;
+mod terms;
 mod velocypack;
 mod watch;
 mod write;

@@ -1,11 +1,12 @@
 //! Replicated logs: their leaders, their quorums, and the agreement of Target, Plan and Current.
 //!
 //! Target has the configuration that is *requested* or *wanted*, the supervision turns it into the Plan step by step,
-//! and the participants report their state in Current. The first five checks share the kinds of `Outage` between them.
-//! A mere difference between the sections is a notice, as the supervision may still be working on it.
+//! and the participants report their state in Current. The first two checks look for an overwritten term, and the next
+//! five share the kinds of `Outage` between them. A mere difference between the sections is a notice, as the
+//! supervision may still be working on it.
 
-use agencysh_model::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state, word};
-use agencysh_model::{Advice, Log, Node, Outage, ParticipantFlags, Snapshot, Step, advice, child_str};
+use agencysh_model::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state};
+use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, Step, Tree, child_str};
 
 use super::groups::counterpart;
 use super::{NO_ACCESS, NO_WRITES, NOT_AS_REQUESTED, REDUCED_REDUNDANCY, TreeEntry};
@@ -13,15 +14,17 @@ use crate::Impact::{Degraded, Leftover, Note, Unavailable};
 use crate::finding::Problem;
 
 checks! {
-    "log-without-leader": Logs if has_database => without_leader, Replicas;
+    "log-term-overwritten": Logs if has_database => term_overwritten, Replicas, Term;
+    "logs-stalled": Cluster => stalled, Replicas, HealthUncertain, Term;
+    "log-without-leader": Logs if has_database => without_leader, Replicas, Term;
     "log-leader-gone": Logs if has_database => leader_gone, Replicas;
-    "log-term-not-established": Logs if has_database => term_not_established, Replicas, HealthUncertain;
-    "log-cannot-commit": Logs if has_database => cannot_commit, HealthUncertain;
+    "log-term-not-established": Logs if has_database => term_not_established, Replicas, HealthUncertain, Term;
+    "log-cannot-commit": Logs if has_database => cannot_commit, HealthUncertain, Term;
     "log-write-concern-unmet": Logs if has_database => write_concern_unmet, Replicas;
     "log-leader-invalid": Logs => leader_invalid;
     "log-leader-mismatch": Logs => leader_mismatch;
     "log-participant-unknown": Logs => participant_unknown;
-    "log-participant-not-ready": Logs if has_database => participant_not_ready, Replicas;
+    "log-participant-not-ready": Logs if has_database => participant_not_ready, Replicas, Term;
     "log-participants-mismatch": Logs => participants_mismatch;
     "log-not-converged": Logs => not_converged;
     "log-not-planned": DatabaseEntries["Target/ReplicatedLogs"] => not_planned;
@@ -30,6 +33,7 @@ checks! {
 }
 
 const NO_ELECTION: &str = "may get no new leader after a failure";
+const INCOMPLETE_WRITES: &str = "may not complete writes";
 const CONTRADICTORY: &str = "may have contradictory entries";
 
 /// Returns whether the log's database exists. The logs of a dropped one remain until the supervision removes them.
@@ -55,19 +59,48 @@ fn advise_new_term(problem: Problem, snapshot: &Snapshot, log: &Log<'_>) -> Prob
     if !log.is_term_incomplete() {
         return problem;
     }
-    let code = format!(
-        "logs::get({:?}, #{{ database: {:?} }}).bump_term()",
-        log.id, log.database
+    problem.next(snapshot.new_term_advice("if this persists, start a new term", &[log.name()].into()))
+}
+
+/// Reports participants that are in a later term than the Plan. They never return to that of the Plan.
+fn term_overwritten(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let ahead = log.participants_ahead();
+    let latest = ahead.values().max()?;
+    let servers = ahead.keys().copied();
+
+    let cause = format!(
+        "the Plan of log {} has gone back to term {} after term {latest} had begun on {}, which can stall other logs",
+        log.name(),
+        log.term()?,
+        names(snapshot, servers.clone())
     );
-    let advice = advice![
-        "if this persists, start a new term: ",
-        Advice::command(format!("eval {}", word(&code)))
-    ];
-    // During maintenance, no election is held.
-    if snapshot.tree.maintenance(snapshot.now).is_active() {
-        return problem.next(Advice::steps([Advice::command("maintenance off"), advice]));
+    let problem = Unavailable
+        .at(&log.plan.at("currentTerm"), NO_ACCESS, cause)
+        .servers(servers);
+    Some(problem.next(snapshot.new_term_advice("start a new term", &[log.name()].into())))
+}
+
+/// Reports each log of a stall whose cause the participants could not be asked for.
+fn stalled(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for stall in snapshot.stalls().into_iter().filter(|stall| stall.is_cause_unknown) {
+        let servers = stall.servers.iter().map(String::as_str);
+        let cause = format!(
+            "the terms of logs {} stay unconfirmed on {}, although all participants are GOOD",
+            listed(&stall.logs),
+            names(snapshot, servers.clone())
+        );
+
+        for log in tree.logs().filter(|log| stall.logs.contains(&log.name())) {
+            let problem = if log.outage().is_some_and(|outage| !outage.allows_reads()) {
+                Unavailable.at(&log.plan, NO_ACCESS, &cause)
+            } else {
+                Degraded.at(&log.plan, INCOMPLETE_WRITES, &cause)
+            };
+            problems.push(problem.servers(servers.clone()).of_log(&log));
+        }
     }
-    problem.next(advice)
+    problems
 }
 
 /// The reasons that the supervision gives for not acting.
@@ -172,7 +205,7 @@ fn reported_commit_failure(snapshot: &Snapshot, log: &Log<'_>, status: &Node<'_>
     if !servers.is_empty() {
         cause += &format!(" ({})", names(snapshot, servers.iter().copied()));
     }
-    let problem = Degraded.at(status, "may not complete writes", cause).servers(servers);
+    let problem = Degraded.at(status, INCOMPLETE_WRITES, cause).servers(servers);
     Some(problem.in_progress_if(log.is_in_transition(snapshot)))
 }
 

@@ -116,6 +116,8 @@ pub(crate) enum Tag {
     HealthUncertain,
     /// The finding is about the replicas of a shard, so the events of the collection tell when it started.
     Replicas,
+    /// The finding is about the term of a log. If that log is in a stall, the stall says which logs need a new term.
+    Term,
 }
 
 /// The entries that a check examines, one at a time.

@@ -6,6 +6,7 @@ mod overview;
 mod repairs;
 mod restart;
 mod safety;
+mod stalls;
 
 use agencysh_model::collection::system_collection_names;
 use agencysh_model::{AgentState, Agents, Snapshot, Transaction, Tree};
