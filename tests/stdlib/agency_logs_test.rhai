@@ -431,6 +431,49 @@ fn test_a_new_term_is_later_than_one_that_was_confirmed_and_overwritten() {
     log.drop();
 }
 
+fn test_several_logs_get_their_new_terms_in_one_transaction() {
+    let both = [logs::create(), logs::create()];
+    let terms = both.map(|log| log.term());
+    for slip in [both[0].id, "shop", "shop/x", "/1", ()] {
+        assert::throws(|| logs::bump_terms([both[0], slip]), "argument.invalid");
+    }
+    assert::throws(|| logs::bump_terms(both[0]), "argument.type");
+    assert::throws(|| logs::bump_terms([both[0], "shop/1"]), "log.not_found");
+    logs::bump_terms([]);
+    assert::equal(both.map(|log| log.term()), terms);
+
+    let start = next_index();
+    logs::bump_terms([both[0], `shop/${both[1].id}`]);
+
+    let first = writes(start, `Plan/ReplicatedLogs/shop/${both[0].id}`)[0];
+    assert(`/arango/Plan/ReplicatedLogs/shop/${both[1].id}` in first);
+    for (log, index) in both {
+        assert(log.read().current.leader.term > terms[index]);
+        log.drop();
+    }
+}
+
+fn test_the_timeout_for_a_stalled_log_advises_a_new_term_of_all_that_lag() {
+    let servers = cluster::current().servers("dbserver").extract(0, 3);
+    let both = [logs::create(#{}, #{ servers: servers }), logs::create(#{}, #{ servers: servers })];
+    let plans = both.map(|log| log.read().plan);
+    logs::bump_terms(both);
+    for (log, index) in both {
+        log.update_plan(|plan| plans[index]);
+    }
+
+    let error = assert::throws(|| both[0].wait_until_ready(#{ timeout: 25 }), "wait.timeout");
+    let names = both.map(|log| `shop/${log.id}`);
+    assert::contains(error.message, "logs::bump_terms(");
+    assert(names.all(|name| `"${name}"` in error.message), error.message);
+
+    logs::bump_terms(names);
+    for log in both {
+        log.append(1);
+        log.drop();
+    }
+}
+
 fn test_a_new_term_without_a_target_has_the_present_reboot_id() {
     let log = logs::create(#{}, #{ plan_only: true });
     let reboot_id = log.leader().bump_reboot_id();

@@ -20,6 +20,7 @@ mod properties;
 pub mod server;
 pub mod shard;
 mod snapshot;
+mod stall_search;
 pub mod target;
 pub mod tools;
 pub(crate) mod wait;

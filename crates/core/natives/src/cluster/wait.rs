@@ -15,11 +15,12 @@ use std::time::Duration;
 use agencysh_client::{AgencyClient, ClientError, Mirror};
 use agencysh_control::Stop;
 use agencysh_model::words::listed;
-use agencysh_model::{Job, LivenessReport, Outage, Role as MemberRole, Scope, Shard, Tree, paths};
+use agencysh_model::{Job, LivenessReport, Log, Outage, Role as MemberRole, Scope, Shard, Tree, paths};
 use agencysh_runtime::prelude::*;
 use serde_json::json;
 
 use super::agent_signs::AgentSigns;
+use super::stall_search::StallSearch;
 use super::{Cluster, Role, Server, State};
 use crate::cluster_error;
 use crate::system::wait::{Wait, WaitAttempt, is_over};
@@ -83,6 +84,7 @@ pub(crate) struct Observation<'a> {
     servers: &'a [Server],
     signs: &'a SignsOfLife,
     agency: &'a AgencyClient,
+    stalls: &'a StallSearch<'a>,
     /// Set by a check whose own request has failed. This error then is the result of the attempt.
     failure: &'a OnceCell<NativeError>,
 }
@@ -128,12 +130,21 @@ impl Observation<'_> {
         }
     }
 
-    /// The replicas of a shard with their health, and the job that changes it.
+    /// Appends what to do to the description of what is `missing`, if one of these logs is stalled with others.
+    pub(crate) fn with_stall_advice<'t>(&self, missing: String, logs: impl IntoIterator<Item = Log<'t>>) -> String {
+        match self.stalls.advice(logs, &liveness_of(self.servers)) {
+            Some(advice) => format!("{missing}; but other logs on its servers lag too: {advice}"),
+            None => missing,
+        }
+    }
+
+    /// The replicas of a shard with their health, the job that changes it, and what to do if its log is stalled.
     pub(super) fn describe_shard(&self, shard: &Shard<'_>) -> String {
         let replicas = shard.intended_replicas().into_iter();
         let replicas: Vec<String> = replicas.map(|id| self.describe_replica(shard, id)).collect();
         let job = shard.running_job().map(|id| format!("; job {id} is running"));
-        format!("replicas: {}{}", replicas.join(", "), job.unwrap_or_default())
+        let description = format!("replicas: {}{}", replicas.join(", "), job.unwrap_or_default());
+        self.with_stall_advice(description, shard.log())
     }
 
     fn describe_replica(&self, shard: &Shard<'_>, id: &str) -> String {
@@ -236,7 +247,7 @@ impl Observation<'_> {
         // The supervision leaves a log without a Target alone, so waiting would not help it.
         for (database, id, _) in self.tree.database_entries(paths::TARGET_LOGS) {
             let problem = match self.tree.log(database, id.into()) {
-                Some(log) => log.problem(),
+                Some(log) => log.problem().map(|problem| self.with_stall_advice(problem, [log])),
                 None if self.tree.has(&paths::plan_database(database)) => Some("it is not in the Plan".to_owned()),
                 None => None,
             };
@@ -318,6 +329,7 @@ pub(crate) fn observe_until<T>(
     let mut signs = SignsOfLife::default();
     let mut mirror = Mirror::default();
     let mut latest = Tree::default();
+    let stalls = StallSearch::new(run, &agency);
 
     wait.until(run, || {
         // Read the heartbeats first, so that the tree is at least as recent as they are.
@@ -332,6 +344,7 @@ pub(crate) fn observe_until<T>(
                 servers: &servers,
                 signs: &signs,
                 agency: &agency,
+                stalls: &stalls,
                 failure: &failure,
             })
         })?;

@@ -505,6 +505,8 @@ pub mod natives {
                 return Ok(WaitAttempt::NotYet(Dynamic::UNIT));
             }
 
+            // Listing the logs in the observed tree itself would make the wait read all of them.
+            let copy = seen.tree_with_states().without_misses();
             let snapshot = Snapshot {
                 tree,
                 ..Snapshot::default()
@@ -515,7 +517,12 @@ pub mod natives {
                 if verdict.as_bool() == Ok(true) {
                     return Ok(WaitAttempt::Done(()));
                 }
-                Ok(WaitAttempt::NotYet(verdict))
+                if !verdict.is_string() {
+                    return Ok(WaitAttempt::NotYet(verdict));
+                }
+                let awaited = copy.logs().filter(|log| wanted.covers(&log.plan.path()));
+                let missing = seen.with_stall_advice(verdict.to_string(), awaited);
+                Ok(WaitAttempt::NotYet(missing.into()))
             })
         })
     }
