@@ -474,6 +474,9 @@ class JobsModule(Module):
 
 class LogsModule(Module):
     def all(self, *, database: Any = ..., cluster: Any = ..., timeout: float | None = ...) -> list[Log]: ...
+    def bump_terms(
+        self, logs: list[Any], *, wait: bool | None = ..., timeout: float | None = ..., cluster: Any = ...
+    ) -> None: ...
     def create(
         self,
         config: dict[str, Any] | None = None,
