@@ -199,14 +199,20 @@ fn as_json(world: &World, result: &Result<Dynamic, HostError>) -> Value {
 #[test]
 fn a_call_whose_term_is_overwritten_fails_at_once() {
     let mut world = World::start(Subject::Shard, 1, agencysh_test_setup::seed());
-    let keeping = row("", &[]).before("fixture::keep_plan(logs::of_shard(shard))");
-    for code in [
-        "logs::of_shard(shard).bump_term()",
-        r#"recovery::recover("orders")"#,
-        r#"import "arangosh/agency_mgr" as manager;
-        manager::bumpTermOfLogsAndWaitForConfirmation("shop", #{ _name: "orders" })"#,
+    let of_shard = "fixture::keep_plan(logs::of_shard(shard))";
+    // Without elections, the first log does not become ready, as if the second had stalled it.
+    let of_second = r#"fixture::keep_plan(recovery::logs_of("orders", #{ database: "shop" })[1]);
+        servers::set_maintenance(true)"#;
+    let of_manager = r#"import "arangosh/agency_mgr" as manager;
+        manager::bumpTermOfLogsAndWaitForConfirmation("shop", #{ _name: "orders" })"#;
+
+    for (keeping, code) in [
+        (of_shard, "logs::of_shard(shard).bump_term()"),
+        (of_shard, r#"recovery::recover("orders")"#),
+        (of_shard, of_manager),
+        (of_second, of_manager),
     ] {
-        world.prepare(&keeping);
+        world.prepare(&row("", &[]).before(keeping));
         let other = world.other.clone();
         let rival = "if !agency.exists(`Fixture/is_overwritten`) && !fixture::has_former_term() {
             fixture::write_plan_back();

@@ -1,5 +1,7 @@
 //! Replicated logs, jobs and recovery in a running cluster (agency-manager.md).
 
+import "<stdlib>/agency/support/terms" as terms;
+
 test::skip_without("replication2");
 
 const FLAGS = #{ allowedAsLeader: true, allowedInQuorum: true, forced: false };
@@ -429,6 +431,27 @@ fn test_a_new_term_is_later_than_one_that_was_confirmed_and_overwritten() {
     assert(log.term() > confirmed);
     log.append(1);
     log.drop();
+}
+
+fn test_the_error_for_several_overwritten_terms_advises_a_new_one_for_each() {
+    let all = [logs::create(), logs::create(), logs::create()];
+    let plans = all.map(|log| log.read().plan);
+    logs::bump_terms(all);
+    let written = all.map(|log| log.term());
+    for index in [0, 2] {
+        all[index].update_plan(|plan| plans[index]);
+    }
+
+    let error = assert::throws(|| terms::check_kept(model::read(cluster::current()), all, written));
+    let names = [`shop/${all[0].id}`, `shop/${all[2].id}`];
+    assert::equal(error.kind, "log.term_overwritten");
+    assert::contains(error.message, `logs::bump_terms(${json::stringify(names)})`);
+
+    logs::bump_terms(names);
+    for log in all {
+        log.append(1);
+        log.drop();
+    }
 }
 
 fn test_several_logs_get_their_new_terms_in_one_transaction() {

@@ -28,16 +28,38 @@ fn start_now(log) {
     write(log, #{ wait: false, timeout: 120 }, || #{ logs: [log], related: [] }, |subject| subject.terms[0])
 }
 
-/// Throws if the `plan` of a log has gone back behind the `term` that has been written.
+/// Throws if one of the `logs` has been dropped, or if its Plan has gone back behind its entry in `terms`. `model` must
+/// have their `store::status_paths`.
 ///
 /// The records of the former term are still there, so the log would look ready although its servers have left it.
-fn check_kept(log, plan, term) {
-    let planned = plan.currentTerm?.term ?? 0;
-    if planned < term {
-        let message = `term ${term} of ${log} has been overwritten, and its Plan has term ${planned}`;
-        let context = #{ database: log.database, log_id: log.id, term: term };
-        throw errors::of_kind("log.term_overwritten", `${message}; call bump_term on it again`, context);
+fn check_kept(model, logs, terms) {
+    let lost = [];
+    for (log, index) in logs {
+        let plan = model.get(operation::log_path(log, "Plan"));
+        if store::planned_database(model, log.database) == () || plan == () {
+            store::throw_dropped(log);
+        }
+        let planned = plan.currentTerm?.term ?? 0;
+        if planned < terms[index] {
+            lost.push(#{ log: log, term: terms[index], planned: planned });
+        }
     }
+    if lost.is_empty() {
+        return;
+    }
+
+    // Each of these logs can stall the others, so a new term for only one of them would time out.
+    let names = lost.map(|entry| `${entry.log.database}/${entry.log.id}`);
+    let advice = if lost.len() == 1 {
+        "call bump_term on it again"
+    } else {
+        `it is not the only one, so call logs::bump_terms(${json::stringify(names)})`
+    };
+
+    let first = lost[0];
+    let cause = `term ${first.term} of ${first.log} has been overwritten, and its Plan has term ${first.planned}`;
+    let context = #{ database: first.log.database, log_id: first.log.id, term: first.term };
+    throw errors::of_kind("log.term_overwritten", `${cause}; ${advice}`, context);
 }
 
 /// Writes the terms, and returns the result of `confirm`. That gets the `logs`, their `terms`, `cluster` and `paths`.
@@ -134,13 +156,7 @@ private fn let_supervision_finish(subject, options) {
 /// Waits once for all logs, since each wait needs new heartbeats.
 private fn wait_until_ready(subject, options) {
     model::wait_for(subject.cluster, subject.paths, |model| {
-        for (log, index) in subject.logs {
-            let plan = model.get(operation::log_path(log, "Plan"));
-            if store::planned_database(model, log.database) == () || plan == () {
-                store::throw_dropped(log);
-            }
-            check_kept(log, plan, subject.terms[index]);
-        }
+        check_kept(model, subject.logs, subject.terms);
         let late = model.logs().find(|status| status.problem != ());
         if late == () {
             return true;

@@ -346,10 +346,12 @@ fn bumpTermOfLogsAndWaitForConfirmation(database, collection) {
         terms::start_now(log)
     });
 
-    for (log, index) in affected {
+    // Any of the logs can be overwritten at any time, and may then stall the one that is awaited.
+    let status_paths = affected.map(|log| store::status_paths(log)).flat();
+    for log in affected {
         logs::wait_for_leader(log, || {
             let problem = logs::not_established(log, (), []);
-            terms::check_kept(log, store::read_part(log, "Plan"), written[index]);
+            terms::check_kept(model::read(location.cluster, status_paths), affected, written);
             problem
         });
     }
