@@ -300,3 +300,11 @@ fn a_coordinator_has_not_restarted_when_the_supervision_raises_its_reboot_id() {
     };
     assert!(!has_restart_at("03:35:21") && has_restart_at("03:36:52"), "{events}");
 }
+
+#[test]
+fn the_dump_of_an_agency_without_a_leader_lacks_no_tree() {
+    let shards = agencysh(&["shards", &format!("{RECORDINGS}/no-quorum.zip")]);
+
+    assert_eq!(shards.code, Some(0), "{shards:?}");
+    assert_contains(&shards.stderr, "the agency has no leader");
+}

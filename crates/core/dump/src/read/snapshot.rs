@@ -33,6 +33,10 @@ impl Dump {
         }
 
         let mut snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, self.agency(cancel)?);
+        // If the agents had no leader, no better tree can be had, and the snapshot says so by itself.
+        let answered = || snapshot.agents.agents.iter().filter(|agent| agent.reachable);
+        let is_leaderless = answered().next().is_some() && answered().all(|agent| agent.leader_id.is_none());
+        let gap = gap.filter(|gap| !is_leaderless || *gap != follower_gap(None));
         snapshot.gaps.extend(gap);
         if let Some(report) = self.manifest().and_then(|manifest| manifest.liveness.clone()) {
             snapshot.add_liveness(report);
