@@ -125,6 +125,9 @@ fn objects_of_arangosh_do_not_follow_to_a_new_target() {
     repl.run(":language javascript");
     repl.run("var former = db._create('orders'), index = former.ensureIndex({ type: 'persistent', fields: ['a'] });");
 
+    repl.run("arango.reconnect(arango.getEndpoint(), '_system');");
+    assert_contains(&repl.run("former.count() + 3000 + 1"), "3001");
+
     repl.run(&format!(":target {}", url(&second, "coordinator1")));
     repl.run("db._create('orders').insert({});");
     for entry in ["former.truncate()", "former.drop()", "former.dropIndex(index)"] {

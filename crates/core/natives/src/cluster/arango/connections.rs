@@ -423,7 +423,7 @@ pub mod natives {
         let auth = server.access.auth.clone();
         // Switching before the first request keeps the new server current even if that request fails.
         if options.is_set("force")? {
-            target.replace(server.clone())?;
+            target.select(server.clone())?;
             target.mark_reconnected();
         }
         if let Err(error) = target.connections.reconnect(server, &run.control) {

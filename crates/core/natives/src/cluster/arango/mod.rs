@@ -108,10 +108,16 @@ impl ArangoTarget {
     /// # Errors
     /// The options are invalid.
     pub fn replace(&self, options: ConnectionOptions) -> Result<()> {
+        self.select(options)?;
+        self.replacements.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Makes a server the current one, without contacting it.
+    fn select(&self, options: ConnectionOptions) -> Result<()> {
         let connection = Connection::new(options).map_err(|error| to_script_error(error, "arango", None))?;
         self.connections.set_current(Arc::new(connection));
         self.has_reconnected.store(false, Ordering::Relaxed);
-        self.replacements.fetch_add(1, Ordering::Relaxed);
         self.record_selection();
         Ok(())
     }
