@@ -185,6 +185,9 @@ fn a_child_inherits_a_variable_only_if_that_selects_the_target() {
     assert_contains(&run(&["--endpoint=tcp://127.0.0.1:1", "eval", child]), "[127.0.0.1:1]");
     assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", child]), "[]");
     assert_contains(&run(&["--embedded=1", "eval", &passed_on]), "[127.0.0.1:1]");
+
+    let copied = "`[${env::all().AGENCYSH_ENDPOINT}]`";
+    assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", copied]), "[]");
 }
 
 #[test]

@@ -34,7 +34,7 @@ impl EnvironmentVariables {
         lock(&self.changes).insert(name.to_owned(), value);
     }
 
-    /// Keeps variables from child processes, unless the script sets them. It can still read them.
+    /// Keeps variables from child processes, unless the script sets them. It can still read them by name.
     pub fn withhold(&self, names: &[&'static str]) {
         lock(&self.withheld).extend(names);
     }
@@ -44,23 +44,17 @@ fn lossy(text: &OsStr) -> String {
     text.to_string_lossy().into_owned()
 }
 
-/// The environment for a child process, which could otherwise reveal variables that the script may not read.
-pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
-    let withheld = lock(&run.extension::<EnvironmentVariables>().withheld).clone();
-    visible_environment(run, &withheld)
-}
-
-/// Returns the variables that the script may read, as `env::all` does.
+/// Returns the variables that a child process inherits, as `env::all` does. A script may pass that copy on.
 pub fn readable_variables(run: &Run) -> Map {
-    let visible = visible_environment(run, &[]).into_iter();
+    let visible = inherited_environment(run).into_iter();
     let members = visible.map(|(name, value)| (lossy(&name).into(), lossy(&value).into()));
     members.collect()
 }
 
-/// The variables that the script may read. Those in `omitted` are left out unless it has set them.
-fn visible_environment(run: &Run, omitted: &[&str]) -> BTreeMap<OsString, OsString> {
+/// The environment for a child process, which could otherwise reveal variables that the script may not read.
+pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    for name in omitted {
+    for name in lock(&run.extension::<EnvironmentVariables>().withheld).iter() {
         environment.remove(OsStr::new(name));
     }
     for (name, change) in lock(&run.extension::<EnvironmentVariables>().changes).iter() {
