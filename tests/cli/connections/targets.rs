@@ -191,6 +191,32 @@ fn a_child_inherits_a_variable_only_if_that_selects_the_target() {
 }
 
 #[test]
+fn a_second_client_does_not_get_a_topology_file_that_has_been_replaced() {
+    let folder = Folder::new();
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    for (name, cluster) in [("first.json", &first), ("second.json", &second)] {
+        let servers = |name| {
+            let server = cluster.find(name).unwrap();
+            serde_json::json!([{"name": name, "id": server.id, "endpoint": server.endpoint, "url": server.url}])
+        };
+        let topology = serde_json::json!({"agents": servers("agent1"), "coordinators": servers("coordinator1")});
+        folder.file(name, topology.to_string());
+    }
+    folder.file(
+        "child.rhai",
+        "fs::write(`seen`, cluster::servers(`coordinator`)[0].url);",
+    );
+
+    let code = "fs::write(`first.json`, fs::read(`second.json`));
+        process::wait_for_script(process::start_script(`child.rhai`).pid);
+        fs::read(`seen`)";
+    let mut command = program();
+    command.current_dir(folder.path());
+    let result = output_of(command.args(["--topology=first.json", "eval", code]));
+    assert_contains(&result.stdout, &first.find("coordinator1").unwrap().url);
+}
+
+#[test]
 fn a_second_client_cannot_be_given_another_target() {
     let code = "process::start_script(`a.rhai`, #{ env: #{ AGENCYSH_ENDPOINT: `127.0.0.1:1` } })";
     let result = output_of(program().args(["--endpoint=none", "eval", code]));

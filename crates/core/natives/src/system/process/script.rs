@@ -5,14 +5,14 @@
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::ClientOptions;
 use agencysh_client::connection::ConnectionOptions;
 use agencysh_client::http::{Endpoint, Routing};
-use agencysh_cluster::program_from_environment;
+use agencysh_cluster::{Attachment, program_from_environment};
 use agencysh_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -62,20 +62,31 @@ impl ParentTarget {
             },
         };
         agency.access.known = agency.access.known.fork();
-        for url in cluster.iter().flat_map(|cluster| cluster.backend().known_urls()) {
-            let endpoint = Endpoint::parse(&url).map_err(|error| cluster_error(error.into()))?;
+        let urls = cluster
+            .map(|cluster| cluster.backend().known_urls())
+            .unwrap_or_default();
+        for url in &urls {
+            let endpoint = Endpoint::parse(url).map_err(|error| cluster_error(error.into()))?;
             agency.access.record_given(&[endpoint]);
         }
 
-        // The child may have another working directory.
         let topology = run.extension::<TargetSettings>().topology();
+        let topology = topology.filter(|path| !lists_other_servers(path, &urls));
         Ok(Self {
             agency,
             route: run.extension::<TargetSettings>().route.clone(),
+            // The child may have another working directory.
             topology: topology.map(|path| std::path::absolute(&path).unwrap_or(path)),
             connection,
         })
     }
+}
+
+/// Returns whether a topology file has been replaced by that of a cluster that has none of these `urls`.
+fn lists_other_servers(topology: &Path, urls: &[String]) -> bool {
+    #[expect(clippy::disallowed_methods, reason = "the host names the file")]
+    let listed = Attachment::from_topology(topology);
+    listed.is_ok_and(|listed| !listed.servers.iter().any(|server| urls.contains(&server.url)))
 }
 
 /// A private file with the [`ParentTarget`]. Credentials in an argument would show in the list of processes, and those
