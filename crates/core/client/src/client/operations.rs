@@ -291,8 +291,13 @@ impl AgencyClient {
             };
             let (result, change) = compute(last.as_ref())?;
             let Some(change) = change else { return Ok(result) };
-            if self.with_remaining_time(&budget).swap(&path, last.as_ref(), change)? {
-                return Ok(result);
+            match self.with_remaining_time(&budget).swap(&path, last.as_ref(), change) {
+                Ok(true) => return Ok(result),
+                Ok(false) => {}
+                Err(ClientError::Timeout { .. }) if have_conflicts_taken_most => {
+                    return Err(ClientError::CasExhausted { path, tries, last }.into());
+                }
+                Err(error) => return Err(error.into()),
             }
 
             tries += 1;
