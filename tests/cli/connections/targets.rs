@@ -186,8 +186,8 @@ fn a_child_inherits_a_variable_only_if_that_selects_the_target() {
     assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", child]), "[]");
     assert_contains(&run(&["--embedded=1", "eval", &passed_on]), "[127.0.0.1:1]");
 
-    let copied = "`[${env::all().AGENCYSH_ENDPOINT}]`";
-    assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", copied]), "[]");
+    let copied = "`AGENCYSH_ENDPOINT` in env::all()";
+    assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", copied]), "false");
 }
 
 #[test]
@@ -195,11 +195,18 @@ fn a_second_client_does_not_get_a_topology_file_that_has_been_replaced() {
     let folder = Folder::new();
     let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
     for (name, cluster) in [("first.json", &first), ("second.json", &second)] {
-        let servers = |name| {
+        let servers = |name, role| {
             let server = cluster.find(name).unwrap();
-            serde_json::json!([{"name": name, "id": server.id, "endpoint": server.endpoint, "url": server.url}])
+            serde_json::json!([{
+                "name": name, "role": role, "id": server.id, "endpoint": server.endpoint, "url": server.url,
+                "pid": 0, "data": "", "log": "",
+            }])
         };
-        let topology = serde_json::json!({"agents": servers("agent1"), "coordinators": servers("coordinator1")});
+        let topology = serde_json::json!({
+            "agents": servers("agent1", "agent"),
+            "dbservers": [],
+            "coordinators": servers("coordinator1", "coordinator"),
+        });
         folder.file(name, topology.to_string());
     }
     folder.file(
