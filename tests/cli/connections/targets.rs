@@ -224,6 +224,21 @@ fn a_second_client_does_not_get_a_topology_file_that_has_been_replaced() {
 }
 
 #[test]
+fn db_does_not_follow_a_copied_tree_to_the_original_cluster() {
+    let [original, copy] = [embedded(1, 1, 1), embedded(1, 0, 0)];
+    let [original, copy] = [&original, &copy].map(|cluster| cluster.find("agent1").unwrap().url);
+    let run = |url: &str, code: &str| output_of(program().args(["--endpoint", url, "eval", code]));
+
+    let code = format!(
+        "let original = agency::connect(#{{ endpoints: `{original}` }});
+        for key in [`Plan`, `Current`, `Supervision`, `Target`] {{ agency::set(key, original.get(key)); }}
+        db::create(`orders`);"
+    );
+    assert_contains(&run(&copy, &code).stderr, "works with another agency");
+    assert_contains(&run(&original, "`orders` in db::collections()").stdout, "false");
+}
+
+#[test]
 fn a_second_client_cannot_be_given_another_target() {
     let code = "process::start_script(`a.rhai`, #{ env: #{ AGENCYSH_ENDPOINT: `127.0.0.1:1` } })";
     let result = output_of(program().args(["--endpoint=none", "eval", code]));

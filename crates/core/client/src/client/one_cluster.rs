@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use serde_json::Value;
+
 use super::members::{REPORT_PATH, ServerList, reported_servers};
 use super::retry::ApiCall;
 use super::{AgencyClient, ClientAuth, ClientError, ClientOptions, Result, finish};
@@ -69,23 +71,45 @@ impl AgencyClient {
         self.with_agents(self.options().endpoints.clone()).ok()
     }
 
-    /// The pool of an agent, or the servers in the report of a coordinator. This client learns nothing from them.
-    fn servers_shown_at(&self, endpoint: &Endpoint) -> Result<ServerList> {
+    /// Returns whether a coordinator that this agency lists works with another one. A copy of an agency's tree or of
+    /// its data lists the servers of the original, with their true ids. If that cannot be told, the result is `false`.
+    pub fn is_foreign_coordinator(&self, coordinator: &Endpoint) -> bool {
+        let Ok(own) = self.agents() else { return false };
+        let is_own = |endpoint: &str| own.iter().any(|agent| agent.endpoint == endpoint);
+
+        let status = self.peek_at(coordinator, "/_admin/status").unwrap_or_default();
+        let Some(used) = status["agency"]["agencyComm"]["endpoints"].as_array() else {
+            return false;
+        };
+        if used.iter().filter_map(Value::as_str).any(is_own) {
+            return false;
+        }
+
+        // It may know the agents under other names. Its report is slower, but has the addresses of their pool.
+        let reported = self.servers_shown_at(coordinator).unwrap_or_default().agents;
+        !reported.is_empty() && !reported.iter().any(|agent| is_own(&agent.endpoint))
+    }
+
+    /// Sends a request from which this client learns nothing.
+    fn peek_at(&self, endpoint: &Endpoint, path: &'static str) -> Result<Value> {
         let mut options = ClientOptions {
             endpoints: vec![endpoint.clone()],
             ..self.options().clone()
         };
         options.access.known = options.access.known.fork();
         let client = Self::new(options, self.control().clone())?;
-        let get = |path| finish(client.request_agent(endpoint, &ApiCall::get_within(path, PROBE_TIMEOUT)))?.json();
+        finish(client.request_agent(endpoint, &ApiCall::get_within(path, PROBE_TIMEOUT)))?.json()
+    }
 
-        match get(CONFIG_PATH) {
+    /// The pool of an agent, or the servers in the report of a coordinator.
+    fn servers_shown_at(&self, endpoint: &Endpoint) -> Result<ServerList> {
+        match self.peek_at(endpoint, CONFIG_PATH) {
             Ok(config) if has_complete_pool(&config) => Ok(ServerList {
                 agents: parse_agents(&config),
                 members: Vec::new(),
             }),
             Ok(_) => Ok(ServerList::default()),
-            Err(ClientError::NotAnAgent { .. }) => Ok(reported_servers(&get(REPORT_PATH)?)),
+            Err(ClientError::NotAnAgent { .. }) => Ok(reported_servers(&self.peek_at(endpoint, REPORT_PATH)?)),
             Err(error) => Err(error),
         }
     }

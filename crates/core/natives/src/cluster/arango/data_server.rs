@@ -108,6 +108,11 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
         .current()
         .map(|own| own.backend().known_urls());
     let is_own = agent.access.known.is_given(&endpoint) || own_urls.is_ok_and(|urls| urls.contains(&endpoint.url()));
+    if !is_own && current_client(run)?.is_foreign_coordinator(&endpoint) {
+        let listed = endpoint.url();
+        return Err(refuse(&format!("{listed}, which it lists, works with another agency")));
+    }
+
     let coordinator = ConnectionOptions {
         database: agent.database,
         access: agent.access,
