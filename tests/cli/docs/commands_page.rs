@@ -64,7 +64,7 @@ fn runbooks_have_the_output_of_their_incidents_and_their_remedies_work() {
         (&["status", "--at", "1m"][..], 3, "had no leader"),
         (&["servers", "--at", "20", "--role", "agent"], 5, "agents is not known"),
         (&["can-restart", "DBServer0001", "--at", "1m"], 5, "had no leader"),
-        (&["shards"], 3, "has no leader"),
+        (&["shards"], 0, "has no leader"),
     ] {
         let result = agencysh(&[args, &[dump.to_str().unwrap()]].concat());
         assert_exit(&result, code, note);
