@@ -12,7 +12,7 @@ use super::{AgencyClient, ClientError, MAX_POLL_TIMEOUT, Result, finish, may_hav
 use agencysh_control::Stop;
 
 /// Changes within this time are reported together.
-const DEBOUNCE_TIME: Duration = Duration::from_millis(10);
+pub(super) const DEBOUNCE_TIME: Duration = Duration::from_millis(10);
 
 /// A subscription to changes: a position in the agency's log, from which each wait continues.
 #[derive(Debug)]

@@ -10,15 +10,20 @@
 //! value twice, so these entries are applied if they do nothing else. The whole tree comes from a poll, which has an
 //! exact index.
 //!
+//! A wait that expects several changes within moments keeps a small value too, and pauses with a long poll. The entries
+//! then bring each change at once, and cost less than a read for each.
+//!
 //! Up to ArangoDB 3.11, a key can expire by its `ttl`, which the log need not show. So the values of such an agency are
 //! read again every few seconds.
 
 use std::time::{Duration, Instant};
 
+use agencysh_control::Stop;
 use agencysh_model::{Scope, Tree, paths};
 use agencysh_store::{Object, Store, Value, overlap};
 
-use super::watch::{POLL_GRACE, has_all_entries};
+use super::changes::DEBOUNCE_TIME;
+use super::watch::{POLL_GRACE, WATCH_GRACE, has_all_entries};
 use super::{AgencyClient, ClientError, PollResult, Result, RetryBudget, finish};
 use crate::agent_config::{CONFIG_PATH, own_id};
 
@@ -64,13 +69,24 @@ fn obeys_ttl(version: &str) -> bool {
 pub struct Mirror {
     /// The scope of the last read.
     scope: Scope,
+    is_following: bool,
     is_small: bool,
     copy: Option<LocalCopy>,
+    /// Whether [`Self::wait`] has just changed the copy, so that the next read needs no request.
+    has_news: bool,
     /// When the value has to be read again, whatever the log says.
     valid_until: Option<Instant>,
 }
 
 impl Mirror {
+    /// A mirror that keeps a copy of any value, and whose [`Self::wait`] ends with a change of that.
+    pub fn following() -> Self {
+        Self {
+            is_following: true,
+            ..Self::default()
+        }
+    }
+
     /// Returns the tree with the present values of a scope, as [`AgencyClient::read_value`] would.
     ///
     /// # Errors
@@ -87,6 +103,52 @@ impl Mirror {
         scope.evaluate(|scope| self.read(client, client.widened(scope)), rule)
     }
 
+    /// Pauses for `timeout`, or until the log changes the copy. The next read then returns that, without a request.
+    ///
+    /// # Errors
+    /// The run was stopped, or a deadline has passed.
+    pub fn wait(&mut self, client: &AgencyClient, timeout: Duration) -> Result<(), Stop> {
+        // A poll that ends without a response must not change the caller's idea of the leader.
+        let client = client.with_control(client.control().clone());
+        let budget = client.budget_for(timeout);
+
+        while self.is_following
+            && let Some(copy) = &mut self.copy
+            && !budget.remaining().is_zero()
+        {
+            let left = budget.remaining();
+            let next = copy.min_index.saturating_add(1);
+            let Ok(poll) = finish(client.poll_within(&client.budget_for(left + WATCH_GRACE), next, left, WATCH_GRACE))
+            else {
+                break;
+            };
+
+            let former = copy.root.clone();
+            if poll.first_index.is_some() && !copy.apply(&client, &self.scope, &poll) {
+                // The same can happen to the next copy, so some of the pause stays.
+                self.copy = None;
+                return client.control().sleep(budget.remaining() / 10);
+            }
+            if !copy.root.ptr_eq(&former) {
+                self.has_news = true;
+                return Ok(());
+            }
+            // Without a pause, a busy agency would cause one poll for each unrelated write.
+            client.control().sleep(DEBOUNCE_TIME.min(budget.remaining()))?;
+        }
+        client.control().sleep(budget.remaining())
+    }
+
+    /// Returns whether the next read will send no request.
+    pub fn has_news(&self) -> bool {
+        self.has_news
+    }
+
+    /// Makes the next read ask the agency, for a caller that needs a tree as recent as something else.
+    pub fn forget_news(&mut self) {
+        self.has_news = false;
+    }
+
     /// Returns whether a key may have expired since the last download.
     pub(super) fn is_outdated(&self, client: &AgencyClient) -> bool {
         self.valid_until.is_some_and(|end| client.runtime().now() >= end)
@@ -99,6 +161,14 @@ impl Mirror {
         budget: &RetryBudget<'_>,
     ) -> Result<Tree> {
         let is_same = self.scope == *scope;
+        if std::mem::take(&mut self.has_news)
+            && is_same
+            && !self.is_outdated(client)
+            && let Some(copy) = &self.copy
+        {
+            return Ok(Tree::new(copy.root.clone()));
+        }
+
         if is_same && self.copy.is_some() {
             // Unlike the request for its position, a read is refused or redirected by an agent that no longer leads.
             client.read_sized_value(&[paths::CLUSTER_ID], budget)?;
@@ -131,6 +201,7 @@ impl Mirror {
         let has_expiring_keys = before.map_or(self.valid_until.is_some(), |position| position.has_expiring_keys);
         *self = Self {
             scope: scope.clone(),
+            is_following: self.is_following,
             ..Self::default()
         };
         if has_expiring_keys {
@@ -153,7 +224,7 @@ impl Mirror {
         }
 
         let (root, bytes) = client.read_sized_value(&scope.paths(), budget)?;
-        self.is_small = bytes <= MAX_SMALL_BYTES;
+        self.is_small = bytes <= MAX_SMALL_BYTES && !self.is_following;
         // The value is good even if the second position cannot be had.
         if !self.is_small
             && let Some(before) = before
@@ -200,23 +271,26 @@ impl LocalCopy {
             return Ok(false);
         }
 
-        let Some(poll) = poll_now(client, self.min_index.saturating_add(1), budget)? else {
-            return Ok(false);
-        };
-        // After a compaction, the agent sends its whole tree instead of the entries.
-        let Some(root) = poll.snapshot.clone().or_else(|| self.after(&poll, scope)) else {
-            return Ok(false);
-        };
-        if poll.commit_index < position.commit_index {
-            return Ok(false);
+        let poll = poll_now(client, self.min_index.saturating_add(1), budget)?;
+        Ok(poll.is_some_and(|poll| poll.commit_index >= position.commit_index && self.apply(client, scope, &poll)))
+    }
+
+    /// Brings the copy to the end of a poll. Returns false if that is not possible.
+    fn apply(&mut self, client: &AgencyClient, scope: &Scope, poll: &PollResult<Value>) -> bool {
+        if poll.commit_index < self.max_index {
+            return false;
         }
+        // After a compaction, the agent sends its whole tree instead of the entries.
+        let Some(root) = poll.snapshot.clone().or_else(|| self.after(poll, scope)) else {
+            return false;
+        };
 
         if !root.ptr_eq(&self.root) {
             self.root = select(client, root, scope);
         }
         self.min_index = poll.commit_index;
         self.max_index = poll.commit_index;
-        Ok(true)
+        true
     }
 
     /// Returns the tree after the entries of a poll; `None` if that is uncertain.
