@@ -77,9 +77,9 @@ fn create(config, options) {
             log = log ?? store::log_handle(cluster, database, store::new_id(cluster));
             creation(log, config, servers, leader, options)
         },
-        confirm: || {
+        confirm: |model| {
             if options.wait {
-                log.wait_until_ready(#{ timeout: options.timeout });
+                store::wait_until_ready(log, model, options.timeout);
             }
             log
         },

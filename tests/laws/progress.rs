@@ -101,6 +101,37 @@ fn many_subjects_share_one_wait() {
 }
 
 #[test]
+fn a_change_that_a_quorum_has_committed_needs_no_heartbeats() {
+    let mut world = prepared(Subject::Log, 3);
+    for change in [
+        "logs::create()",
+        "logs::create(#{}, #{ plan_only: true })",
+        "log.bump_term()",
+        "log.set_flags(log.followers()[0], #{ forced: true })",
+        "log.set_leader(log.followers()[0])",
+        "log.reconfigure(#{ leader: log.followers()[0] }).wait_until_finished()",
+        "log.add_participant(spare)",
+    ] {
+        // Two heartbeats of a server are a second apart, and the first pause for them is half of that.
+        assert_within(&world.call(change, None), 0.49);
+    }
+}
+
+#[test]
+fn a_call_that_changes_nothing_still_needs_heartbeats() {
+    let mut world = prepared(Subject::Log, 1);
+    world.caller.run("log.set_leader(log.leader())");
+    // Unlike a suspension, this is not known to the caller.
+    world.other.run("cluster.partition([[log.leader()]])");
+    for call in [
+        "log.set_leader(log.leader(), #{ timeout: 1 })",
+        "log.wait_until_ready(#{ timeout: 1 })",
+    ] {
+        world.caller.run(&format!("assert::throws(|| {call}, `wait.timeout`)"));
+    }
+}
+
+#[test]
 fn a_job_starts_while_an_application_creates_collections_in_its_database() {
     let mut world = prepared(Subject::Shard, 1);
     world.gate.conflicts.store(0, Ordering::Relaxed);

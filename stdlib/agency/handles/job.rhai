@@ -58,15 +58,19 @@ fn Job.wait_until_finished(options) {
     let job = this;
     let limit = options + #{ label: `${job} to finish` };
 
+    let start = ();
     let is_finished = || {
         let record = job.read();
         switch record.state {
             "Finished" => {
-                wait_for_effect(job.cluster, record, limit);
+                wait_for_effect(job.cluster, record, limit + (start ?? #{}));
                 true
             }
             "Failed" => throw failure(job, record),
-            _ => `${record?.type} is in ${record.state}`,
+            _ => {
+                start = start ?? #{ since: read_log_plan(job.cluster, record) };
+                `${record?.type} is in ${record.state}`
+            }
         }
     };
     wait::poll(is_finished, limit + #{ agency: job.cluster.agency(), watch: paths(job) });
@@ -115,7 +119,7 @@ private fn failure(job, record) {
     errors::of_kind("jobs.failed", message, #{ id: job.id, job: record, reason: record?.reason })
 }
 
-/// Waits until the Plan shows the effect of a finished job. `limit` has the `label` and the `timeout`.
+/// Waits until the Plan shows the effect of a finished job. `limit` has the options of `model::wait_for`.
 ///
 /// With replication version 2, arangod can finish a job before a new participant has taken over, and it updates the
 /// shards' lists of servers seconds later.
@@ -124,19 +128,12 @@ private fn wait_for_effect(cluster, record, limit) {
         return wait_for_shard_lists(cluster, record.server, limit);
     }
 
-    let id = switch record?.type {
-        "reconfigureReplicatedLog" => record.logId,
-        "moveShard" => {
-            let place = #{ cluster: cluster, database: record.database, collection_id: record.collection };
-            store::planned_shard(place + #{ name: record.shard })?.log
-        }
-    };
-    if id == () {
+    let log = log_of(cluster, record);
+    if log == () {
         return;
     }
 
     // A log counts as ready while its requested leader is down. The job is not, unless a later change has overruled it.
-    let log = store::log_handle(cluster, record.database, id);
     let leader = record.operations?.find(|step| step.operation == "set-leader")?.participant;
     model::wait_for(cluster, store::status_paths(log), |model| {
         let status = store::status_in(model, log);
@@ -146,6 +143,24 @@ private fn wait_for_effect(cluster, record, limit) {
         }
         status?.problem ?? true
     }, limit);
+}
+
+/// Returns the log that a job changes, or `()`. The record of an open job may be malformed.
+private fn log_of(cluster, record) {
+    let id = switch record?.type {
+        "reconfigureReplicatedLog" => record?.logId,
+        "moveShard" if [record?.database, record?.collection, record?.shard].all(|key| store::is_key(key)) => {
+            let place = #{ cluster: cluster, database: record.database, collection_id: record.collection };
+            store::planned_shard(place + #{ name: record.shard })?.log
+        }
+    };
+    if store::is_key(id) && store::is_key(record?.database) { store::log_handle(cluster, record.database, id) }
+}
+
+/// Returns a model with the term and the configuration of the log that a job changes, or `()` if there is none.
+private fn read_log_plan(cluster, record) {
+    let log = log_of(cluster, record);
+    if log != () { model::read(cluster, store::stage_paths(log)) }
 }
 
 /// Waits until each shard that lists the server with this id has the same servers as its log.
@@ -160,5 +175,5 @@ private fn wait_for_shard_lists(cluster, id, limit) {
     model::wait_for(cluster, planned + ["Target/Pending"], |model| {
         let stale = model.shards().find(|shard| shard.lags_behind_log && id in shard.planned);
         if stale == () { true } else { `shard ${stale.name} does not list the servers of its log yet` }
-    }, limit);
+    }, limit + #{ heartbeats: false });
 }

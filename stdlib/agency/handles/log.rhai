@@ -241,9 +241,10 @@ fn Log.set_leader(server, options) {
             }
             target_transaction(log, model, target, id, options)
         },
-        confirm: || if options.wait {
+        confirm: |model| if options.wait {
             // A log can be ready under another leader, which is enough only if the Target has changed again.
-            wait_for(log, `${log} to be ready`, options, |status, target| {
+            let limit = #{ label: `${log} to be ready`, since: model, timeout: options.timeout };
+            store::wait_for(log, limit, |status, target| {
                 let is_pending = id != () && status.leader != id && target?.leader == id;
                 status.problem ?? if is_pending { `${server} cannot take over as the leader` } else { true }
             })
@@ -301,7 +302,7 @@ fn Log.reconfigure(options) {
             id = id ?? store::new_id(log.cluster);
             store::job_transaction(log, id, steps)
         },
-        confirm: || store::job_handle(log.cluster, id),
+        confirm: |model| store::job_handle(log.cluster, id),
     })
 }
 
@@ -361,13 +362,14 @@ fn Log.drop(options) {
 ///
 /// `log.wait_until_ready(options?: map) -> ()`
 ///
-/// The leader and the quorum must send a heartbeat during the wait, which therefore takes about a second at least.
+/// The leader and a quorum must commit a new term or configuration during the wait, or else send a heartbeat. So for a
+/// log that does not change, this takes about a second.
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `agencyMgr.replicatedLogLeaderEstablished`.
 fn Log.wait_until_ready() { this.wait_until_ready(#{}) }
 fn Log.wait_until_ready(options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
-    wait_for(this, `${this} to be ready`, options, |status, target| status.problem ?? true)
+    store::wait_until_ready(this, (), options.timeout)
 }
 
 /// Waits until the log is ready under a leader other than `former`, and returns that server.
@@ -383,7 +385,7 @@ fn Log.wait_for_failover(former, options) {
 
     let log = this;
     let successor = ();
-    wait_for(log, `a failover of ${log}`, options, |status, target| {
+    store::wait_for(log, options + #{ label: `a failover of ${log}` }, |status, target| {
         if status.leader == store::dbserver_id(log.cluster, former) {
             return `${former} is still the leader`;
         }
@@ -415,17 +417,6 @@ fn Log.wait_until(check, options) {
 /// Returns `action(log)`, which must change nothing: with a `timeout`, it is repeated after temporary errors.
 private fn run_read(log, options, action) { operation::read(log, options, || action.call(log)) }
 
-/// Waits until `check(status, target)` returns true. Any other result describes the obstacle, for a timeout's message.
-///
-/// `status` is the log's entry in `model.logs()`. It has a `problem` until the participants, flags, leader and write
-/// concern of the Target are committed, and a quorum is alive; see `crates/core/model/src/readiness.rs`.
-private fn wait_for(log, goal, options, check) {
-    model::wait_for(log.cluster, store::status_paths(log), |seen| {
-        let status = store::status_in(seen, log) ?? store::throw_dropped(log);
-        check.call(status, seen.get(operation::log_path(log, "Target")))
-    }, #{ label: goal, timeout: options.timeout })
-}
-
 /// Replaces the Target by `edit(log, target, model)`, and with `options.wait` waits until the log is ready.
 private fn change_target(log, options, edit) {
     operation::change(`the change of ${log}`, options + #{ cluster: log.cluster }, #{
@@ -434,15 +425,12 @@ private fn change_target(log, options, edit) {
             let target = edit.call(log, operation::log_part(model, log, "Target"), model);
             target_transaction(log, model, target, (), options)
         },
-        confirm: || if options.wait { log.wait_until_ready(#{ timeout: options.timeout }) },
+        confirm: |model| if options.wait { store::wait_until_ready(log, model, options.timeout) },
     })
 }
 
 /// Lists the paths that `target_transaction` needs.
-private fn target_reads(log) {
-    let plan = operation::log_path(log, "Plan");
-    [operation::log_path(log, "Target"), `${plan}/currentTerm`, `${plan}/participantsConfig`, "Target/ToDo"]
-}
+private fn target_reads(log) { store::stage_paths(log) + [operation::log_path(log, "Target"), "Target/ToDo"] }
 
 /// Returns the transaction that writes a Target. `leader` is the id of a server that has to take over, or `()`.
 ///

@@ -41,15 +41,17 @@ fn read(label, options, query) {
 ///   maintenance, and the lists of those that are planned, failed or cleaned out.
 /// * `decide(model)` makes its checks, and returns the transaction: a map from paths to operations. All that it has
 ///   asked the model becomes a precondition. If another client has changed any of that, it is called again.
-/// * `confirm()` is called after the write, and may wait for its effect. Its result is returned.
+/// * `confirm(model)` is called after the write with the model that has decided it, and may wait for its effect. Its
+///   result is returned.
 fn change(label, options, steps) {
     let write = || {
         let cluster = cluster_in(options);
         let model = model::read(cluster, steps.reads);
         let transaction = steps.decide.call(model);
-        commit(cluster.agency(), transaction, model.preconditions(), global::CONFLICT)
+        commit(cluster.agency(), transaction, model.preconditions(), global::CONFLICT);
+        model
     };
-    write_once(label, options, write, |index| steps.confirm.call())
+    write_once(label, options, write, steps.confirm)
 }
 
 /// Makes a single change with `write`, and passes its result to `confirm`, which may wait for the change to take

@@ -40,6 +40,9 @@ fn planned_database(model, name) { model.get(`Plan/Databases/${name}`) }
 /// Lists the paths that say whether a log exists. The model adds what else its status depends on.
 fn status_paths(log) { operation::log_paths(log) + [`Plan/Databases/${log.database}`] }
 
+/// Lists the paths of the planned term and configuration of a log.
+fn stage_paths(log) { ["currentTerm", "participantsConfig"].map(|key| `${operation::log_path(log, "Plan")}/${key}`) }
+
 /// Like `status_of`, for a model that has been read already.
 fn status_in(model, log) {
     if planned_database(model, log.database) != () {
@@ -47,6 +50,24 @@ fn status_in(model, log) {
         let unplanned = #{ problem: "it is not in the Plan", leader: (), term: (), readable: false, shards: [] };
         model.logs().get(0) ?? if model.get(operation::log_path(log, "Target")) != () { unplanned }
     }
+}
+
+/// Waits until `check(status, target)` returns true. Any other result describes the obstacle, for a timeout's message.
+/// `options` has those of `model::wait_for`.
+///
+/// `status` is the log's entry in `model.logs()`. It has a `problem` until the participants, flags, leader and write
+/// concern of the Target are committed, and a quorum is alive; see `crates/core/model/src/readiness.rs`.
+fn wait_for(log, options, check) {
+    model::wait_for(log.cluster, status_paths(log), |seen| {
+        let status = status_in(seen, log) ?? throw_dropped(log);
+        check.call(status, seen.get(operation::log_path(log, "Target")))
+    }, options)
+}
+
+/// Waits until a log is ready. `since` is the model from before a change of this call, or `()`.
+fn wait_until_ready(log, since, timeout) {
+    let options = #{ label: `${log} to be ready`, since: since, timeout: timeout };
+    wait_for(log, options, |status, target| status.problem ?? true)
 }
 
 /// Throws the error for a log that no longer exists.

@@ -19,7 +19,7 @@ const MAX_SETTLE_SECONDS = 5.0;
 /// by itself, but it would have to read the logs once more for that. `name` stands for the logs in errors.
 fn start(name, options, find) {
     write(name, options, find, |subject| if options.wait {
-        wait_until_ready(subject, #{ label: `${name} to be ready`, timeout: options.timeout });
+        wait_until_ready(subject, #{ label: `${name} to be ready`, since: subject.model, timeout: options.timeout });
     })
 }
 
@@ -62,7 +62,8 @@ fn check_kept(model, logs, terms) {
     throw errors::of_kind("log.term_overwritten", `${cause}; ${advice}`, context);
 }
 
-/// Writes the terms, and returns the result of `confirm`. That gets the `logs`, their `terms`, `cluster` and `paths`.
+/// Writes the terms, and returns the result of `confirm`. That gets the `logs`, their `terms`, `cluster` and `paths`,
+/// and the `model` from before the write.
 private fn write(name, options, find, confirm) {
     let may_settle = options.wait;
     let attempt = || {
@@ -78,7 +79,7 @@ private fn write(name, options, find, confirm) {
             decision = decide(subject, options);
         }
         operation::commit(subject.cluster.agency(), decision.transaction, decision.preconditions, operation::CONFLICT);
-        subject + #{ terms: decision.terms }
+        subject + #{ terms: decision.terms, model: decision.model }
     };
 
     operation::write_once(`the new term of ${name}`, options, attempt, confirm)
@@ -153,7 +154,6 @@ private fn let_supervision_finish(subject, options) {
     }
 }
 
-/// Waits once for all logs, since each wait needs new heartbeats.
 private fn wait_until_ready(subject, options) {
     model::wait_for(subject.cluster, subject.paths, |model| {
         check_kept(model, subject.logs, subject.terms);

@@ -8,9 +8,9 @@
 //! is still missing, and is shown if the wait times out. The observation has the parts of the tree that the check looks
 //! at, so a check may run several times in one poll; see [`Scope`].
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{HashMap, HashSet};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agencysh_client::{AgencyClient, ClientError, Mirror};
 use agencysh_control::Stop;
@@ -34,6 +34,7 @@ pub(super) type CheckResult<T = ()> = Result<T, String>;
 /// The evidence of one wait that servers are alive.
 #[derive(Default)]
 struct SignsOfLife {
+    last_update: Option<Instant>,
     /// The first heartbeat seen of each server, as a timestamp that sorts by time. It may be older than the wait.
     first_heartbeats: HashMap<String, String>,
     /// The ids of the servers that have given a sign of life during the wait.
@@ -44,10 +45,16 @@ struct SignsOfLife {
 impl SignsOfLife {
     /// Looks for further signs. `tree` is that of the previous poll.
     fn update(&mut self, agency: &AgencyClient, tree: &Tree) -> Result<(), ClientError> {
+        self.last_update = Some(agency.control().environment().now());
         match self.read_heartbeats(agency) {
             Err(ClientError::NotAnAgent { .. }) => self.ask_coordinator(agency, tree),
             result => result,
         }
+    }
+
+    fn is_update_due(&self, agency: &AgencyClient) -> bool {
+        let clock = agency.control().environment();
+        self.last_update.is_none_or(|last| clock.since(last) >= HEARTBEAT_PAUSE)
     }
 
     fn ask_coordinator(&mut self, agency: &AgencyClient, tree: &Tree) -> Result<(), ClientError> {
@@ -309,31 +316,39 @@ pub(super) fn wait_from<T>(
     scope: Scope,
     check: impl Fn(&Observation<'_>) -> CheckResult<T>,
 ) -> Result<T> {
-    observe_until(run, cluster, wait, scope, |seen| match check(seen) {
+    observe_until(run, cluster, wait, scope, Mirror::default(), |seen| match check(seen) {
         Ok(result) => Ok(WaitAttempt::Done(result)),
         Err(missing) => Ok(WaitAttempt::NotYet(missing.into())),
     })
 }
 
 /// Makes each attempt of a wait with a new observation, which includes at least `scope`.
+///
+/// A change of the copy that `mirror` keeps ends a pause, if that is a [`Mirror::following`].
 pub(crate) fn observe_until<T>(
     run: &Run,
     cluster: &Cluster,
     wait: Wait,
     mut scope: Scope,
+    mirror: Mirror,
     attempt: impl Fn(&Observation<'_>) -> Result<WaitAttempt<T>>,
 ) -> Result<T> {
     let agency = cluster.agency().map_err(cluster_error)?;
     // A large tree may take most of the wait to arrive.
     let patient = agency.clone().with_timeout(wait.timeout);
     let mut signs = SignsOfLife::default();
-    let mut mirror = Mirror::default();
+    let mirror = RefCell::new(mirror);
     let mut latest = Tree::default();
     let stalls = StallSearch::new(run, &agency);
 
-    wait.until(run, || {
-        // Read the heartbeats first, so that the tree is at least as recent as they are.
-        signs.update(&agency, &latest)?;
+    let sleep = |pause| mirror.borrow_mut().wait(&agency, pause);
+    wait.until_with(run, sleep, || {
+        let mut mirror = mirror.borrow_mut();
+        if !mirror.has_news() || signs.is_update_due(&agency) {
+            // Read the heartbeats first, so that the tree is at least as recent as they are.
+            signs.update(&agency, &latest)?;
+            mirror.forget_news();
+        }
         // Attached servers are not asked. Their heartbeats say more, and a suspended one would delay each poll.
         let servers = cluster.servers().map_err(cluster_error)?;
         let failure = OnceCell::new();

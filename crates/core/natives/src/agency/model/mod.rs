@@ -1,5 +1,6 @@
 //! `model`: the typed view of a cluster, for scripts.
 
+mod progress;
 mod rows;
 
 use std::sync::{Arc, Mutex, OnceLock};
@@ -20,6 +21,7 @@ use agencysh_store::{absolute_path, segments};
 use serde::Deserialize;
 use serde_json::json;
 
+use self::progress::Progress;
 use crate::agency::dump::{note_gaps, open_dump, read_part};
 use crate::agency::{During, current_client, strings, to_int, within_timeout};
 use crate::cluster::wait::{heartbeat_wait, liveness_of, observe_until};
@@ -464,7 +466,9 @@ pub mod natives {
     ///
     /// Internal: the manager's waits use it.
     /// The model is that of `model::read(cluster, paths)`, but without the time. A log in it has a `problem` until its
-    /// leader and a quorum have sent a heartbeat during the wait.
+    /// leader and a quorum have shown that they are alive: by a heartbeat during the wait, or by committing a term or a
+    /// configuration that was not planned at its start.
+    /// Option `since: Model`: an earlier read of the same call, which stands for the start. A log that it lacks is new.
     /// Option `timeout: seconds = 120`.
     /// Option `heartbeats: boolean = true`: without them, a log is judged by its records alone.
     /// Option `label: string = "the cluster"`: completes "waiting for …" in errors.
@@ -489,13 +493,19 @@ pub mod natives {
 
         let label = options.string("label")?.unwrap_or_default();
         let needs_heartbeats = options.is_set("heartbeats")?;
-        let wait = if needs_heartbeats {
+        let since = options
+            .value("since")?
+            .and_then(|since| since.clone().try_cast::<Model>());
+        let progress = Progress::new(&wanted, since.as_ref().map(|model| &model.tree));
+
+        // With an agent, a change ends the pause.
+        let wait = if needs_heartbeats || cluster.agency().map_err(cluster_error)?.reads_from_agents() {
             heartbeat_wait(run, &label, &options)?
         } else {
             Wait::new(run, &label, &options)?
         };
-        observe_until(run, &cluster, wait, wanted.clone(), |seen| {
-            let tree = if needs_heartbeats {
+        observe_until(run, &cluster, wait, wanted.clone(), Mirror::following(), |seen| {
+            let tree = if needs_heartbeats && !progress.shows_life(&seen.tree_with_states()) {
                 seen.tree_with_liveness()
             } else {
                 seen.tree_with_states()

@@ -222,12 +222,27 @@ impl Wait {
 
     /// Repeats `attempt` until it is done. The errors are those of `wait::poll`.
     pub(crate) fn until<T>(mut self, run: &Run, attempt: impl FnMut() -> Result<WaitAttempt<T>>) -> Result<T> {
+        let mut changes = self.changes.take();
+        let sleep = |pause| match &mut changes {
+            Some(changes) => changes.wait(pause).map(drop),
+            None => run.control.sleep(pause),
+        };
+        self.until_with(run, sleep, attempt)
+    }
+
+    /// As [`Self::until`], but each pause is a call of `sleep`, which may end it early.
+    pub(crate) fn until_with<T>(
+        mut self,
+        run: &Run,
+        sleep: impl FnMut(Duration) -> Result<(), Stop>,
+        attempt: impl FnMut() -> Result<WaitAttempt<T>>,
+    ) -> Result<T> {
         let start = run.control.environment().now();
         let _shown = run.control.begin_wait(&self.label);
         let mut obstacle = None;
         let result = run
             .control
-            .with_timeout(self.timeout, || self.repeat(run, attempt, &mut obstacle));
+            .with_timeout(self.timeout, || self.repeat(run, sleep, attempt, &mut obstacle));
 
         // A single attempt only sets a timeout, and must not hide the wait inside it.
         if run.control.is_stopped() && self.max_attempts > 1 {
@@ -260,6 +275,7 @@ impl Wait {
     fn repeat<T>(
         &mut self,
         run: &Run,
+        mut sleep: impl FnMut(Duration) -> Result<(), Stop>,
         mut attempt: impl FnMut() -> Result<WaitAttempt<T>>,
         obstacle: &mut Option<WaitObstacle>,
     ) -> Result<Option<T>> {
@@ -302,7 +318,10 @@ impl Wait {
             if is_last {
                 break;
             }
-            self.pause(run, number, latest)?;
+            match sleep(self.next_pause(run, number, latest)?) {
+                Err(stop) if stop.ends_run() => return Err(stop.into()),
+                _ => {}
+            }
         }
 
         control.check_run()?;
@@ -334,8 +353,8 @@ impl Wait {
         if is_tolerated { Ok(error) } else { Err(error.into()) }
     }
 
-    /// Pauses after the attempt with this number, counted from 1.
-    fn pause(&mut self, run: &Run, number: u32, obstacle: &WaitObstacle) -> Result<()> {
+    /// Returns and logs the pause after the attempt with this number, counted from 1.
+    fn next_pause(&self, run: &Run, number: u32, obstacle: &WaitObstacle) -> Result<Duration> {
         let control = &run.control;
         let pause = self.backoff.pause(number - 1, control.environment().random());
         let pause = control.operation_remaining().map_or(pause, |left| left.min(pause));
@@ -349,15 +368,7 @@ impl Wait {
         let seconds = pause.as_secs_f64();
         let line = format!("waiting for {label}, attempt {number}: {outcome}; pausing for {seconds:.3} s");
         log(run, LogLevel::Debug, "agencycomm", &line.into())?;
-
-        let paused = match &mut self.changes {
-            Some(changes) => changes.wait(pause).map(drop),
-            None => control.sleep(pause),
-        };
-        match paused {
-            Err(stop) if stop.ends_run() => Err(stop.into()),
-            _ => Ok(()),
-        }
+        Ok(pause)
     }
 
     /// Returns the error of a wait that has run out of time or attempts.
