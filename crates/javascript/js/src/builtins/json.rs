@@ -18,9 +18,10 @@ use crate::objects::object::{JsObject, ObjectKind, new_object};
 use crate::objects::properties;
 use crate::recursion::Level;
 use crate::values::coercion::{as_number, clamped_index, primitive_to_string, to_string};
-use crate::values::convert::{elements_of, from_json, from_vpack, is_function, to_js, to_object};
+use crate::values::convert::{elements_of, from_vpack, is_function, to_js, to_object};
 use crate::values::null::null;
 use crate::values::number::number_to_string;
+use crate::values::parsed_json::ParsedJson;
 use crate::{Call, Optional, Result, error, run_of};
 
 /// The memory for a longer text is checked in advance, since the parser cannot be stopped.
@@ -35,7 +36,7 @@ pub(crate) fn parse_text(ctx: &Call, text: &str, subject: &str) -> Result {
     }
 
     serde_json::from_str(text)
-        .map(|value| from_json(&value))
+        .map(|ParsedJson(value)| value)
         .map_err(|problem| {
             // Skipping a value checks only its syntax, and not its depth, its surrogates or the range of its numbers.
             if serde_json::from_str::<IgnoredAny>(text).is_ok() {

@@ -6,4 +6,5 @@ pub(crate) mod deep;
 pub(crate) mod equality;
 pub mod null;
 pub mod number;
+pub(crate) mod parsed_json;
 pub mod predicates;
