@@ -67,6 +67,14 @@ pub fn kind_of(file: &Path, text: &str) -> Result<FileKind, NativeError> {
     Ok(kind)
 }
 
+/// Fails as [`kind_of`] does if a file forwards to a port that is missing. This is much faster for most files.
+pub(super) fn check_forwarder(file: &Path, text: &str) -> Result<(), NativeError> {
+    if text.contains(".rhai") {
+        kind_of(file, text)?;
+    }
+    Ok(())
+}
+
 /// Returns how a Rhai file is related to JavaScript. `read` returns the text of another file, if it exists.
 pub fn origin_of(script: &Path, text: &str, read: impl Fn(&Path) -> Option<String>) -> Origin {
     if let Some(header) = PortHeader::read(script, text) {

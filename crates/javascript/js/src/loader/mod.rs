@@ -185,7 +185,7 @@ fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -
 pub(crate) fn translate_file(resolver: &Resolver, file: &Path, form: &Form) -> Result<String> {
     let text = read_permitted(file)?;
     // A forwarder only gets here if its port is missing, or if it is checked or included.
-    kind::kind_of(file, &text)?;
+    kind::check_forwarder(file, &text)?;
     translate(resolver, &file.to_string_lossy(), &text, form)
 }
 

@@ -9,7 +9,7 @@ use agencysh_runtime::script::abort;
 use agencysh_runtime::script::paths::{has_extension, is_file_path};
 use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 
-use super::kind::{MISSING_PORT_KIND, kind_of};
+use super::kind::{MISSING_PORT_KIND, check_forwarder};
 use super::lookup::{
     Inclusion, MANAGER_MODULES, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice,
 };
@@ -140,7 +140,7 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
             let source = resolver.permitted_source(&file)?;
             // The lookup has replaced a forwarder by its port, unless that is missing.
             if !has_extension(&file, "rhai") && !resolver.is_loaded(&source) {
-                kind_of(&source.path, &read_permitted(&source.path).unwrap_or_default())?;
+                check_forwarder(&source.path, &read_permitted(&source.path).unwrap_or_default())?;
             }
             Ok(ModuleLocation::Source(source))
         }
