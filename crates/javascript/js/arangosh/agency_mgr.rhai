@@ -115,7 +115,7 @@ fn transact(body) { call_("transact", body) }
 /// Reads a key and returns the tree from the root, which has `arango`.
 ///
 /// `agency_mgr::get(key: string) -> Object`
-fn get(key) { call_("read", [["/arango/" + js::text(key)]])[0] }
+fn get(key) { js::value(operations::post(servers::agency(), "read", [["/arango/" + js::text(key)]]))[0] }
 
 /// Same as `get`.
 ///
@@ -586,9 +586,9 @@ private fn mark_test(name, mark) {
 
 /// Applies one operation, such as `#{ op: "delete" }`, to a key below `/arango/`.
 private fn write_key(key, operation) {
-    let operations = js::object();
-    operations[writable_path(key)] = operation;
-    write([[operations]])
+    let changes = js::object();
+    changes[writable_path(key)] = operation;
+    js::value(operations::write_absolute(servers::agency(), [[values::data(changes)]]))
 }
 
 /// Sends a request whose body is JSON text; a POST without one reads the whole tree.

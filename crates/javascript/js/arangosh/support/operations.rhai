@@ -20,7 +20,7 @@ fn post(agency, operation, body) {
     // Writes must never be raw requests. Only the client's own methods send an inquiry if a response is lost, and make
     // sure that the writes of a `transact` are committed.
     switch operation {
-        "write" => write_results(agency.write(from_root(body)), body),
+        "write" => write_absolute(agency, from_root(body)),
         "transact" => {
             let outcome = agency.transact(from_root(body));
             checked_body(operation, outcome.code, outcome.results)
@@ -32,13 +32,17 @@ fn post(agency, operation, body) {
     }
 }
 
-/// Returns `results` if all transactions were applied, which the status 200 alone does not prove.
-private fn write_results(outcome, transactions) {
+/// Like `post` for "write", if all keys are known to begin with a slash.
+///
+/// `operations::write_absolute(agency: Agency, transactions: array) -> map`
+fn write_absolute(agency, transactions) {
+    let outcome = agency.write(transactions);
+    // The status 200 alone does not prove that all transactions were applied.
     if outcome.applied {
         return #{ results: outcome.results };
     }
 
-    let key = from_root(transactions).map(|transaction| transaction[0].keys().join(", ")).join(", ");
+    let key = transactions.map(|transaction| transaction[0].keys().join(", ")).join(", ");
     let context = #{ op: "write", key: key, results: outcome.results };
     let error = switch outcome.code {
         403 => errors::of_kind("agency.forbidden", `'${key}' is reserved for the agency`, context),
