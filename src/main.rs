@@ -9,6 +9,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     agencysh_os::memory::on_memory_pressure(return_freed_pages);
+    // Not in `run_command_line`: entries are keyed by the executable, which for other callers may be Python.
+    agencysh_os::user_cache::enable();
     agencysh::run_command_line(std::env::args_os()).into()
 }
 

@@ -8,6 +8,7 @@ use agencysh_js::loader::with_lookup;
 use agencysh_natives::{NativeContext, NativeError};
 use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
 use agencysh_runtime::script::paths::Search;
+use agencysh_runtime::{Permission, Permissions};
 
 use crate::host::{ErrorName, Host, HostError, ScriptError};
 
@@ -32,7 +33,23 @@ pub(in crate::parts) fn translate(
         form,
         session: None,
     };
-    Ok(convert(text, agencysh_port::translate_text(text, lookup, &run.control))?.script)
+
+    // A restricted run must not leave files, and least of all code that other runs would trust.
+    let result = if is_restricted(run) {
+        agencysh_port::translate_text(text, lookup, &run.control)
+    } else {
+        agencysh_port::translate_cached(text, lookup, &run.control)
+    };
+    Ok(convert(text, result)?.script)
+}
+
+/// Returns whether a run lacks a permission. What arangosh only grants on request does not count under its name.
+fn is_restricted(run: &NativeContext) -> bool {
+    let mut permissions = run.permissions().clone();
+    if run.is_arangosh && run.require_server_control().is_ok() {
+        permissions = permissions.allow(Permission::Ports).allow(Permission::Processes);
+    }
+    permissions != Permissions::all()
 }
 
 impl Host {

@@ -148,6 +148,7 @@ def call(command, work, cwd, stub, errors):
     environment = dict(
         PATH=f"{work}/bin:{os.environ['PATH']}",
         HOME=str(cwd),
+        AGENCYSH_NO_CACHE="1",
         TMPDIR=f"{work}/tmp",
         LC_ALL="C.UTF-8",
         TZ="UTC",

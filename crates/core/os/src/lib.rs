@@ -1,9 +1,10 @@
 //! Files, ports, threads, processes and memory: what agencysh needs from the operating system beyond `std`.
 //!
-//! The modules are independent of each other, except that `output_file` writes through `atomic_file`, and that several
-//! need to know which process owns something, or whether it still runs.
+//! The modules are independent of each other, except that `output_file` and `user_cache` write through `atomic_file`,
+//! and that several need to know which process owns something, or whether it still runs.
 
 pub mod atomic_file;
+pub mod build_id;
 mod causes;
 pub mod detached;
 pub mod directory_lock;
@@ -18,6 +19,7 @@ pub mod settings_file;
 pub mod temporary_folder;
 pub mod termination;
 pub mod text;
+pub mod user_cache;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -105,6 +105,7 @@ unsafe fn reset_variables() {
         }
         // By default, this is the directory of an installed ArangoDB.
         env::set_var("ARANGODB_CONFIG_PATH", "/dev/null");
+        env::set_var("AGENCYSH_NO_CACHE", "1");
 
         env::set_var(SEED_VARIABLE, seed().to_string());
         env::set_var("PROPTEST_RNG_SEED", seed().to_string());

@@ -13,6 +13,7 @@
 //! A script has the same meaning for every command. For running, no other code is read. For `port`, `project` also
 //! follows the `requires` to the other files, and links those that are ported with imports, which read better.
 
+mod cache;
 mod cancel;
 mod emit;
 mod entry;
@@ -52,6 +53,9 @@ use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use agencysh_runtime::script::paths::Search;
 pub use entry::{global_entry, is_valid, join_entries, split_entries};
 pub use parser::has_open_end;
+use serde::{Deserialize, Serialize};
+
+use crate::cache::CacheSlot;
 
 /// A line of a file, counted from 1.
 pub type Line = usize;
@@ -106,7 +110,7 @@ pub struct TranslatedFile {
 }
 
 /// A file in Rhai.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Translation {
     /// The script.
     pub text: String,
@@ -121,7 +125,7 @@ pub struct Translation {
 }
 
 /// A construct that could not be translated.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Finding {
     /// Line in the JavaScript file.
     pub line: Line,
@@ -175,5 +179,26 @@ pub fn translate_text(
     lookup: &Lookup<'_>,
     control: &RunControl,
 ) -> Result<Translation, TranslateError> {
-    cancel::run(control, || unit::translate(text, lookup))?
+    Ok(cancel::run(control, || unit::translate(text, lookup))??.translation)
+}
+
+/// Like [`translate_text`], but keeps the translation of a module in the user's cache, if the process has enabled that.
+///
+/// # Errors
+/// As [`translate_text`].
+pub fn translate_cached(
+    text: Text<'_>,
+    lookup: &Lookup<'_>,
+    control: &RunControl,
+) -> Result<Translation, TranslateError> {
+    let Some(slot) = CacheSlot::of(text, lookup) else {
+        return translate_text(text, lookup, control);
+    };
+    if let Some(translation) = slot.read(text.source, lookup) {
+        return Ok(translation);
+    }
+
+    let entry = cancel::run(control, || unit::translate(text, lookup))??;
+    slot.write(&entry);
+    Ok(entry.translation)
 }

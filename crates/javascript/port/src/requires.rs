@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use agencysh_js::loader::lookup::{Inclusion, Lookup, ResolvedModule, ShellModule, comes_with_arangosh, without_js};
 use agencysh_runtime::script::paths::{has_extension, is_file_path, normalized, relative_path};
+use serde::{Deserialize, Serialize};
 
 use crate::interface::{Interface, Module};
 use crate::operator::BinaryOp;
@@ -55,6 +56,16 @@ pub(crate) struct RequireCall<'a> {
     pub(crate) call: &'a Expr,
     pub(crate) is_load: bool,
     pub(crate) target: RequireTarget,
+    /// What the target follows from, if the name is completely known.
+    pub(crate) lookup: Option<ModuleLookup>,
+}
+
+/// A name that has been looked up, with the result.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ModuleLookup {
+    pub(crate) inclusion: Inclusion,
+    pub(crate) name: String,
+    pub(crate) found: Option<ResolvedModule>,
 }
 
 impl<'a> RequireCall<'a> {
@@ -177,8 +188,14 @@ fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Opti
         [name] => known_prefix(scopes, name, lookup.folder, MAX_VARIABLES),
         _ => Prefix::unknown(),
     };
-    let target = if !name.is_open {
-        named_target(&name.text, lookup, is_load)
+    let inclusion = if is_load { Inclusion::Load } else { Inclusion::Require };
+    let named = (!name.is_open).then(|| ModuleLookup {
+        inclusion,
+        name: name.text.clone(),
+        found: lookup.find(inclusion, &name.text),
+    });
+    let target = if let Some(named) = &named {
+        named_target(&name.text, named.found.clone(), lookup, is_load)
     } else if is_load {
         RequireTarget::AtRunTime(Vec::new())
     } else {
@@ -193,7 +210,12 @@ fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Opti
         }
         target => target,
     };
-    Some(RequireCall { call, is_load, target })
+    Some(RequireCall {
+        call,
+        is_load,
+        target,
+        lookup: named,
+    })
 }
 
 /// The files that a name may mean if only its beginning is known: those of the first matching directory that has any.
@@ -213,10 +235,9 @@ fn candidates(beginning: &str, lookup: &Lookup<'_>) -> Vec<PathBuf> {
     Vec::new()
 }
 
-/// Looks up a name that is completely known.
-fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> RequireTarget {
-    let inclusion = if is_load { Inclusion::Load } else { Inclusion::Require };
-    let file = match lookup.find(inclusion, name) {
+/// Returns the target of a name that is completely known, given what its lookup has `found`.
+fn named_target(name: &str, found: Option<ResolvedModule>, lookup: &Lookup<'_>, is_load: bool) -> RequireTarget {
+    let file = match found {
         Some(ResolvedModule::Shell(ShellModule::Library(path))) if let Some(module) = Module::library(&path) => {
             return RequireTarget::Library(module);
         }

@@ -24,10 +24,15 @@ pub(crate) struct JsSource {
 /// A part of the source, and the JavaScript that replaces it.
 pub(crate) type SourceEdit = (Span, String);
 
+/// Returns the text to which the offsets of the translator refer.
+pub(crate) fn with_unix_line_ends(text: &str) -> String {
+    text.replace("\r\n", "\n")
+}
+
 impl JsSource {
     /// Parses a file, after converting its line ends to `\n`.
     pub(crate) fn parse(text: &str) -> Result<Self, TranslateError> {
-        Self::parse_again(text.replace("\r\n", "\n"), None)
+        Self::parse_again(with_unix_line_ends(text), None)
     }
 
     /// Parses normalized text. `edited` is the tree of its previous version, if any, whose unchanged parts are reused.

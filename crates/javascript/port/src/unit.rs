@@ -12,6 +12,7 @@ use agencysh_js::loader::translation::Form;
 use agencysh_runtime::script::paths::is_file_path;
 use foldhash::HashSet;
 
+use crate::cache::CacheEntry;
 use crate::emit::{self, Audience};
 use crate::exports::{self, Cycle, Exports};
 use crate::paths::Path;
@@ -21,7 +22,7 @@ use crate::scopes::{BindingId, BindingKind, FILE, Scopes, ValueSource};
 use crate::source::JsSource;
 use crate::suites::{self, FlattenedSuite};
 use crate::syntax::has_return;
-use crate::{Text, TranslateError, Translation, entry, eval, specs};
+use crate::{Text, TranslateError, entry, eval, specs};
 
 /// The members of arangosh's objects that run JavaScript.
 const RUNNING_MEMBERS: [&str; 4] = ["eval", "executeScript", "load", "runTest"];
@@ -30,7 +31,9 @@ const RUNNING_MEMBERS: [&str; 4] = ["eval", "executeScript", "load", "runTest"];
 const NAMES_OF_FILE: [&str; 5] = ["require", "module", "exports", "__dirname", "__filename"];
 
 /// Translates a script for running. It finds modules, their members and global variables when it reaches them.
-pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
+///
+/// Whatever this takes from `lookup` must be in the key of the [cache](crate::cache), or among the returned lookups.
+pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<CacheEntry, TranslateError> {
     let mut source = JsSource::parse(text.source)?;
     let mut form = text.form.clone();
     if let Some(session) = text.session {
@@ -69,7 +72,9 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
         Some(_) => Audience::Reader,
         None => Audience::Engine,
     };
-    Ok(emit::script(&unit, &scopes, findings, audience))
+    let translation = emit::script(&unit, &scopes, findings, audience);
+    let lookups = requests.into_iter().filter_map(|request| request.lookup).collect();
+    Ok(CacheEntry { translation, lookups })
 }
 
 /// The assignment targets of the files that are ported together.

@@ -1,5 +1,7 @@
 //! JavaScript files: running, testing and porting them.
 
+#[cfg(target_os = "linux")]
+mod cache;
 mod file_kinds;
 mod files;
 mod half_ported;

@@ -16,6 +16,7 @@ use agencysh_runtime::script::paths::{Search, has_extension, is_file_path, norma
 use agencysh_runtime::script::{ScriptFileError, read_script, read_script_lossy};
 use agencysh_runtime::{NativeError, lock, with_causes};
 use agencysh_syntax::file_kind::FileKind;
+use serde::{Deserialize, Serialize};
 
 use super::cache::{FoundModules, RequireKey};
 use super::kind::kind_of;
@@ -171,7 +172,7 @@ impl<F: Fn(&Path) -> Result<(), NativeError> + Sync> SourceFiles for CheckedFile
 }
 
 /// A module that agencysh provides.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ShellModule {
     /// A module of the standard library, with its path, such as `arangosh/fs`.
     Library(String),
@@ -222,7 +223,7 @@ impl ShellModule {
 }
 
 /// The result of a lookup.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ResolvedModule {
     /// One of our modules.
     Shell(ShellModule),
@@ -231,7 +232,7 @@ pub enum ResolvedModule {
 }
 
 /// The ways in which a file asks for code.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Inclusion {
     /// arangosh's `require`, which also finds packages and JSON.
     Require,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use agencysh_runtime::language::Translation;
 use agencysh_runtime::script::{Location, ScriptError, masked_within};
 use rhai::{Expr, FnCallExpr, ScriptFuncDef};
+use serde::{Deserialize, Serialize};
 
 /// Functions of `js` that test a value. They neither fail nor run a script.
 const VALUE_TESTS: [&str; 4] = ["identical", "is_list", "truthy", "typeof"];
@@ -56,13 +57,14 @@ pub const ADDED_LINE: usize = 0;
 pub const ORIGIN_PARAMETER: &str = "function__";
 
 /// A function or class as it is written in JavaScript.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FunctionOrigin {
     /// Its own name, or that of the variable or property that it initializes. It may be empty.
     pub name: String,
     /// The number of parameters before the first optional one.
     pub length: usize,
-    /// The text of its file.
+    /// The text of its file. All functions of the file share it, so it is not serialized.
+    #[serde(skip)]
     pub file_text: Arc<str>,
     /// Its bytes in that text.
     pub range: Range<usize>,
