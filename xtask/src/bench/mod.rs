@@ -3,6 +3,7 @@
 //!
 //! Start with [`BENCHMARKS`]. Each one returns rows of the table; the scripts that they run are in `xtask/benches/`.
 //!
+//! * `features`: each feature through each interface, in a table of its own
 //! * `programs`: benchmarks that time whole processes
 //! * `agency`: throughput and failover of the agency and of etcd
 //! * `stores`, `http`: these two as servers, and the client that sends the load
@@ -10,6 +11,7 @@
 //! * `table`: rounds, medians and their presentation
 
 mod agency;
+mod features;
 mod http;
 mod large_tree;
 mod programs;
@@ -29,8 +31,7 @@ use crate::workspace::{self, Python};
 type Benchmark = fn(&Bench) -> Result<Vec<Row>>;
 
 /// In the order of the table.
-const BENCHMARKS: [(&str, Benchmark); 14] = [
-    ("manager", programs::manager),
+const BENCHMARKS: [(&str, Benchmark); 13] = [
     ("startup", programs::startup),
     ("scripts", programs::scripts),
     ("overhead", programs::overhead),
@@ -49,7 +50,7 @@ const BENCHMARKS: [(&str, Benchmark); 14] = [
 #[derive(clap::Args)]
 pub(crate) struct Options {
     /// The benchmarks to run [default: all]
-    #[arg(value_name = "NAME", value_parser = PossibleValuesParser::new(BENCHMARKS.map(|(name, _)| name)))]
+    #[arg(value_name = "NAME", value_parser = benchmark_names())]
     names: Vec<String>,
     /// Measure this program instead of building one with the profile `dist`
     #[arg(long, value_name = "PATH", value_parser = workspace::parse_program)]
@@ -68,6 +69,12 @@ pub(crate) struct Options {
     collections: Option<Vec<usize>>,
     #[command(flatten)]
     python: Python,
+    #[command(flatten)]
+    features: features::FeatureOptions,
+}
+
+fn benchmark_names() -> PossibleValuesParser {
+    PossibleValuesParser::new([features::NAME].into_iter().chain(BENCHMARKS.map(|(name, _)| name)))
 }
 
 /// The state that all benchmarks of a run share.
@@ -100,6 +107,10 @@ struct Size {
     text_lines: usize,
     /// The duration of a round of load.
     load_seconds: f64,
+    /// The usual number of records, collections and jobs in `features`; a multiple of 20.
+    feature_size: usize,
+    /// For how long `features` repeats a call.
+    feature_seconds: f64,
 }
 
 impl Size {
@@ -110,6 +121,8 @@ impl Size {
         requests: 10_000,
         text_lines: 5000,
         load_seconds: 2.0,
+        feature_size: 1000,
+        feature_seconds: 0.1,
     };
     const QUICK: Self = Self {
         rounds: 1,
@@ -118,6 +131,8 @@ impl Size {
         requests: 500,
         text_lines: 20,
         load_seconds: 0.3,
+        feature_size: 20,
+        feature_seconds: 0.001,
     };
 }
 
@@ -157,10 +172,17 @@ impl Peer {
 
 pub(crate) fn run(options: &Options) -> Result<()> {
     let bench = prepare(options)?;
+    let is_selected = |name: &str| options.names.is_empty() || options.names.iter().any(|selected| selected == name);
 
-    println!("{}", table::HEADER);
+    if is_selected(features::NAME) {
+        features::run(&bench, options).context("the benchmark 'features' failed")?;
+    }
+
+    if BENCHMARKS.iter().any(|(name, _)| is_selected(name)) {
+        println!("{}", table::HEADER);
+    }
     for (name, benchmark) in BENCHMARKS {
-        if options.names.is_empty() || options.names.iter().any(|selected| selected == name) {
+        if is_selected(name) {
             for row in benchmark(&bench).with_context(|| format!("the benchmark '{name}' failed"))? {
                 println!("{row}");
             }

@@ -15,36 +15,6 @@ use crate::workspace;
 /// Start-up takes only milliseconds, so it varies more than other tasks, and extra rounds are cheap.
 const STARTUP_ROUNDS_FACTOR: usize = 5;
 
-/// Compares each operation of the agency manager on a large cluster with the same operation on a new one.
-pub(super) fn manager(bench: &Bench) -> Result<Vec<Row>> {
-    let Bench { sh, program, .. } = bench;
-    let servers = ["--agents", "1", "--dbservers", "3", "--coordinators", "1"];
-    let cluster = Cluster::start(program, &bench.folder.join("manager"), &servers)?;
-    let topology = &cluster.topology_file;
-    let count = bench.size.collections.to_string();
-    let output = cmd!(
-        sh,
-        "{program} --topology {topology} run xtask/benches/manager.rhai {count}"
-    )
-    .read()?;
-
-    let mut rows = Vec::new();
-    for line in output.lines() {
-        let (operation, small, large): (String, f64, f64) =
-            serde_json::from_str(line).context("unexpected output of manager.rhai")?;
-        let task = format!("Manager: {operation} with {count} collections");
-        rows.push(Row::compare(
-            &task,
-            Unit::Seconds,
-            1,
-            || Ok(large),
-            "a new cluster",
-            Some(|| Ok(small)),
-        )?);
-    }
-    Ok(rows)
-}
-
 pub(super) fn startup(bench: &Bench) -> Result<Vec<Row>> {
     let Bench { sh, program, .. } = bench;
     let rounds = bench.size.rounds * STARTUP_ROUNDS_FACTOR;

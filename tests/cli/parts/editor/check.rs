@@ -36,6 +36,7 @@ fn the_scripts_of_the_project_pass_without_a_warning() {
     let root = env!("CARGO_MANIFEST_DIR");
     let scripts: Vec<String> = [
         "xtask/benches",
+        "xtask/benches/features",
         "scripts",
         "scripts/examples",
         "scripts/scenarios",
