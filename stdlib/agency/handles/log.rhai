@@ -62,6 +62,12 @@ fn Log.leader(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
 
     find_leader(this, run_read(this, options, |log| {
+        let leader = log.cluster.agency().get(`${operation::log_path(log, "Plan")}/currentTerm/leader/serverId`);
+        if leader != () {
+            return leader;
+        }
+
+        // Only the whole parts tell an election from a dropped log.
         let parts = store::read_parts(log);
         if parts.target == () && parts.plan == () {
             store::throw_dropped(log);

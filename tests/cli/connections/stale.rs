@@ -189,3 +189,22 @@ fn a_control_socket_is_not_used_for_the_servers_of_another_cluster() {
     assert_contains(&result.stderr, "does not belong");
     assert!(!cluster.control(&["status"]).stdout.contains("stopped"));
 }
+
+#[test]
+fn only_the_state_of_a_known_server_needs_its_owner() {
+    let cluster = RunningCluster::start(&SMALL_CLUSTER);
+    let folder = Folder::new();
+    let file = folder.file("copy.json", std::fs::read_to_string(cluster.file()).unwrap());
+
+    let code = format!(
+        "let server = cluster::find(`dbserver1`);
+         let shard = db::create(`orders`).shard(`key`);
+         fs::remove_file(`{file}`);
+         print([server.health(), server.role, shard.leader().id == server.id].join(` `));
+         print(assert::throws(|| server.state()).kind)"
+    );
+    assert_prints(
+        &agencysh(&["--topology", &file, "eval", &code]),
+        "GOOD dbserver true\ncluster.no_topology\n",
+    );
+}

@@ -128,3 +128,15 @@ fn test_shards_are_found_until_they_are_dropped() {
     assert::throws(|| shards[0].leader(), "cluster.unknown_shard");
     assert::throws(|| shards[0].wait_until_in_sync(), "cluster.unknown_shard");
 }
+
+fn test_a_name_leads_to_the_collection_that_has_it_now() {
+    let former = db::create("replaced");
+    assert::equal(cluster::shards("replaced").len(), 1);
+
+    former.drop();
+    assert::throws(|| cluster::shards("replaced"), "cluster.unknown_shard");
+
+    let successor = db::create("replaced", #{ numberOfShards: 2 });
+    assert::equal(cluster::shards("replaced").map(|shard| shard.collection_id), [successor.id, successor.id]);
+    successor.drop();
+}

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use agencysh_client::http::{AllowedHosts, LostResponse};
@@ -172,6 +172,11 @@ pub trait Backend: Send + Sync {
 
     /// A server as it was last listed, for backends that need the agency to list their servers.
     fn cached_server(&self, _name: &str) -> Option<Server> {
+        None
+    }
+
+    /// The servers as their owner last reported them, if that is another process. Their states may be outdated.
+    fn last_report(&self) -> Option<Arc<[Server]>> {
         None
     }
 

@@ -486,6 +486,22 @@ impl Cluster {
         only_server_on(name, servers)
     }
 
+    /// As [`Self::find`], for a caller that needs only the name, role and id. These do not change, so the owner of the
+    /// servers is not asked again. All other properties of the result may be outdated.
+    ///
+    /// # Errors
+    /// As [`Self::find`].
+    pub fn identify(&self, name: &str) -> Result<Server> {
+        let is_wanted = |server: &&Server| server.id.as_deref().is_some_and(|id| id == name || server.name == name);
+        if let Some(report) = self.backend.last_report()
+            && let Some(server) = report.iter().find(is_wanted)
+        {
+            self.check_owner()?;
+            return Ok(server.clone());
+        }
+        self.find(name)
+    }
+
     /// Returns whether `name` is one of the names by which [`Self::find`] finds a server.
     ///
     /// # Errors

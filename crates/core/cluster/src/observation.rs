@@ -74,10 +74,8 @@ impl Cluster {
     pub fn probe_collection_id(&self, database: &str, name: &str) -> Result<Option<String>> {
         let path = format!("/_api/collection/{}", utf8_percent_encode(name, PATH_SEGMENT));
         let path = with_database(database, &path);
-        let mut coordinators = self.servers_with(Role::Coordinator)?;
-        coordinators.retain(|server| !server.state.is_down());
 
-        for coordinator in coordinators.iter().take(MAX_ASKED_COORDINATORS) {
+        for coordinator in self.likely_coordinators()?.iter().take(MAX_ASKED_COORDINATORS) {
             // Most of the time has to remain for the search in the Plan.
             let remaining = self.control().operation_remaining().unwrap_or(Duration::MAX);
             let timeout = COORDINATOR_TIMEOUT.min(self.control().clamp(remaining) / 4);
@@ -89,6 +87,20 @@ impl Cluster {
             }
         }
         Ok(None)
+    }
+
+    /// Lists the coordinators that are worth asking. If all were running at the last report, that is guess enough.
+    fn likely_coordinators(&self) -> Result<Vec<Server>> {
+        if let Some(report) = self.backend().last_report() {
+            let coordinators = report.iter().filter(|server| server.role == Role::Coordinator);
+            if coordinators.clone().all(|server| server.state == State::Running) {
+                return Ok(coordinators.cloned().collect());
+            }
+        }
+
+        let mut coordinators = self.servers_with(Role::Coordinator)?;
+        coordinators.retain(|server| !server.state.is_down());
+        Ok(coordinators)
     }
 
     /// Asks a server for its state, unless the backend knows it.

@@ -32,6 +32,7 @@ impl Attachment {
             Some(Arc::new(ClusterUp {
                 path: path.to_owned(),
                 topology: topology.clone(),
+                last_report: Mutex::default(),
                 final_statuses: OnceLock::new(),
                 crashes: Mutex::default(),
                 earlier_crashes: OnceLock::new(),
@@ -54,6 +55,8 @@ pub(super) struct ClusterUp {
     path: PathBuf,
     /// The content that the file had at first.
     topology: Topology,
+    /// The servers in its last response.
+    last_report: Mutex<Option<Arc<[Server]>>>,
     /// The response to the shutdown, after which there is no `cluster up` to ask.
     final_statuses: OnceLock<Vec<ServerStatus>>,
     /// The crashes so far. `cluster up` reports one only until the server is restarted.
@@ -74,7 +77,16 @@ impl ClusterUp {
                 "'{path}' has become the topology of another cluster"
             )));
         }
-        send_request(&self.path, request, control)
+
+        // After a failure, such as that of a restart, the former report may be wrong.
+        let response = send_request(&self.path, request, control);
+        let statuses = response.as_ref().ok();
+        *lock(&self.last_report) = statuses.map(|all| all.iter().cloned().map(Server::from).collect());
+        response
+    }
+
+    pub(super) fn last_report(&self) -> Option<Arc<[Server]>> {
+        lock(&self.last_report).clone()
     }
 
     fn statuses(&self, control: &RunControl) -> Result<Vec<ServerStatus>> {

@@ -236,6 +236,10 @@ impl Backend for Attached {
         }
     }
 
+    fn last_report(&self) -> Option<Arc<[Server]>> {
+        self.owner.as_ref()?.last_report()
+    }
+
     /// Does not ask the owner, which may be busy with a restart.
     fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
         Ok(agent_urls(&self.servers))

@@ -51,7 +51,7 @@ impl ServerHandle {
 
     /// Finds the server that has a name, an id or an endpoint.
     pub(crate) fn find(cluster: &Cluster, name: &str) -> Result<Self> {
-        Ok(Self::new(cluster, &cluster.find(name).map_err(cluster_error)?))
+        Ok(Self::new(cluster, &cluster.identify(name).map_err(cluster_error)?))
     }
 
     /// Name in the cluster.
@@ -62,6 +62,11 @@ impl ServerHandle {
     /// The cluster it belongs to.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
+    }
+
+    /// As [`Self::status`], but only the name, role and id are sure to be current.
+    pub(crate) fn identity(&self) -> Result<Server> {
+        self.cluster.identify(&self.name).map_err(cluster_error)
     }
 
     /// As [`Self::status`], and asks an attached server for its state.
@@ -93,6 +98,8 @@ pub struct Shard {
     pub collection_id: String,
     /// The id of its replicated log, if it has one.
     pub log_id: Option<u64>,
+    /// The id of its collection group, if it has one.
+    pub(super) group_id: Option<u64>,
 }
 
 impl fmt::Display for Shard {

@@ -12,7 +12,8 @@ use agencysh_runtime::prelude::*;
 use agencysh_store::json::has_too_many_values;
 use serde_json::{Map as JsonMap, Value, json};
 
-use super::shard::{keep_diverged, shard_handle, shards_of, unknown_shard};
+use super::collection_lookup::shards_of;
+use super::shard::{keep_diverged, shard_handle, unknown_shard};
 use super::wait::wait_for;
 use super::{
     Action, Cluster, Fault, Role, ServerHandle, Shard, crashes_json, exit_json, identifier, paths_json, snapshot,
@@ -444,7 +445,7 @@ pub mod natives {
                     "there is no shard '{name}'; shards(COLLECTION) lists those of a collection"
                 ))
             })?;
-            Ok(shard_handle(cluster, &planned))
+            Ok(shard_handle(cluster, &planned.collection, name, planned.log_id()))
         })
     }
 

@@ -3,6 +3,7 @@
 //! * `handles`: the values that scripts hold, and the clusters of a run
 //! * `activity`: what a test does to its clusters, for its timeline
 //! * `properties`, `methods`, `server`, `shard`: members of these values
+//! * `collection_lookup`: finds the shards of a collection by its name
 //! * `snapshot`: a cluster as a map
 //! * `wait`: the waits of these values
 //! * `tools`: ArangoDB's client tools
@@ -13,6 +14,7 @@
 pub mod activity;
 mod agent_signs;
 pub mod arango;
+mod collection_lookup;
 pub mod connection_settings;
 mod handles;
 pub mod methods;
@@ -40,8 +42,8 @@ pub use handles::{ClusterLauncher, ClusterSource, Clusters, FoundCluster, Server
 pub(crate) fn identifier(server: &Dynamic) -> Result<String> {
     if let Some(handle) = server.read_lock::<ServerHandle>() {
         // The name alone could also match a server of another cluster.
-        let status = handle.status()?;
-        return Ok(status.id.unwrap_or(status.url));
+        let identity = handle.identity()?;
+        return Ok(identity.id.unwrap_or(identity.url));
     }
 
     let name = server.clone().into_string();

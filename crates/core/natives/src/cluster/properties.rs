@@ -127,7 +127,9 @@ impl Handle for ServerHandle {
 
     /// The server's name, followed by its short name if the two have different numbers.
     fn label(&self) -> String {
-        let Ok(server) = self.status() else { return self.text() };
+        let Ok(server) = self.identity() else {
+            return self.text();
+        };
         let label = self.cluster().labels(&[server]).pop();
         label.unwrap_or_else(|| self.text())
     }
@@ -144,8 +146,10 @@ impl Handle for ServerHandle {
         Ok(match name {
             "name" => Some(self.text().into()),
             "cluster" => Some(Dynamic::from(self.cluster().clone())),
+            "id" => Some(from_json(self.identity()?.id.into())),
+            "role" => Some(self.identity()?.role.to_string().into()),
             "short_name" => {
-                let short_name = self.cluster().short_name(&self.status()?).map_err(cluster_error)?;
+                let short_name = self.cluster().short_name(&self.identity()?).map_err(cluster_error)?;
                 Some(from_json(short_name.into()))
             }
             _ if Self::DECLARATION.properties.contains(&name) => {

@@ -47,7 +47,7 @@ fn act(run: &Run, server: &ServerHandle, options: &CallOptions, action: Action) 
 
 /// The id under which the supervision records the health of a server.
 fn supervised_id(server: &ServerHandle) -> Result<String> {
-    let server = server.status()?;
+    let server = server.identity()?;
     if server.role != Role::Agent
         && let Some(id) = server.id
     {
@@ -283,16 +283,16 @@ pub mod natives {
     /// ```
     fn health(server: &mut ServerHandle, options: CallOptions) -> Result<Dynamic> {
         within_timeout(&server.cluster().agency().map_err(cluster_error)?, &options, |agency| {
-            let status = server.status()?;
-            if status.role == Role::Agent {
+            let identity = server.identity()?;
+            if identity.role == Role::Agent {
                 return Ok(Dynamic::UNIT);
             }
-            let Some(id) = status.id else {
+            let Some(id) = identity.id else {
                 return Ok(Dynamic::UNIT);
             };
 
-            let record = agency.get(&paths::health(&id))?.unwrap_or_default();
-            Ok(from_json(record["Status"].clone()))
+            let status = agency.get(&paths::health_status(id))?;
+            Ok(from_json(status.unwrap_or_default()))
         })
     }
 

@@ -1,13 +1,13 @@
 //! Methods of `Shard`. They read the agency at each call.
 
 use agencysh_client::AgencyClient;
-use agencysh_model::{Collection, Shard as PlannedShard, Tree};
+use agencysh_model::{Collection, Scope, Shard as PlannedShard, Tree, paths};
 use agencysh_runtime::prelude::*;
 
+use super::collection_lookup::collection_scope;
 use super::wait::{CheckResult, Observation, wait_for};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
-use crate::cluster::arango::ArangoTarget;
 use crate::cluster_error;
 
 /// The error for a shard or a collection that is not in the Plan.
@@ -16,51 +16,16 @@ pub(super) fn unknown_shard(message: String) -> NativeError {
 }
 
 /// Creates the `Shard` of a script.
-pub(super) fn shard_handle(cluster: &Cluster, shard: &PlannedShard<'_>) -> Shard {
-    let collection = &shard.collection;
+pub(super) fn shard_handle(cluster: &Cluster, collection: &Collection<'_>, name: &str, log_id: Option<u64>) -> Shard {
     Shard {
         cluster: cluster.clone(),
-        name: shard.name.to_owned(),
+        name: name.to_owned(),
         database: collection.database.to_owned(),
         collection: collection.name().unwrap_or(collection.id).to_owned(),
         collection_id: collection.id.to_owned(),
-        log_id: shard.log_id(),
+        log_id,
+        group_id: collection.plan.at("groupId").number(),
     }
-}
-
-/// The shards of a collection, in the order of their numbers. `database` defaults to the current one.
-pub(super) fn shards_of(
-    run: &Run,
-    cluster: &Cluster,
-    agency: &AgencyClient,
-    collection: &str,
-    database: Option<&str>,
-) -> Result<Vec<Shard>> {
-    let current = run.extension::<ArangoTarget>().database();
-    let database = database.unwrap_or(&current);
-    // The Plan is keyed by id, so finding a name there takes all collections of the database.
-    let likely_id = if agency.reads_from_agents() {
-        cluster
-            .probe_collection_id(database, collection)
-            .map_err(cluster_error)?
-    } else {
-        None
-    };
-
-    let is_wanted = |planned: &Collection<'_>| planned.name() == Some(collection) && !planned.is_building();
-    let shards = agency.evaluate(|tree| {
-        let likely = likely_id.as_ref().and_then(|id| tree.collection(database, id));
-        let planned = likely
-            .filter(is_wanted)
-            .or_else(|| tree.collections_of(database).find(is_wanted))?;
-        let shards = planned.shard_names().into_iter().filter_map(|name| planned.shard(name));
-        Some(shards.map(|shard| shard_handle(cluster, &shard)).collect())
-    })?;
-    shards.ok_or_else(|| {
-        unknown_shard(format!(
-            "there is no collection '{collection}' in database '{database}'"
-        ))
-    })
 }
 
 /// Returns those shards of one collection whose replicas differ. Fails if that is unknown for any shard, as the list
@@ -95,9 +60,22 @@ fn find_planned<'a>(shard: &'a Shard, tree: &'a Tree) -> Result<PlannedShard<'a>
     planned.ok_or_else(|| unknown_shard(format!("{shard} has been dropped")))
 }
 
+/// The paths that name the planned servers of a shard. The handle has their ids, so one request reads them all.
+fn planned_scope(shard: &Shard) -> Scope {
+    let (database, id) = (&shard.database, &shard.collection_id);
+    let Some(log_id) = shard.log_id else {
+        let servers = format!("{}/shards/{}", paths::plan_collection(database, id), shard.name);
+        return Scope::of([servers, paths::replication_version(database)]);
+    };
+
+    let mut scope = collection_scope(database, id, shard.group_id);
+    scope.add([paths::plan_log(database, log_id)]);
+    scope
+}
+
 /// Returns the result of a rule for the present state of a shard.
 fn evaluate<T>(agency: &AgencyClient, shard: &Shard, rule: impl Fn(&PlannedShard<'_>) -> T) -> Result<T> {
-    agency.evaluate(|tree| Ok(rule(&find_planned(shard, tree)?)))?
+    agency.evaluate_from(planned_scope(shard), |tree| Ok(rule(&find_planned(shard, tree)?)))?
 }
 
 /// Waits until `check` has a result for a shard. A timeout also shows the state of the replicas.
