@@ -1,14 +1,17 @@
 //! Parses JSON straight into script values.
 
+use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::fmt;
 
 use agencysh_control::RunControl;
 use agencysh_store::allocation::MemoryGuard;
 use rhai::Identifier;
+use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::large_integer::from_unsigned;
+use crate::map_shapes::{MapShapes, Member, hash_end};
 use crate::prelude::*;
 
 /// Arrays and objects between two deadline checks.
@@ -20,8 +23,8 @@ const MEMBERS_BETWEEN_CHECKS: usize = 1024;
 /// The cache has 2^10 strings.
 const CACHE_BITS: u32 = 10;
 
-/// An odd multiplier that spreads keys over the high bits: 2^64 divided by the golden ratio.
-const FIBONACCI_HASH: u64 = 0x9e37_79b9_7f4a_7c15;
+/// An object with this many members is keyed by data such as ids, so no other is likely to have its shape.
+const MANY_MEMBERS: usize = 48;
 
 /// Builds script values from JSON.
 ///
@@ -33,6 +36,7 @@ pub struct JsonParser<'d> {
     containers: Cell<u32>,
     /// A cache of recent strings, indexed by hash. A new string evicts the one in its slot.
     strings: RefCell<Vec<Option<ImmutableString>>>,
+    shapes: RefCell<MapShapes>,
     /// Tells whether parsing has failed for lack of memory.
     pub memory: MemoryGuard,
 }
@@ -46,6 +50,7 @@ impl<'d> JsonParser<'d> {
             max_depth,
             containers: Cell::new(0),
             strings,
+            shapes: RefCell::default(),
             memory: MemoryGuard::default(),
         }
     }
@@ -53,12 +58,7 @@ impl<'d> JsonParser<'d> {
     /// Returns a string, sharing memory with a recent equal one. Most values in an agency occur many times.
     pub fn string(&self, text: &str) -> ImmutableString {
         // Only the last eight bytes are hashed; a collision costs no more than an allocation.
-        let end = text
-            .bytes()
-            .rev()
-            .take(8)
-            .fold(0_u64, |end, byte| end << 8 | u64::from(byte));
-        let slot = end.wrapping_mul(FIBONACCI_HASH) >> (u64::BITS - CACHE_BITS);
+        let slot = hash_end(0, text) >> (u64::BITS - CACHE_BITS);
 
         let mut strings = self.strings.borrow_mut();
         let recent = &mut strings[slot as usize];
@@ -87,6 +87,11 @@ impl<'de> DeserializeSeed<'de> for &JsonParser<'_> {
         DynamicVisitor { parser: self, depth: 0 }.deserialize(from)
     }
 }
+
+/// A key that is not copied unless it has an escape.
+#[derive(Deserialize)]
+#[serde(transparent)]
+struct BorrowedKey<'a>(#[serde(borrow)] Cow<'a, str>);
 
 /// Builds one value, which lies inside `depth` arrays and objects.
 #[derive(Clone, Copy)]
@@ -170,7 +175,8 @@ impl<'de> Visitor<'de> for DynamicVisitor<'_> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Dynamic, A::Error> {
         let nested = self.nested()?;
-        let mut array = Array::new();
+        // Most arrays are this short, and then need not move to a smaller block.
+        let mut array = Array::with_capacity(2);
         while let Some(element) = elements.next_element_seed(nested)? {
             self.push::<_, A::Error>(&mut array, element)?;
         }
@@ -180,7 +186,18 @@ impl<'de> Visitor<'de> for DynamicVisitor<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Dynamic, A::Error> {
         let nested = self.nested()?;
-        let mut entries = Vec::new();
+
+        let mut first: Vec<Member<'de>> = Vec::with_capacity(MANY_MEMBERS);
+        while first.len() < MANY_MEMBERS {
+            let Some(BorrowedKey(key)) = members.next_key()? else {
+                return Ok(self.parser.shapes.borrow_mut().build(first).into());
+            };
+            let member = (key, members.next_value_seed(nested)?);
+            self.push::<_, A::Error>(&mut first, member)?;
+        }
+
+        let first = first.into_iter().map(|(key, value)| (Identifier::from(&*key), value));
+        let mut entries: Vec<_> = first.collect();
         while let Some(key) = members.next_key::<Identifier>()? {
             let entry = (key, members.next_value_seed(nested)?);
             self.push::<_, A::Error>(&mut entries, entry)?;

@@ -67,6 +67,7 @@ pub mod library;
 mod limits;
 pub mod link;
 pub mod log;
+mod map_shapes;
 pub mod missing_key;
 pub mod options;
 pub mod overrides;
@@ -123,6 +124,7 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         large_integer::register(&mut module);
         link::register_functions(&mut module);
         rewrite::node::register_function(&mut module);
+        rewrite::temporaries::register_functions(&mut module);
         rewrite::write_backs::register_function(&mut module);
         module.into()
     });

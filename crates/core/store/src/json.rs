@@ -49,7 +49,17 @@ pub fn parse(text: &[u8]) -> serde_json::Result<Value> {
 /// Invalid JSON, trailing characters, and errors of `seed`.
 pub fn deserialize<'de, S: DeserializeSeed<'de>>(text: &'de [u8], seed: S) -> serde_json::Result<S::Value> {
     let text = text.strip_prefix(UTF8_BYTE_ORDER_MARK).unwrap_or(text);
-    let mut deserializer = serde_json::Deserializer::from_slice(text);
+    // One check of the whole text is much faster than one for each string. The parser locates an invalid byte.
+    match std::str::from_utf8(text) {
+        Ok(text) => deserialize_all(serde_json::Deserializer::from_str(text), seed),
+        Err(_) => deserialize_all(serde_json::Deserializer::from_slice(text), seed),
+    }
+}
+
+fn deserialize_all<'de, R: serde_json::de::Read<'de>, S: DeserializeSeed<'de>>(
+    mut deserializer: serde_json::Deserializer<R>,
+    seed: S,
+) -> serde_json::Result<S::Value> {
     // serde_json's limit of 128 levels is below the agency's.
     deserializer.disable_recursion_limit();
 

@@ -95,7 +95,7 @@ pub(super) fn changing(name: &str) -> FuncRegistration {
 
 /// Adds a function that takes its first argument by reference, but only reads it. With `set_native_fn`, Rhai would
 /// write that argument back.
-pub(super) fn add_reader<A: 'static, const N: usize, const X: bool, R: Variant + Clone>(
+pub(crate) fn add_reader<A: 'static, const N: usize, const X: bool, R: Variant + Clone>(
     module: &mut Module,
     name: &str,
     function: impl rhai::RhaiNativeFunc<A, N, X, R, true> + Send + Sync + 'static,

@@ -7,12 +7,13 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use rhai::{EvalAltResult, Module, Position};
+use rhai::{EvalAltResult, Module, Position, ScriptFuncDef};
 
 use super::bounded_functions::{add_reader, changing, collect};
 use super::sorting::wrong_result;
 use super::standard_functions::start_index;
 use crate::prelude::*;
+use crate::rewrite::lent_parameters::is_lent;
 
 // The two verdicts of a predicate on an element.
 const ACCEPTED: bool = true;
@@ -124,19 +125,24 @@ struct Callback<'a, const N: usize> {
     /// The callback's argument count, if it is a closure from the calling file and has a parameter for the element.
     /// For any other function, Rhai tries the forms in turn.
     arity: Option<usize>,
+    /// Whether that closure may get the element itself, and not a copy.
+    only_reads: bool,
 }
 
 impl<'a, const N: usize> Callback<'a, N> {
     fn new(ctx: &'a Call<'a>, caller: &'static str, pointer: &'a FnPtr) -> Self {
+        let closure = Self::find_closure(ctx, pointer);
+        let captured = pointer.curry().len();
         Self {
             ctx,
             caller,
             pointer,
-            arity: Self::closure_arity(ctx, pointer),
+            arity: closure.map(|closure| closure.params.len() - captured),
+            only_reads: closure.is_some_and(|closure| is_lent(closure, captured + N)),
         }
     }
 
-    fn closure_arity(ctx: &Call, pointer: &FnPtr) -> Option<usize> {
+    fn find_closure(ctx: &'a Call<'a>, pointer: &FnPtr) -> Option<&'a ScriptFuncDef> {
         // The overload of a named function can depend on each element's type.
         if !pointer.is_anonymous() {
             return None;
@@ -144,9 +150,9 @@ impl<'a, const N: usize> Callback<'a, N> {
 
         let own_file = ctx.iter_namespaces().next()?;
         // After the leading arguments comes the element, and optionally its index.
-        [N + 1, N + 2].into_iter().find(|arity| {
+        [N + 1, N + 2].into_iter().find_map(|arity| {
             let parameters = pointer.curry().len() + arity;
-            own_file.get_script_fn(pointer.fn_name(), parameters).is_some()
+            Some(&**own_file.get_script_fn(pointer.fn_name(), parameters)?)
         })
     }
 
@@ -165,8 +171,18 @@ impl<'a, const N: usize> Callback<'a, N> {
             _ => return pointer.call_raw_with_extra_args(caller, ctx, Some(item), leading, [index], Some(N)),
         };
 
+        // Cloning a shared value copies nothing. A constant is still copied, because getters may refuse one.
+        let lends = self.only_reads && item.is_map() && !item.is_shared() && !item.is_read_only();
+        if lends {
+            *item = item.take().into_shared();
+        }
         let arguments: Array = leading.into_iter().chain([item.clone(), index]).take(arity).collect();
-        pointer.call_raw(ctx, None, arguments).map_err(|error| {
+        let result = pointer.call_raw(ctx, None, arguments);
+        if lends {
+            *item = item.take().flatten();
+        }
+
+        result.map_err(|error| {
             let source = ctx.call_source().unwrap_or_default().to_owned();
             EvalAltResult::ErrorInFunctionCall(caller.to_owned(), source, error, Position::NONE).into()
         })
@@ -192,6 +208,18 @@ fn filter(ctx: Call, array: &mut Array, test: FnPtr) -> EngineResult<Array> {
     for (index, item) in array.iter_mut().enumerate() {
         if test.accepts(item, index)? {
             kept.push(item.clone());
+        }
+    }
+    Ok(kept)
+}
+
+/// As `filter`, but moves the elements.
+pub(crate) fn filter_owned(ctx: &Call, array: Array, test: &FnPtr) -> EngineResult<Array> {
+    let test = Callback::new(ctx, "filter", test);
+    let mut kept = Array::new();
+    for (index, mut item) in array.into_iter().enumerate() {
+        if test.accepts(&mut item, index)? {
+            kept.push(item);
         }
     }
     Ok(kept)

@@ -5,7 +5,7 @@
 //! * `callbacks`, `sorting`: `map`, `filter`, `sort` and other functions that call closures
 
 pub(crate) mod bounded_functions;
-mod callbacks;
+pub(crate) mod callbacks;
 pub(crate) mod sorting;
 pub mod standard_functions;
 

@@ -2,6 +2,7 @@
 //!
 //! | Module | Rule |
 //! |---|---|
+//! | `lent_parameters` | a callback that only reads members of an element gets no copy of it |
 //! | `missing_keys` | `??`, `?.` and `== ()` allow a key to be missing, and `+=` does not |
 //! | `key_advice` | the error of a missing key proposes a similar one |
 //! | `caught_errors` | a caught error of the engine has the members of all errors |
@@ -13,6 +14,7 @@
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
 //! | `receivers` | a closure can use the variable with which its chain begins |
 //! | `write_backs` | reading an element of a tree, a handle or a string does not assign `()` to it |
+//! | `temporaries` | `values` and `filter` do not copy the elements of a temporary value |
 //!
 //! `visit` knows the shape of the tree, `analysis` collects facts about the whole source, and `node` makes the
 //! replacements. A node keeps the expressions that it evaluates as its children, so later rules still reach them. To
@@ -27,6 +29,7 @@ mod appended_lists;
 mod assertions;
 mod caught_errors;
 mod key_advice;
+pub(crate) mod lent_parameters;
 mod map_literals;
 mod member_path;
 mod membership;
@@ -36,6 +39,7 @@ mod ordering;
 mod receivers;
 mod secrets;
 mod switch_subjects;
+pub(crate) mod temporaries;
 pub mod visit;
 pub(crate) mod write_backs;
 
@@ -153,6 +157,7 @@ impl SyntaxTree {
         let Self { code, analysis, .. } = self;
         // Another language has its own rule for missing keys.
         if kind != TextKind::Translated {
+            lent_parameters::apply(code, analysis);
             code.walk_up(&mut missing_keys::apply);
         }
         code.walk_up(&mut caught_errors::apply);
@@ -174,6 +179,7 @@ impl SyntaxTree {
             code.walk_up(&mut appended_lists::apply);
             code.walk_up(&mut switch_subjects::apply);
             code.walk_up(&mut |part| write_backs::apply(part, analysis.catalogue));
+            code.walk_up(&mut |part| temporaries::apply(part, analysis));
         }
     }
 

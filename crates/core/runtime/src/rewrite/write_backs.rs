@@ -73,8 +73,9 @@ pub(super) fn apply(part: Part<'_>, catalogue: &'static Catalogue) {
 
     for position in slices.into_iter().rev() {
         // The slice is copied too, because Rhai fails if it has to write `()` into the bits of an integer.
-        insert_copy(chain, position + 1);
-        insert_copy(chain, position);
+        let copy = format!("{COPY}()");
+        insert_step(chain, position + 1, &copy);
+        insert_step(chain, position, &copy);
     }
 }
 
@@ -115,8 +116,8 @@ fn tag(index: &mut Expr, later_methods: Vec<ImmutableString>, catalogue: &'stati
     });
 }
 
-/// Inserts a call of [`COPY`] before the step at `position`, where the first step has position 0.
-fn insert_copy(chain: &mut Expr, position: usize) {
+/// Inserts a method call such as `name()` before the step at `position`, where the first step has position 0.
+pub(super) fn insert_step(chain: &mut Expr, position: usize, call: &str) {
     // Rhai nests a chain to the right. The link of a step holds the previous step, and the rest of the chain.
     let mut link = chain;
     for _ in 0..position {
@@ -129,13 +130,14 @@ fn insert_copy(chain: &mut Expr, position: usize) {
         return;
     };
 
-    let copy = Expr::MethodCall(node::parse_method_call(&format!("{COPY}()")).into(), Position::NONE);
-    let previous = std::mem::replace(&mut pair.lhs, copy);
+    let call = Expr::MethodCall(node::parse_method_call(call).into(), Position::NONE);
+    let previous = std::mem::replace(&mut pair.lhs, call);
     // The call is optional if the step is.
     let flags = *flags & ASTFlags::NEGATED;
+    let link_position = link.position();
     let pair = BinaryExpr {
         lhs: previous,
         rhs: link.take(),
     };
-    *link = Expr::Dot(pair.into(), flags, Position::NONE);
+    *link = Expr::Dot(pair.into(), flags, link_position);
 }
