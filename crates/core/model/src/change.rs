@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::paths::ancestors;
-use crate::{Advice, Job, JobKind, Lock, Node, Read, Reads, Snapshot, Transaction, Tree, paths};
+use crate::{Advice, Job, JobKind, Node, Read, Reads, Snapshot, Transaction, Tree, paths};
 
 /// Sections whose version the servers watch.
 const VERSIONED_SECTIONS: [&str; 2] = [paths::PLAN, paths::CURRENT];
@@ -315,8 +315,7 @@ impl Change {
     /// the decision, or if one for the same server has already left the queue again.
     pub fn transaction_for_queue(&self, recent: &Tree) -> Option<Transaction> {
         for (kind, server) in self.server_jobs() {
-            let is_taken = matches!(recent.server(server).lock(), Lock::Exclusive(_));
-            if is_taken || Job::blocking(recent, *kind).is_some() {
+            if recent.server(server).is_locked_exclusively() || Job::blocking(recent, *kind).is_some() {
                 return None;
             }
         }

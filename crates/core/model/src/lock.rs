@@ -30,6 +30,14 @@ impl<'a> Lock<'a> {
         }
     }
 
+    /// The holder of an [exclusive](Self::Exclusive) lock. Unlike [`Self::read`], this takes no time for a shared one.
+    pub fn exclusive_holder(entry: &Node<'a>) -> Option<&'a str> {
+        if entry.value()?.as_array().is_some() {
+            return None;
+        }
+        Self::read(entry).holders().first().copied()
+    }
+
     /// The ids of the jobs that hold the lock.
     pub fn holders(&self) -> &[&'a str] {
         match self {

@@ -227,7 +227,7 @@ impl<'a> Node<'a> {
         self.members().next().is_none()
     }
 
-    fn members(&self) -> impl Iterator<Item = (&'a str, &'a Value)> + use<'a> {
+    pub(crate) fn members(&self) -> impl Iterator<Item = (&'a str, &'a Value)> + use<'a> {
         let members = self
             .value()
             .and_then(Value::as_object)

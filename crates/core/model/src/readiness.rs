@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use crate::log::effective_write_concern;
 use crate::words::listed;
-use crate::{Log, Node, Outage, ParticipantFlags, Role, Shard, Tree, child_str, paths};
+use crate::{Log, Node, Outage, ParticipantFlags, Shard, Tree, child_str, paths};
 
 impl Tree {
     /// Returns why a log could not become ready with this Target, as a clause for a message. It need not be planned.
@@ -348,8 +348,7 @@ impl<'a> Shard<'a> {
         }
 
         // The supervision adds and removes followers only some time after the replication factor has changed.
-        let dbservers = self.tree().planned_servers(Role::DbServer);
-        let usable = dbservers.filter(|server| !server.is_cleaned()).count() as u64;
+        let usable = self.tree().usable_db_servers();
         let factor = self.prototype().collection.replication_factor()?;
         let count = replicas.len() as u64;
         let is_satellite = factor == 0;

@@ -93,6 +93,10 @@ impl<'a> Log<'a> {
             return Vec::new();
         }
 
+        let Ok(log) = self.id.parse::<u64>() else {
+            return Vec::new();
+        };
+
         // A log that names its group narrows the search. Otherwise any collection of the database may use it.
         let collections: Vec<_> = match implementation.at("parameters/groupId").number() {
             Some(group) => {
@@ -100,15 +104,15 @@ impl<'a> Log<'a> {
                 let members = group.at("collections").keys().into_iter();
                 members.filter_map(|id| tree.collection(database, id)).collect()
             }
-            None if tree.uses_replication2(database) => tree.collections_of(database).collect(),
-            None => Vec::new(),
+            None if !tree.uses_replication2(database) => Vec::new(),
+            None if tree.covers(paths::PLAN) => tree.collections_of_log(database, log),
+            // In a part of the Plan, only a search notes which groups are missing.
+            None => tree.collections_of(database).collect(),
         };
 
-        let id = self.id.parse().ok();
-        let shards = collections.iter().filter_map(|collection| {
-            let mut logs = tree.shard_logs(database, collection.id).into_iter();
-            collection.shard(logs.find(|(_, log)| Some(*log) == id)?.0)
-        });
+        let shards = collections
+            .iter()
+            .filter_map(|collection| collection.shard(tree.shard_of_log(database, collection.id, log)?));
         shards.collect()
     }
 

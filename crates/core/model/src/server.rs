@@ -75,11 +75,8 @@ impl Tree {
 
     /// The servers of a role in the Plan.
     pub fn planned_servers(&self, role: Role) -> impl Iterator<Item = Server<'_>> + use<'_> {
-        self.node("Plan")
-            .at(role.key())
-            .keys()
-            .into_iter()
-            .map(|id| self.server(id))
+        let planned = self.node("Plan").at(role.key()).members();
+        planned.map(move |(id, _)| self.server(id))
     }
 
     /// The servers that are planned, are registered or have a health record: first DB-servers, then coordinators.
@@ -190,13 +187,8 @@ impl<'a> Server<'a> {
 
     /// The `GOOD` server that has taken the endpoint of this one. A server that starts without its data gets a new id.
     pub fn replacement(&self) -> Option<Server<'a>> {
-        let endpoint = self.endpoint()?;
-        let mut records = self.tree.node(paths::HEALTH).unrecorded().children();
-        let (id, _) = records.find(|(id, record)| {
-            *id != self.id
-                && record.at("Status").unrecorded().string() == Some("GOOD")
-                && self.tree.server(id).endpoint() == Some(endpoint)
-        })?;
+        let others = self.tree.good_servers_at(self.endpoint()?);
+        let id = others.iter().find(|id| id.as_str() != self.id)?;
         Some(self.tree.server(id))
     }
 
@@ -301,9 +293,14 @@ impl<'a> Server<'a> {
         Lock::read(&self.entry(paths::SERVER_LOCKS))
     }
 
+    /// Returns whether one job has locked it for itself.
+    pub fn is_locked_exclusively(&self) -> bool {
+        Lock::exclusive_holder(&self.entry(paths::SERVER_LOCKS)).is_some()
+    }
+
     /// Returns whether it may replace another server: it is `GOOD`, not locked exclusively and not in maintenance.
     pub fn can_take_over(&self) -> bool {
-        self.is_good() && self.is_planned() && !matches!(self.lock(), Lock::Exclusive(_)) && !self.is_in_maintenance()
+        self.is_good() && self.is_planned() && !self.is_locked_exclusively() && !self.is_in_maintenance()
     }
 
     /// Returns whether the server has neither failed nor been cleaned out, and is not being cleaned out.

@@ -12,6 +12,9 @@
 //! a method reads, and not only what it returns.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use agencysh_store::Value;
 
 use crate::words::plain;
 use crate::{Lock, Log, Node, Role, Transaction, Tree, is_valid_key, paths};
@@ -25,7 +28,7 @@ pub fn server_id(entry: &str) -> &str {
 }
 
 /// The sort key for the name of a shard. Comparing the lengths first puts `s99` before `s100` without parsing them.
-fn by_number(name: &str) -> (usize, &str) {
+pub(crate) fn by_number(name: &str) -> (usize, &str) {
     (name.len(), name)
 }
 
@@ -158,7 +161,7 @@ impl<'a> Collection<'a> {
     /// The hidden collections that hold the shards of a SmartGraph's edge collection; none for other collections.
     pub fn parts(&self) -> Vec<Self> {
         let ids = self.plan.at("shadowCollections").unrecorded().elements().iter();
-        let ids: Vec<String> = ids.map(|id| plain(Some(id))).collect();
+        let ids: BTreeSet<String> = ids.map(|id| plain(Some(id))).collect();
         if ids.is_empty() {
             return Vec::new();
         }
@@ -168,10 +171,11 @@ impl<'a> Collection<'a> {
             .node(paths::PLAN_COLLECTIONS)
             .child(self.database)
             .unrecorded();
-        let keys = siblings
-            .keys()
-            .into_iter()
-            .filter(|key| *key != self.id && ids.iter().any(|id| id == key));
+        let siblings = siblings.value().and_then(Value::as_object);
+        let keys = ids
+            .iter()
+            .filter(|id| id.as_str() != self.id)
+            .filter_map(|id| siblings?.get_key(id));
         keys.filter_map(|id| self.tree().collection(self.database, id))
             .filter(Self::is_named_like_part)
             .collect()
@@ -296,13 +300,8 @@ impl<'a> Collection<'a> {
 
     /// The shard at a position in [`Self::shard_names`].
     fn shard_at(&self, position: usize) -> Option<Shard<'a>> {
-        let mut names = self.plan.at("shards").unrecorded().keys();
-        if position >= names.len() {
-            return None;
-        }
-
-        let (_, name, _) = names.select_nth_unstable_by_key(position, |name| by_number(name));
-        self.shard(name)
+        let shards = self.plan.at("shards").unrecorded().value()?.as_object()?;
+        self.shard(shards.get_key(self.shard_order().get(position)?)?)
     }
 }
 
@@ -407,9 +406,8 @@ impl<'a> Shard<'a> {
 
     /// The id of its replicated log, if it uses replication version 2.
     pub fn log_id(&self) -> Option<u64> {
-        let logs = self.tree().shard_logs(self.collection.database, self.collection.id);
-        let (_, id) = logs.into_iter().find(|(shard, _)| *shard == self.name)?;
-        Some(id)
+        let Collection { database, id, .. } = self.collection;
+        self.tree().log_of_shard(database, id, self.name)
     }
 
     /// Its replicated log, if it uses replication version 2.
@@ -437,11 +435,8 @@ impl<'a> Shard<'a> {
 
     /// Its position in [`Collection::shard_names`].
     fn position(&self) -> usize {
-        let names = self.collection.plan.at("shards").unrecorded().keys();
-        names
-            .iter()
-            .filter(|name| by_number(name) < by_number(self.name))
-            .count()
+        let names = self.collection.shard_order();
+        names.partition_point(|name| by_number(name) < by_number(self.name))
     }
 
     /// The id of a running job that changes this shard, such as a move. Jobs refer to the prototype's shard.

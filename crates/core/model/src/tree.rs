@@ -11,16 +11,15 @@
 //!   copies of the tree. The `reuse_` methods carry them over to a later snapshot.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
-use std::time::SystemTime;
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use agencysh_store::{Object, OperationError, Store, Value, absolute_path, from_value, segments};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use crate::availability::settling_ends;
+use crate::index::TreeIndex;
 use crate::parts::MissingParts;
 use crate::scope::Coverage;
 use crate::{LivenessReport, Node, Scope, ServerId, Transaction, paths};
@@ -35,7 +34,7 @@ pub struct Tree {
     missing: Arc<MissingParts>,
     /// `None` unless the tree is limited to a scope.
     coverage: Option<Arc<Coverage>>,
-    index: Arc<TreeIndex>,
+    pub(crate) index: Arc<TreeIndex>,
     /// `None` unless the tree is recording.
     reads: Option<Arc<Mutex<Reads>>>,
     exemptions: Exemptions,
@@ -212,6 +211,13 @@ impl Tree {
         std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
+    /// Sets [`Reads::is_uncertain`], and returns what it was. A tree that is not recording is never uncertain.
+    pub fn replace_uncertainty(&self, is_uncertain: bool) -> bool {
+        let Some(reads) = &self.reads else { return false };
+        let mut reads = reads.lock().unwrap_or_else(PoisonError::into_inner);
+        std::mem::replace(&mut reads.is_uncertain, is_uncertain)
+    }
+
     /// Forgets the recorded reads at and below an absolute path.
     pub(crate) fn forget_reads(&self, path: &str) {
         let Some(reads) = &self.reads else { return };
@@ -253,62 +259,20 @@ impl Tree {
         let operations = Value::from(Json::Object(transaction.operations().clone()));
         store.apply(&operations.as_object().cloned().unwrap_or_default())?;
 
-        // Keep the index if possible. Otherwise, repairing many shards would rebuild it for every shard.
-        let keeps_index = transaction.operations().keys().all(|path| is_outside_index(path));
-        let index = if keeps_index {
-            Arc::clone(&self.index)
-        } else {
-            Arc::default()
-        };
-
-        Ok(Self {
+        let after = Self {
             root: store.root().clone(),
             missing: Arc::clone(&self.missing),
             coverage: self.coverage.clone(),
-            index,
+            index: Arc::default(),
             reads: None,
             exemptions: Exemptions::default(),
             liveness: Arc::clone(&self.liveness),
-        })
-    }
-
-    /// Reuses an earlier snapshot's index of shard groups if it is still valid. Without this, the first
-    /// [group](crate::Shard::group) of each snapshot has to search the Plan.
-    pub fn reuse_shard_groups(&self, earlier: &Self) {
-        let Some(clones) = earlier.index.clones.get() else {
-            return;
         };
 
-        let databases = diff(earlier.get(paths::PLAN_COLLECTIONS), self.get(paths::PLAN_COLLECTIONS));
-        let mut changed = databases.flat_map(|(_, before, after)| diff(before, after));
-        let prototype = |plan: Option<&Value>| plan?.get("distributeShardsLike").cloned();
-        if changed.all(|(_, before, after)| prototype(before) == prototype(after)) {
-            self.index.clones.get_or_init(|| Arc::clone(clones));
-        }
-    }
-
-    /// The ids of the collections in the Plan that have this name, including those that are being created.
-    pub fn collection_ids(&self, database: &str, name: &str) -> impl Iterator<Item = &str> + use<'_> {
-        let planned = self.get(paths::PLAN_COLLECTIONS);
-        // Building the index is the same as updating that of an empty Plan.
-        let names = self
-            .index
-            .collection_names
-            .get_or_init(|| updated_names(Object::new(), None, planned));
-        let ids = names.get(database).and_then(|names| names.get(name));
-        ids.into_iter().flat_map(members).map(|(id, _)| id)
-    }
-
-    /// Reuses and updates an earlier snapshot's index for [`Self::collection_ids`], if it has one. Without this, the
-    /// first call on each snapshot has to search the Plan.
-    pub fn reuse_collection_names(&self, earlier: &Self) {
-        if let Some(names) = earlier.index.collection_names.get() {
-            let before = earlier.get(paths::PLAN_COLLECTIONS);
-            let after = self.get(paths::PLAN_COLLECTIONS);
-            self.index
-                .collection_names
-                .get_or_init(|| updated_names(names.clone(), before, after));
-        }
+        // Otherwise, repairing many shards would rebuild the indexes for every shard.
+        after.reuse_indexes(self);
+        after.reuse_collection_names(self);
+        Ok(after)
     }
 
     /// The node at a path, which is relative to `/arango` unless it begins with a slash.
@@ -328,66 +292,6 @@ impl Tree {
             self.record(absolute_path(path), read, value.is_some());
         }
         value
-    }
-
-    /// The ids of the collections whose `distributeShardsLike` refers to the collection `id`.
-    pub(crate) fn collections_distributed_like(&self, database: &str, id: &str) -> &[String] {
-        // The result depends on all collections of this database, even if the index exists already, and on no others.
-        self.node(paths::PLAN_COLLECTIONS).searched().child(database).value();
-        let clones = self.index.clones.get_or_init(|| {
-            let unobserved = Self::new(self.root.clone());
-            Arc::new(find_clones(&unobserved.node(paths::PLAN_COLLECTIONS)))
-        });
-
-        clones
-            .get(database)
-            .and_then(|clones| clones.get(id))
-            .map_or(&[], Vec::as_slice)
-    }
-
-    /// The id of the SmartGraph edge collection of which a collection is a hidden part.
-    pub(crate) fn smart_edges_of(&self, database: &str, part: &str) -> Option<&str> {
-        // A look-up in an index depends on the values from which that was built.
-        self.node(paths::PLAN_COLLECTIONS).unrecorded().value();
-        let owners = self.index.smart_edges.get_or_init(|| {
-            let mut owners = HashMap::new();
-            for collection in self.without_recording().collections() {
-                for part in collection.parts() {
-                    owners.insert(HiddenPartKey::new(part.database, part.id), collection.id.to_owned());
-                }
-            }
-            owners
-        });
-        owners.get(&HiddenPartKey::new(database, part)).map(String::as_str)
-    }
-
-    /// The time until which the servers of a shard may still be carrying out a job that has ended.
-    pub(crate) fn settling_end(&self, shard: &str) -> Option<SystemTime> {
-        for source in [paths::FINISHED_JOBS, paths::FAILED_JOBS] {
-            self.node(source).unrecorded().value();
-        }
-        self.index
-            .settling_ends
-            .get_or_init(|| settling_ends(self))
-            .get(shard)
-            .copied()
-    }
-
-    /// The id of a job in `Target/Pending` that names a shard.
-    pub(crate) fn running_job_of_shard(&self, shard: &str) -> Option<&str> {
-        let pending = self.node(paths::PENDING_JOBS);
-        // The index depends on all of `Pending`, so record a read of the whole value. Skip this if `Pending` is
-        // missing, because an excerpt without jobs still shows the state of its shards.
-        if pending.unrecorded().exists() {
-            pending.value();
-        }
-
-        let jobs = self.index.running_jobs.get_or_init(|| {
-            let jobs = pending.unrecorded().children();
-            jobs.filter_map(|(id, job)| Some((job.at("shard").string()?.into(), id.into())))
-                .collect()
-        });
-        jobs.get(shard).map(String::as_str)
     }
 
     /// Returns the children of the object at an absolute path. Skips an empty key, which cannot be part of a path.
@@ -411,7 +315,7 @@ impl Tree {
         self.elements(path).iter().filter_map(Value::as_str)
     }
 
-    fn elements(&self, path: &str) -> &[Value] {
+    pub(crate) fn elements(&self, path: &str) -> &[Value] {
         self.get(path).and_then(Value::as_array).unwrap_or_default()
     }
 
@@ -439,31 +343,6 @@ impl Tree {
     /// Returns whether shards of a database are replicated by logs (replication version 2).
     pub fn uses_replication2(&self, database: &str) -> bool {
         self.string(&paths::replication_version(database)) == Some("2")
-    }
-
-    /// Returns the shards of a collection with the ids of their logs; none with replication version 1.
-    pub fn shard_logs(&self, database: &str, collection: &str) -> Vec<(&str, u64)> {
-        if !self.uses_replication2(database) {
-            return Vec::new();
-        }
-
-        let planned = paths::plan_collection(database, collection);
-        let Some(group) = self.number(&format!("{planned}/groupId")) else {
-            // In ArangoDB versions without collection groups, a log's id is the number of its shard.
-            let shards = self.children(&format!("{planned}/shards"));
-            return shards
-                .filter_map(|(shard, _)| Some((shard, shard.strip_prefix('s')?.parse().ok()?)))
-                .collect();
-        };
-
-        // A sheaf is the set of a group's shards that share a log. The n-th shard in `shardsR2` is in the n-th sheaf.
-        let sheaves = self.elements(&format!("{}/shardSheaves", paths::plan_group(database, group)));
-        let shards = self.elements(&format!("{planned}/shardsR2"));
-        shards
-            .iter()
-            .zip(sheaves)
-            .filter_map(|(shard, sheaf)| Some((shard.as_str()?, from_value(sheaf.get("replicatedLog")?).ok()?)))
-            .collect()
     }
 
     /// Version of the Target to which a log or group has converged; `current` is its path in Current.
@@ -510,42 +389,6 @@ impl From<serde_json::Value> for Tree {
     }
 }
 
-/// Look-ups that would otherwise take a search for each shard; each is built on first use.
-#[derive(Debug, Default)]
-struct TreeIndex {
-    /// The `distributeShardsLike` relations of each database, keyed by database name.
-    clones: OnceLock<Arc<HashMap<String, ClonesByPrototype>>>,
-    /// Nested objects, keyed by database name, then collection name, then collection id. Only the keys matter; the
-    /// innermost values are null.
-    collection_names: OnceLock<Object>,
-    /// Maps a shard name to the id of its job in `Target/Pending`.
-    running_jobs: OnceLock<HashMap<String, String>>,
-    /// Maps a shard name to the time until which Current may lag behind the shard's last job.
-    settling_ends: OnceLock<HashMap<String, SystemTime>>,
-    /// A SmartGraph edge collection consists of hidden collections. This maps the database and id of each hidden
-    /// collection to the id of the edge collection.
-    smart_edges: OnceLock<HashMap<HiddenPartKey, String>>,
-}
-
-/// Identifies a hidden part of a SmartGraph edge collection.
-#[derive(Debug, PartialEq, Eq, Hash)]
-struct HiddenPartKey {
-    database: String,
-    id: String,
-}
-
-impl HiddenPartKey {
-    fn new(database: &str, id: &str) -> Self {
-        Self {
-            database: database.to_owned(),
-            id: id.to_owned(),
-        }
-    }
-}
-
-/// Maps a collection id to the ids of the collections that are distributed like it.
-type ClonesByPrototype = HashMap<String, Vec<String>>;
-
 /// How much of a node a reader has looked at. The variants are ordered from less to more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Read {
@@ -587,68 +430,8 @@ pub struct UnreadableValue {
     reason: agencysh_store::DeserializeError,
 }
 
-/// Returns whether a write to this path leaves the [`TreeIndex`] valid.
-///
-/// This recognizes only writes to Current and to the planned servers of one shard. Any other write is assumed to
-/// invalidate the index, which at worst costs a rebuild.
-fn is_outside_index(path: &str) -> bool {
-    let keys: Vec<&str> = segments(path).collect();
-    matches!(
-        keys[..],
-        ["arango", "Current", ..] | ["arango", "Plan", "Collections", _, _, "shards", _]
-    )
-}
-
-/// Builds [`TreeIndex::clones`] from `Plan/Collections`.
-fn find_clones(databases: &Node<'_>) -> HashMap<String, ClonesByPrototype> {
-    let mut clones = HashMap::new();
-    for (database, collections) in databases.children() {
-        let mut by_prototype = ClonesByPrototype::new();
-        for (id, plan) in collections.children() {
-            if let Some(prototype) = plan.at("distributeShardsLike").string() {
-                by_prototype
-                    .entry(prototype.to_owned())
-                    .or_default()
-                    .push(id.to_owned());
-            }
-        }
-        clones.insert(database.to_owned(), by_prototype);
-    }
-    clones
-}
-
-/// Applies the changes between two values of `Plan/Collections` to [`TreeIndex::collection_names`].
-fn updated_names(mut names: Object, before: Option<&Value>, after: Option<&Value>) -> Object {
-    for (database, before, after) in diff(before, after) {
-        let by_name = names.child_mut(database).ensure_object();
-        for (id, before, after) in diff(before, after) {
-            let old = before.and_then(|plan| child_str(plan, "name"));
-            let new = after.and_then(|plan| child_str(plan, "name"));
-            if old == new {
-                continue;
-            }
-
-            if let Some(old) = old {
-                let ids = by_name.child_mut(old).ensure_object();
-                ids.remove(id);
-                if ids.is_empty() {
-                    by_name.remove(old);
-                }
-            }
-            if let Some(new) = new {
-                by_name.child_mut(new).ensure_object().insert(id.clone(), Value::Null);
-            }
-        }
-
-        if by_name.is_empty() {
-            names.remove(database);
-        }
-    }
-    names
-}
-
 /// The members of an object, except one with an empty key, which no path can address. Other values have no members.
-fn members(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
+pub(crate) fn members(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
     let all = object.as_object().into_iter().flat_map(Object::iter);
     all.map(|(key, value)| (&**key, value))
         .filter(|(key, _)| !key.is_empty())
@@ -701,46 +484,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-
-    #[test]
-    fn the_index_of_collection_names_follows_the_plan() {
-        let a = json!({"name": "a"});
-        let b = json!({"name": "b"});
-        let mut earlier = Tree::default();
-        assert_eq!(earlier.collection_ids("d", "a").count(), 0);
-
-        for (databases, expected) in [
-            (json!({"d": {"1": a, "2": b}, "e": {"3": a}}), "1"),
-            (json!({"d": {"1": b, "2": a, "3": a}}), "23"),
-            (json!({"d": {"2": "garbage", "3": a}}), "3"),
-            (json!({}), ""),
-        ] {
-            let later = Tree::from(json!({"arango": {"Plan": {"Collections": databases}}}));
-            later.reuse_collection_names(&earlier);
-            assert!(later.index.collection_names.get().is_some());
-            assert_eq!(later.collection_ids("d", "a").collect::<String>(), expected);
-            earlier = later;
-        }
-        assert_eq!(earlier.index.collection_names.get(), Some(&Object::new()));
-    }
-
-    #[test]
-    fn shard_groups_are_reused_unless_a_prototype_has_changed() {
-        let plan = |collections: Json| Tree::from(json!({"arango": {"Plan": {"Collections": {"d": collections}}}}));
-        let clone = json!({"distributeShardsLike": "1"});
-        let earlier = plan(json!({"2": clone}));
-        assert_eq!(earlier.collections_distributed_like("d", "1"), ["2"]);
-
-        for (collections, is_reused) in [
-            (json!({"2": clone, "3": {}}), true),
-            (json!({"2": clone, "3": clone}), false),
-            (json!({}), false),
-        ] {
-            let later = plan(collections);
-            later.reuse_shard_groups(&earlier);
-            assert_eq!(later.index.clones.get().is_some(), is_reused);
-        }
-    }
 
     #[test]
     fn only_differences_are_found() {

@@ -73,6 +73,14 @@ impl Object {
         }
     }
 
+    /// The object's own copy of a key, which lives as long as the object.
+    pub fn get_key(&self, key: &str) -> Option<&Arc<str>> {
+        match &self.0 {
+            ObjectStorage::Vector(children) => Some(&children[position(children, key)?].0),
+            ObjectStorage::Tree(children) => Some(children.get_key_value(key)?.0),
+        }
+    }
+
     /// Mutable value of a key; clones of the object do not change.
     pub fn get_mut(&mut self, key: &str) -> Option<&mut Value> {
         match &mut self.0 {

@@ -1,5 +1,7 @@
 //! Settings of the collections of a database.
 
+use std::collections::HashSet;
+
 use serde_json::Value as Json;
 
 use super::{Decision, refuse};
@@ -145,7 +147,7 @@ fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> 
         |plan: &Node<'_>| names.is_empty() || names.iter().any(|name| plan.at("name").string() == Some(name));
 
     // The shards of a smart edge collection are in hidden collections.
-    let parts: Vec<String> = plans
+    let parts: HashSet<String> = plans
         .children()
         .filter(|(_, plan)| is_named(plan))
         .flat_map(|(_, plan)| plan.at("shadowCollections").elements())
@@ -153,7 +155,7 @@ fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> 
         .collect();
     let collections: Vec<_> = plans
         .children()
-        .filter(|(id, plan)| is_named(plan) || parts.iter().any(|part| part == id))
+        .filter(|(id, plan)| is_named(plan) || parts.contains(*id))
         .filter_map(|(id, _)| tree.collection(database, id))
         .filter(|collection| collection.name().is_some() && !collection.is_building())
         .collect();

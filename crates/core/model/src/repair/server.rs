@@ -35,7 +35,7 @@ pub fn failover_command() -> Advice {
 }
 
 /// Which replicas on a server are meant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Replicas {
     /// Leaders and followers.
     All,
@@ -316,10 +316,11 @@ pub fn has_missed_failover(tree: &Tree, server: &Server<'_>) -> bool {
 
     // The job checks the shards itself, so they need not be preconditions.
     let tree = tree.without_recording();
-    let has_job = Job::all_open(&tree)
-        .any(|job| job.kind() == Some(JobKind::FailedServer) && job.string("server") == Some(server.id));
-    let mut replicated = tree.shards().filter(|shard| shard.servers.len() > 1);
-    !has_job && replicated.any(|shard| shard.planned().contains(&server.id) && !shard.collection.has_logs())
+    let mut jobs = JobState::OPEN
+        .into_iter()
+        .flat_map(|state| tree.jobs_of_server(state, server.id));
+    let has_job = jobs.any(|job| job.kind() == Some(JobKind::FailedServer) && job.string("server") == Some(server.id));
+    !has_job && tree.has_replicated_shards_on(server.id)
 }
 
 /// Writes what the supervision writes when a DB-server becomes `FAILED`.

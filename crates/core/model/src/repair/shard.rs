@@ -4,6 +4,8 @@
 //! all have the same servers. A move is left to a job of the supervision, while `resync` and `failover` edit the Plan
 //! directly.
 
+use std::collections::HashSet;
+
 use serde_json::json;
 
 use super::{Decision, find_server, fix_command, job, refuse, see_doctor};
@@ -526,9 +528,10 @@ fn require_no_better_follower(
     leader: &Server<'_>,
     losing: &[&str],
 ) -> Result<(), Refusal> {
+    let lost: HashSet<&str> = losing.iter().copied().collect();
     let better = followers.iter().find(|id| {
         let theirs = incomplete_on(group, id);
-        theirs.len() < losing.len() && theirs.iter().all(|name| losing.contains(name))
+        theirs.len() < losing.len() && theirs.iter().all(|name| lost.contains(*name))
     });
     if let Some(better) = better {
         let better = server_with_state(snapshot, better);

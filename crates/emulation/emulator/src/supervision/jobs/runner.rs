@@ -126,7 +126,7 @@ fn execute(
         if state == JobState::ToDo && kind.is_some_and(JobKind::vacates_server) {
             tree = shared_tree.get_or_insert(tree).clone();
         }
-        tree.reuse_shard_groups(last_tree);
+        tree.reuse_indexes(last_tree);
         last_tree.clone_from(&tree);
         let Some(entry) = tree.get(&paths::job(state, id)) else {
             continue;
