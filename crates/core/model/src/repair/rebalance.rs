@@ -9,8 +9,7 @@
 //! That is done for replicas, and then for leaderships, which only go to existing followers.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap, HashSet};
-use std::ops::Range;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use agencysh_store::Value;
 use serde::Serialize;
@@ -44,11 +43,15 @@ pub struct Rebalancing {
     pub moves: Vec<Move>,
 }
 
-/// A number for each DB-server that takes part, by id.
+/// A number for DB-servers that take part, by id. A server without an entry has 0.
 type PerServer<'a> = BTreeMap<&'a str, usize>;
 
+fn load_of(loads: &PerServer<'_>, id: &str) -> usize {
+    loads.get(id).copied().unwrap_or_default()
+}
+
 /// The replicas and the leaderships of one collection, or of all.
-#[derive(Clone)]
+#[derive(Default)]
 struct Loads<'a> {
     replicas: PerServer<'a>,
     leaders: PerServer<'a>,
@@ -63,12 +66,12 @@ impl<'a> Loads<'a> {
     }
 
     /// Counts a shard as it will be after its open job, so that a second run does not repeat the work of the first.
-    fn add(&mut self, shard: &Shard<'a>, job: Option<&'a Job>, weight: usize) {
-        for id in servers_after(shard, job) {
-            self.replicas.entry(id).and_modify(|load| *load += weight);
+    fn add(&mut self, shard: &Shard<'a>, job: Option<&'a Job>, weight: usize, members: &BTreeSet<&str>) {
+        for id in servers_after(shard, job).into_iter().filter(|id| members.contains(*id)) {
+            *self.replicas.entry(id).or_default() += weight;
         }
-        if let Some(id) = leader_after(shard, job) {
-            self.leaders.entry(id).and_modify(|load| *load += weight);
+        if let Some(id) = leader_after(shard, job).filter(|id| members.contains(*id)) {
+            *self.leaders.entry(id).or_default() += weight;
         }
     }
 
@@ -76,7 +79,7 @@ impl<'a> Loads<'a> {
     fn shift(&mut self, shard: &Shard<'_>, Route { from, to, which }: Route<'a>, weight: usize) {
         let shift = |loads: &mut PerServer<'a>| {
             loads.entry(from).and_modify(|load| *load -= weight);
-            loads.entry(to).and_modify(|load| *load += weight);
+            *loads.entry(to).or_default() += weight;
         };
         if which == Replicas::All {
             shift(&mut self.replicas);
@@ -88,7 +91,7 @@ impl<'a> Loads<'a> {
 }
 
 /// A move of a replica or of a leadership, for which a shard is yet to be chosen.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct Route<'a> {
     from: &'a str,
     to: &'a str,
@@ -98,7 +101,7 @@ struct Route<'a> {
 impl Route<'_> {
     /// How much more the source has than the destination.
     fn surplus(self, loads: &PerServer<'_>) -> usize {
-        loads[self.from].saturating_sub(loads[self.to])
+        load_of(loads, self.from).saturating_sub(load_of(loads, self.to))
     }
 
     fn is_possible_for(self, shard: &Shard<'_>) -> bool {
@@ -110,29 +113,76 @@ impl Route<'_> {
     }
 }
 
+/// The shards that can take a route, and that its source either leads or follows.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Candidates<'a> {
+    route: Route<'a>,
+    moves_leader: bool,
+}
+
+impl<'a> Candidates<'a> {
+    /// In the order of preference. A follower comes first: it moves without an interruption.
+    fn of(route: Route<'a>) -> impl Iterator<Item = Self> {
+        [false, true]
+            .into_iter()
+            .map(move |moves_leader| Self { route, moves_leader })
+    }
+
+    fn include(self, shard: &Shard<'_>) -> bool {
+        self.route.is_possible_for(shard) && (shard.leader() == Some(self.route.from)) == self.moves_leader
+    }
+}
+
 /// A prototype collection.
 struct Layout<'a> {
     /// Each shard counts as 1 here.
     loads: Loads<'a>,
     /// The number of shards that move with each of its own, including that one.
     weight: usize,
-    /// The shards that can be moved now. Each moves at most once.
-    movable: Vec<Shard<'a>>,
+    /// The shards that can be moved now. Each moves at most once, and leaves `None` behind.
+    movable: Vec<Option<Shard<'a>>>,
+    /// The position in `movable` at which each search goes on.
+    cursors: HashMap<Candidates<'a>, usize>,
 }
 
-impl Layout<'_> {
-    /// The difference between the loads of the fullest and the emptiest server.
-    fn imbalance(&self, which: Replicas) -> usize {
-        let loads = self.loads.of(which).values();
-        let difference = loads.clone().max().unwrap_or(&0) - loads.min().unwrap_or(&0);
-        difference * self.weight
+impl<'a> Layout<'a> {
+    /// The difference between the loads of the fullest and the emptiest of this many servers.
+    fn imbalance(&self, which: Replicas, servers: usize) -> usize {
+        let loads = self.loads.of(which);
+        let fullest = loads.values().max().unwrap_or(&0);
+        let emptiest = loads.values().min().filter(|_| loads.len() == servers).unwrap_or(&0);
+        (fullest - emptiest) * self.weight
     }
 
     /// Returns whether its replicas and its leaderships are at least as even after a move as before.
-    fn stays_even(&self, shard: &Shard<'_>, route: Route<'_>) -> bool {
-        let moves_leader = shard.leader() == Some(route.from);
+    fn stays_even(&self, Candidates { route, moves_leader }: Candidates<'_>) -> bool {
         route.surplus(self.loads.of(route.which)) > 0 && (!moves_leader || route.surplus(&self.loads.leaders) > 0)
     }
+
+    /// The position in `movable` of the first candidate.
+    fn first(&mut self, candidates: Candidates<'a>) -> Option<usize> {
+        let cursor = self.cursors.entry(candidates).or_default();
+        while !self
+            .movable
+            .get(*cursor)?
+            .as_ref()
+            .is_some_and(|shard| candidates.include(shard))
+        {
+            *cursor += 1;
+        }
+        Some(*cursor)
+    }
+}
+
+/// The state of a search through all collections. One that had no suitable shard gets none until it has a move.
+#[derive(Default)]
+struct CollectionSearch {
+    /// The index of the first collection that has not been looked at.
+    next: usize,
+    /// The indexes below `next` that are worth another look.
+    open: BTreeSet<usize>,
+    /// The number of moves that `open` takes into account.
+    known_moves: usize,
 }
 
 /// A movable shard, as the index of its collection and its position in [`Layout::movable`].
@@ -143,15 +193,20 @@ struct Planner<'a> {
     totals: Loads<'a>,
     collections: Vec<Layout<'a>>,
     moves: Vec<Move>,
+    /// The index of the collection of each move.
+    moved_collections: Vec<usize>,
+    searches: HashMap<Candidates<'a>, CollectionSearch>,
     limit: usize,
 }
 
 impl<'a> Planner<'a> {
     /// Evens out each collection, beginning with the most uneven one.
     fn even_out_collections(&mut self, which: Replicas) {
+        let servers = self.totals.replicas.len();
+        let imbalance = |index: usize| self.collections[index].imbalance(which, servers);
         let mut order = Vec::from_iter(0..self.collections.len());
-        order.retain(|&index| self.collections[index].imbalance(which) > self.collections[index].weight);
-        order.sort_by_cached_key(|&index| Reverse(self.collections[index].imbalance(which)));
+        order.retain(|&index| imbalance(index) > self.collections[index].weight);
+        order.sort_by_cached_key(|&index| Reverse(imbalance(index)));
 
         for index in order {
             while self.moves.len() < self.limit
@@ -162,12 +217,18 @@ impl<'a> Planner<'a> {
         }
     }
 
-    fn next_for_collection(&self, index: usize, which: Replicas) -> Option<(ShardIndex, Route<'a>)> {
-        let own = self.collections[index].loads.of(which);
+    fn next_for_collection(&mut self, index: usize, which: Replicas) -> Option<(ShardIndex, Route<'a>)> {
+        let layout = &mut self.collections[index];
         // Of two servers with equal parts of the collection, the total load decides.
-        let routes = self.routes(which, |id| (own[id], self.totals.of(which)[id]));
-        let mut useful = routes.into_iter().filter(|route| route.surplus(own) > 1);
-        useful.find_map(|route| Some((self.choose(index..index + 1, route, |_, _| true)?, route)))
+        let mut servers = Vec::from_iter(self.totals.of(which).iter().map(|(id, total)| (*total, *id)));
+        servers.sort_unstable();
+        for (load, id) in &mut servers {
+            *load = load_of(layout.loads.of(which), id);
+        }
+        servers.sort_by_key(|(load, _)| *load);
+
+        let mut choices = useful_routes(&servers, which).flat_map(Candidates::of);
+        choices.find_map(|candidates| Some(((index, layout.first(candidates)?), candidates.route)))
     }
 
     fn even_out_totals(&mut self, which: Replicas) {
@@ -178,65 +239,65 @@ impl<'a> Planner<'a> {
         }
     }
 
-    fn next_for_totals(&self, which: Replicas) -> Option<(ShardIndex, Route<'a>)> {
-        let totals = self.totals.of(which);
-        let routes = self.routes(which, |id| totals[id]);
-        let mut useful = routes.into_iter().filter(|route| route.surplus(totals) > 1);
-        useful.find_map(|route| {
-            // A move narrows the difference by twice its weight, and must not overshoot.
-            let surplus = route.surplus(totals);
-            let helps = |layout: &Layout<'_>, shard: &Shard<'_>| {
-                2 * layout.weight <= surplus && layout.stays_even(shard, route)
-            };
-            Some((self.choose(0..self.collections.len(), route, helps)?, route))
-        })
+    fn next_for_totals(&mut self, which: Replicas) -> Option<(ShardIndex, Route<'a>)> {
+        let mut servers = Vec::from_iter(self.totals.of(which).iter().map(|(id, total)| (*total, *id)));
+        servers.sort_unstable();
+
+        let mut choices = useful_routes(&servers, which).flat_map(Candidates::of);
+        choices.find_map(|candidates| Some((self.first_for_totals(candidates)?, candidates.route)))
     }
 
-    /// All pairs of servers, beginning with that of the fullest and the emptiest one. The emptiest server may already
-    /// have every shard of the fullest, so the other pairs are needed as well.
-    fn routes<K: Ord>(&self, which: Replicas, load: impl Fn(&str) -> K) -> Vec<Route<'a>> {
-        let mut servers = Vec::from_iter(self.totals.replicas.keys().copied());
-        servers.sort_by_key(|id| load(id));
-
-        let mut routes = Vec::new();
-        for &from in servers.iter().rev() {
-            routes.extend(servers.iter().map(|&to| Route { from, to, which }));
-        }
-        routes
-    }
-
-    /// Chooses a shard of the collections with these indexes. A follower is preferred: it moves without an
-    /// interruption.
-    fn choose(
-        &self,
-        collections: Range<usize>,
-        route: Route<'_>,
-        helps: impl Fn(&Layout<'_>, &Shard<'_>) -> bool,
-    ) -> Option<ShardIndex> {
-        let mut first_leader = None;
-        for index in collections {
-            let layout = &self.collections[index];
-            for (position, shard) in layout.movable.iter().enumerate() {
-                if !route.is_possible_for(shard) || !helps(layout, shard) {
-                    continue;
-                }
-                if shard.leader() != Some(route.from) {
-                    return Some((index, position));
-                }
-                first_leader = first_leader.or(Some((index, position)));
+    /// The first candidate whose move helps the totals, and leaves its collection as even as it is.
+    fn first_for_totals(&mut self, candidates: Candidates<'a>) -> Option<ShardIndex> {
+        let surplus = candidates.route.surplus(self.totals.of(candidates.route.which));
+        let search = self.searches.entry(candidates).or_default();
+        for &index in &self.moved_collections[search.known_moves..] {
+            if index < search.next {
+                search.open.insert(index);
             }
         }
-        first_leader
+        search.known_moves = self.moved_collections.len();
+
+        let mut start = 0;
+        loop {
+            let index = search.open.range(start..).next().copied().unwrap_or(search.next);
+            let layout = self.collections.get_mut(index)?;
+            start = index + 1;
+            search.next = search.next.max(start);
+
+            search.open.remove(&index);
+            if layout.stays_even(candidates)
+                && let Some(position) = layout.first(candidates)
+            {
+                search.open.insert(index);
+                // A move narrows the difference by twice its weight, and must not overshoot.
+                if 2 * layout.weight <= surplus {
+                    return Some((index, position));
+                }
+            }
+        }
     }
 
     /// Adds a move to the plan.
     fn take(&mut self, (index, position): ShardIndex, route: Route<'a>) {
         let layout = &mut self.collections[index];
-        let shard = layout.movable.remove(position);
+        let Some(shard) = layout.movable[position].take() else {
+            return;
+        };
         layout.loads.shift(&shard, route, 1);
         self.totals.shift(&shard, route, layout.weight);
         self.moves.push(new_move(&shard, route));
+        self.moved_collections.push(index);
     }
+}
+
+/// The pairs of servers whose loads differ by more than 1, beginning with the fullest and the emptiest one. That may
+/// already have every shard of the fullest, so the other pairs are needed as well. `servers` is sorted by load.
+fn useful_routes<'a>(servers: &[(usize, &'a str)], which: Replicas) -> impl Iterator<Item = Route<'a>> {
+    servers.iter().rev().flat_map(move |&(load, from)| {
+        let emptier = servers.iter().take_while(move |other| other.0 + 1 < load);
+        emptier.map(move |&(_, to)| Route { from, to, which })
+    })
 }
 
 /// Plans at most `limit` moves. It leaves out servers that cannot take shards or are in maintenance; satellite
@@ -246,11 +307,8 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
     let tree = &snapshot.tree;
     let servers = tree.planned_servers(Role::DbServer);
     let servers = servers.filter(|server| server.accepts_shards() && !server.has_maintenance(snapshot.now));
-    let zeros = PerServer::from_iter(servers.map(|server| (server.id, 0)));
-    let empty = Loads {
-        replicas: zeros.clone(),
-        leaders: zeros,
-    };
+    let members: BTreeSet<&str> = servers.map(|server| server.id).collect();
+    let zeros = PerServer::from_iter(members.iter().map(|id| (*id, 0)));
 
     let jobs: Vec<Job> = Job::all_open(tree).collect();
     let job_of: HashMap<&str, &Job> = jobs
@@ -259,26 +317,32 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         .collect();
 
     let mut planner = Planner {
-        totals: empty.clone(),
+        totals: Loads {
+            replicas: zeros.clone(),
+            leaders: zeros,
+        },
         collections: Vec::new(),
         moves: Vec::new(),
+        moved_collections: Vec::new(),
+        searches: HashMap::new(),
         limit,
     };
     for collection in tree.collections().filter(takes_part) {
         let first = collection.shards().next();
         let mut layout = Layout {
-            loads: empty.clone(),
+            loads: Loads::default(),
             weight: first.map_or(1, |shard| shard.group().shards().len()),
             movable: Vec::new(),
+            cursors: HashMap::new(),
         };
         for shard in collection.shards() {
             let job = job_of.get(shard.name).copied();
-            layout.loads.add(&shard, job, 1);
-            planner.totals.add(&shard, job, layout.weight);
+            layout.loads.add(&shard, job, 1, &members);
+            planner.totals.add(&shard, job, layout.weight, &members);
 
-            let has_leader = shard.leader().is_some_and(|id| empty.leaders.contains_key(id));
+            let has_leader = shard.leader().is_some_and(|id| members.contains(id));
             if job.is_none() && has_leader && is_settled(&shard) {
-                layout.movable.push(shard);
+                layout.movable.push(Some(shard));
             }
         }
         planner.collections.push(layout);

@@ -604,3 +604,24 @@ fn a_rebalancing_evens_out_each_collection_before_the_totals() {
         );
     }
 }
+
+#[test]
+fn a_rebalancing_takes_the_first_suitable_shard_for_each_route() {
+    let mut cluster = TestCluster::new();
+    let placements = ["AB", "AB", "BA", "A", "AC", "BC", "ABC"].into_iter().cycle();
+    for (id, servers) in (100..140).step_by(2).zip(placements) {
+        cluster.collection(id, servers);
+    }
+    for id in [114, 128] {
+        cluster.set(&format!("Plan/Collections/d/{id}/distributeShardsLike"), json!("100"));
+    }
+
+    let moves = rebalance::plan(&cluster.snapshot(), 100).moves.into_iter();
+    let moves: Vec<String> = moves
+        .map(|planned| [planned.shard, planned.from, planned.to].concat())
+        .collect();
+    assert_eq!(
+        moves.join(" ").replace("PRMR-", ""),
+        "s105AD s119AD s133AD s101BD s103AD s107AD s117AC s113BD s121AC s109AC s123AC s127AC s137AC"
+    );
+}
