@@ -4,11 +4,13 @@
 //! reasons for the finding become the preconditions of its fix.
 
 use std::collections::{BTreeMap, HashMap};
+use std::rc::Rc;
 
 use agencysh_model::{Advice, Change, Refusal, Snapshot, Stall, Step};
 use serde_json::Value as Json;
 
 use crate::Finding;
+use crate::cache::{CachedSnapshot, watched};
 use crate::checks::{self, Check, CheckScope, EntryKeys, Tag};
 use crate::finding::Problem;
 
@@ -113,15 +115,8 @@ pub fn fix(snapshot: &Snapshot, ids: &[&str]) -> Change {
 /// Runs the checks, and returns their problems in the order of [`checks::all`].
 fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
     // In an excerpt, a problem counts only if the excerpt covers everything that the check has read.
-    let tree = if snapshot.tree.is_whole() {
-        snapshot.tree.clone()
-    } else {
-        snapshot.tree.recording()
-    };
-    let watched = Snapshot {
-        tree,
-        ..snapshot.clone()
-    };
+    let watched = watched(snapshot);
+    let cached = CachedSnapshot::new(&watched);
     // Each call clears the recorded reads, so it answers only for what was read since the previous call.
     let take_uncertainty = || watched.tree.take_reads().is_uncertain;
 
@@ -136,7 +131,7 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
             let Some(subject) = subject else { continue };
 
             for &(rank, check) in &checks {
-                let problems = check.examine(&watched, &subject);
+                let problems = check.examine(&cached, &subject);
                 if take_uncertainty() {
                     continue;
                 }
@@ -190,9 +185,11 @@ fn add_fixes<'a>(change: &mut Change, problems: impl Iterator<Item = &'a TracedP
 fn recheck(snapshot: &Snapshot, traced: &TracedProblem) -> Option<Step> {
     let TracedProblem { check, keys, problem } = traced;
     let subject = check.scope.subject(snapshot, keys)?;
+    // With an empty cache, all that the check needs is read again, and so becomes a precondition.
     check
-        .examine(snapshot, &subject)
+        .examine(&CachedSnapshot::new(snapshot), &subject)
         .into_iter()
         .filter(|again| again.consequence == problem.consequence && again.cause == problem.cause)
         .find_map(|again| again.fix)
+        .map(Rc::unwrap_or_clone)
 }

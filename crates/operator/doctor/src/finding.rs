@@ -5,6 +5,7 @@
 //! the same id, impact, consequence and cause are merged into a `Finding`, which is what users see.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use agencysh_model::repair::fix_command;
 use agencysh_model::words::{count, listed};
@@ -207,7 +208,7 @@ pub(crate) struct Problem {
     next_step: Option<Advice>,
     /// Ids of the servers that the texts name.
     servers: Vec<String>,
-    pub(crate) fix: Option<Step>,
+    pub(crate) fix: Option<Rc<Step>>,
 }
 
 impl Problem {
@@ -300,10 +301,13 @@ impl Problem {
 
     /// Sets the fix, which must not lose data. If a loss is unavoidable, the user has to run a separate command.
     pub(crate) fn fix(self, fix: impl Into<Option<Step>>) -> Self {
-        Self {
-            fix: fix.into(),
-            ..self
-        }
+        let fix: Option<Step> = fix.into();
+        self.shared_fix(fix.map(Rc::new))
+    }
+
+    /// Like [`Self::fix`], for one that solves many problems.
+    pub(crate) fn shared_fix(self, fix: Option<Rc<Step>>) -> Self {
+        Self { fix, ..self }
     }
 }
 

@@ -5,6 +5,7 @@
 //! * [`overview()`] assigns the findings to collections and shards, dates them, and says why jobs wait.
 //! * [`can_restart`] decides whether servers can go down without an outage.
 
+mod cache;
 mod checks;
 mod deadlock;
 mod diagnosis;
@@ -21,6 +22,6 @@ pub use events::{Event, EventFilter, EventKind, EventRecorder};
 pub use finding::{Finding, Impact, Severity};
 pub use overview::{
     CollectionHealth, DatedFinding, JobSummary, Overview, ReplicaCounts, ReplicaHealth, ReplicaState, ServerHealth,
-    ShardHealth, Subtree, TreeSize, job_summaries, overview, server_health, tree_size,
+    ShardHealth, Subtree, TreeSize, job_summaries, overview, overview_without_jobs, server_health, tree_size,
 };
 pub use restart::{RestartObstacle, RestartVerdict, can_restart};

@@ -12,6 +12,8 @@ use agencysh_model::words::{count, listed, names, word};
 use agencysh_model::{Advice, Job, JobKind, JobState, Log, Outage, Role, Shard, ShardGroup, Snapshot, advice};
 use serde::Serialize;
 
+use crate::cache::Cached;
+
 /// Jobs that take a replica or a leadership away from a server.
 const JOBS_THAT_TAKE_REPLICAS: [JobKind; 4] = [
     JobKind::MoveShard,
@@ -127,6 +129,8 @@ struct Downtime<'a> {
     restarting: &'a [&'a str],
     /// The ids of jobs that the supervision may start at any moment, by the shard or server that they concern.
     queued_jobs: HashMap<&'a str, &'a str>,
+    /// The results of `leader_obstacle`, by server id.
+    leader_obstacles: Cached<Option<Advice>>,
 }
 
 impl<'a> Downtime<'a> {
@@ -141,6 +145,7 @@ impl<'a> Downtime<'a> {
             snapshot,
             restarting,
             queued_jobs,
+            leader_obstacles: Cached::default(),
         }
     }
 
@@ -163,11 +168,15 @@ impl<'a> Downtime<'a> {
 
         let mut obstacles = Vec::new();
         let mut seen = HashSet::new();
+        let mut missing_logs = HashMap::new();
         for shard in shards.filter(|shard| self.affects(&shard.planned()) || self.affects(&shard.in_sync())) {
             if shard.collection.has_logs() {
                 // `log_obstacles` covers these shards, unless their log is missing
                 if shard.log().is_none() && !shard.collection.is_building() {
-                    obstacles.push(shard_obstacle(&shard.group(), "its replicated log does not exist"));
+                    let obstacle = missing_logs
+                        .entry(shard.prototype().name)
+                        .or_insert_with(|| shard_obstacle(&shard.group(), "its replicated log does not exist"));
+                    obstacles.push(obstacle.clone());
                 }
             } else if seen.insert(shard.prototype().name) {
                 let group = shard.group();
@@ -363,9 +372,10 @@ impl<'a> Downtime<'a> {
             return Some("no running copy with all writes could take over: reads and writes would fail".into());
         }
 
+        let of_leader = || self.leader_obstacle(leader);
         let obstacle = if let Some(obstacle) = failover_obstacle {
             obstacle.into()
-        } else if let Some(obstacle) = self.leader_obstacle(leader) {
+        } else if let Some(obstacle) = self.leader_obstacles.get_for(&self.snapshot.tree, leader, of_leader) {
             obstacle
         } else if !group.has_failover() {
             "its replicationFactor or prototype allows none".into()

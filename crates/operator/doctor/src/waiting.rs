@@ -7,15 +7,19 @@
 //! queued ahead of it. Nothing here blocks: a `wait_for_*` function describes what a job waits for, and returns `None`
 //! if the tree shows no such obstacle.
 
+use std::collections::HashMap;
+use std::rc::Rc;
+
 use agencysh_model::repair::fix_command;
 use agencysh_model::repair::job::show_command;
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::words::{bring_back, count, duration, listed, names, plain, server_with_state};
 use agencysh_model::{Advice, Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, advice, paths};
 
+use crate::cache::{CachedSnapshot, with_uncertainty};
 use crate::deadlock::{abort_move, deadlock_of};
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct WaitReason {
     pub(crate) reason: String,
     /// The action that the operator must take if the job is blocked.
@@ -43,28 +47,15 @@ pub(crate) fn has_no_leader(snapshot: &Snapshot) -> bool {
     !snapshot.agents.agents.is_empty() && snapshot.agents.leader_id.is_none()
 }
 
-/// Explains a job in `ToDo` or `Pending`. Records no reads in the snapshot's tree.
-pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> WaitReason {
-    // In an excerpt, a reason counts only if the excerpt covers everything that it is based on.
-    let tree = &snapshot.tree;
-    let tree = if tree.is_whole() {
-        tree.without_recording()
-    } else {
-        tree.recording()
-    };
-    let watched = Snapshot {
-        tree,
-        ..snapshot.clone()
-    };
-
-    if let Some(wait) = supervision_obstacle(&watched) {
+/// Explains a job in `ToDo` or `Pending`. The snapshot has to be [watched](crate::cache::watched).
+pub(crate) fn why_waiting(snapshot: &CachedSnapshot<'_>, job: &Job) -> WaitReason {
+    if let (Some(wait), _) = with_uncertainty(&snapshot.tree, || supervision_obstacle(snapshot)) {
         return wait;
     }
 
-    // Only the reads for the job's own obstacle count.
-    watched.tree.take_reads();
-    let wait = obstacle(&watched, job);
-    if watched.tree.take_reads().is_uncertain {
+    // In an excerpt, the job's own obstacle counts only if the excerpt covers everything that it is based on.
+    let (wait, is_uncertain) = with_uncertainty(&snapshot.tree, || obstacle(snapshot, job));
+    if is_uncertain {
         return WaitReason::new("unknown, as only a part of the tree was read");
     }
     wait.unwrap_or_else(|| {
@@ -108,7 +99,7 @@ fn supervision_obstacle(snapshot: &Snapshot) -> Option<WaitReason> {
     Some(wait.next(Advice::explanation("supervision-stopped")))
 }
 
-fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
+fn obstacle(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
     match (own_obstacle(snapshot, job), failover_ahead(snapshot, job)) {
         (Some(own), Some(failover)) => Some(WaitReason {
             reason: format!("{}; also, {}", own.reason, failover.reason),
@@ -119,12 +110,23 @@ fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
 }
 
 /// As long as a failover is in `ToDo`, the supervision starts no job of another kind, even on unrelated servers.
-fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
-    let is_failover = |job: &Job| job.type_name().starts_with("failed");
+fn failover_ahead(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
     if job.state != JobState::ToDo || is_failover(job) {
         return None;
     }
 
+    snapshot
+        .cache
+        .failover_ahead
+        .get(&snapshot.tree, || first_failover(snapshot))
+}
+
+fn is_failover(job: &Job) -> bool {
+    job.type_name().starts_with("failed")
+}
+
+/// Names the first failover in `ToDo`, and why it does not start.
+fn first_failover(snapshot: &CachedSnapshot<'_>) -> Option<WaitReason> {
     let failover = Job::all(&snapshot.tree, JobState::ToDo).find(is_failover)?;
     let mut reason = format!(
         "the failover {} ({}) has to start first",
@@ -138,7 +140,7 @@ fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
 }
 
 /// The obstacle in the job itself: it is malformed, is being aborted, or has an unmet precondition.
-fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
+fn own_obstacle(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
     if let Err(error) = job.check() {
         return Some(WaitReason::new(error).next(Advice::inspection("doctor --only job-malformed")));
     }
@@ -157,7 +159,7 @@ fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
 }
 
 /// The first unmet precondition of a job's next step, which depends on its kind and on whether it has started.
-fn obstacle_of_kind(snapshot: &Snapshot, job: &Job, kind: JobKind) -> Option<WaitReason> {
+fn obstacle_of_kind(snapshot: &CachedSnapshot<'_>, job: &Job, kind: JobKind) -> Option<WaitReason> {
     let is_queued = job.state == JobState::ToDo;
     match kind {
         JobKind::CleanOutServer | JobKind::ResignLeadership | JobKind::FailedServer if !is_queued => {
@@ -165,9 +167,9 @@ fn obstacle_of_kind(snapshot: &Snapshot, job: &Job, kind: JobKind) -> Option<Wai
         }
         JobKind::CleanOutServer | JobKind::ResignLeadership => {
             let server = job.string("server")?;
-            server_lock(&snapshot.tree, server).or_else(|| wait_for_good_server(snapshot, server))
+            server_lock(snapshot, server).or_else(|| wait_for_good_server(snapshot, server))
         }
-        JobKind::FailedServer => server_lock(&snapshot.tree, job.string("server")?),
+        JobKind::FailedServer => server_lock(snapshot, job.string("server")?),
         JobKind::MoveShard if is_queued => queued_move(snapshot, job),
         JobKind::MoveShard => running_move(snapshot, job),
         JobKind::FailedLeader if is_queued => queued_failover(snapshot, job),
@@ -204,9 +206,13 @@ fn shard_lock(shard: &Shard<'_>) -> Option<WaitReason> {
     wait_for_lock(shard.tree(), "its shard", &shard.lock())
 }
 
-fn server_lock(tree: &Tree, id: &str) -> Option<WaitReason> {
+fn server_lock(snapshot: &CachedSnapshot<'_>, id: &str) -> Option<WaitReason> {
+    let tree = &snapshot.tree;
     let server = tree.server(id);
-    wait_for_lock(tree, server.name(), &server.lock())
+    snapshot
+        .cache
+        .server_locks
+        .get_for(tree, id, || wait_for_lock(tree, server.name(), &server.lock()))
 }
 
 /// Names a server that the job needs; `None` if its health is GOOD.
@@ -219,15 +225,17 @@ fn wait_for_good_server(snapshot: &Snapshot, id: &str) -> Option<WaitReason> {
 }
 
 /// Explains a job that waits for its sub-jobs, with the obstacle of one of them as an example.
-fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
-    if let Some(deadlock) = deadlock_of(&snapshot.tree, job) {
-        let ids = listed(deadlock.jobs.iter().map(|member| &member.id));
-        return Some(WaitReason::new(format!("jobs {ids} wait for each other's locks")).next(deadlock.remedy));
+fn open_subjobs(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
+    if let Some(deadlock) = deadlock_of(snapshot, job) {
+        let reason = format!("jobs {} wait for each other's locks", deadlock.ids);
+        return Some(WaitReason::new(reason).next(&deadlock.remedy));
     }
 
-    let subjobs: Vec<Job> = Job::all_open(&snapshot.tree)
-        .filter(|other| other.parent() == Some(&job.id))
-        .collect();
+    let by_parent = snapshot
+        .cache
+        .subjobs
+        .get(&snapshot.tree, || Rc::new(subjobs_by_parent(&snapshot.tree)));
+    let subjobs = by_parent.get(&job.id)?;
     // Queued sub-jobs mostly wait for the running ones.
     let example = subjobs
         .iter()
@@ -251,7 +259,17 @@ fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     })
 }
 
-fn queued_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
+fn subjobs_by_parent(tree: &Tree) -> HashMap<String, Vec<Job>> {
+    let mut by_parent: HashMap<String, Vec<Job>> = HashMap::new();
+    for job in Job::all_open(tree) {
+        if let Some(parent) = job.parent().map(str::to_owned) {
+            by_parent.entry(parent).or_default().push(job);
+        }
+    }
+    by_parent
+}
+
+fn queued_move(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
     let tree = &snapshot.tree;
     let destination = job.string("toServer")?;
     if job.string("fromServer") == Some(destination) {
@@ -260,13 +278,11 @@ fn queued_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     }
 
     // Moves to the same server share its lock.
-    let is_exclusive = matches!(tree.server(destination).lock(), Lock::Exclusive(_));
+    let is_exclusive = tree.server(destination).is_locked_exclusively();
     if let Some(wait) = shard_lock(&shard_of(tree, job)?) {
         return Some(wait);
     }
-    if let Some(wait) = server_lock(tree, destination)
-        && is_exclusive
-    {
+    if is_exclusive && let Some(wait) = server_lock(snapshot, destination) {
         return Some(wait);
     }
     wait_for_good_server(snapshot, destination)

@@ -1,6 +1,6 @@
 //! `doctor`: the findings, and their fixes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use agencysh_doctor::{Finding, Severity, diagnose, fix};
 use agencysh_dump::source::Source;
@@ -168,12 +168,14 @@ fn run_fix(context: &CommandContext<'_>, ids: &[&str], options: &ChangeOptions) 
 
     let change = fix(&snapshot, ids);
     let before = diagnose(&snapshot, ids);
+    let known: HashSet<(&str, &str)> = before
+        .iter()
+        .flat_map(|old| old.paths.iter().map(move |path| (old.id, path.as_str())))
+        .collect();
     let mut remaining = diagnose(change.result(), ids);
     // A notice that first appears with the fix only says that the cluster has not carried out the fix yet.
-    remaining.retain(|finding| {
-        let is_old = |old: &Finding| old.id == finding.id && old.paths.contains(&finding.path);
-        finding.severity != Severity::Notice || before.iter().any(is_old)
-    });
+    remaining
+        .retain(|finding| finding.severity != Severity::Notice || known.contains(&(finding.id, finding.path.as_str())));
 
     for finding in &remaining {
         context.note(advice![

@@ -180,9 +180,12 @@ fn show_details(
     jobs: &[JobSummary],
     ids: &[String],
 ) -> NativeResult<ExitCode> {
+    // In reverse, so that the first entry remains of a job that is in several states.
+    let by_id: HashMap<&String, &JobSummary> = jobs.iter().rev().map(|job| (&job.id, job)).collect();
+
     let mut code = ExitCode::OK;
     for id in ids {
-        let Some(job) = jobs.iter().find(|job| job.id == *id) else {
+        let Some(&job) = by_id.get(id) else {
             context.note(format!("job not found: '{id}'"));
             code = ExitCode::FAILED;
             continue;

@@ -6,7 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use agencysh_doctor::{CollectionHealth, Impact, Overview, ReplicaHealth, ReplicaState, ShardHealth, overview};
+use agencysh_doctor::{
+    CollectionHealth, Impact, Overview, ReplicaHealth, ReplicaState, ShardHealth, overview_without_jobs,
+};
 use agencysh_model::words::{count, listed, word};
 use agencysh_model::{Advice, Comparison, Role, Snapshot, advice};
 use agencysh_natives::{NativeResult, source_error};
@@ -110,7 +112,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
     }
 
     let snapshot = context.source(&args.source)?.checked_snapshot().map_err(source_error)?;
-    let mut overview = overview(&snapshot, &[]);
+    let mut overview = overview_without_jobs(&snapshot, &[]);
     select(context, &snapshot, &mut overview, args)?;
 
     let mut comparisons = BTreeMap::new();

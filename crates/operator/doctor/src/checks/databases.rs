@@ -4,7 +4,8 @@
 //! *lost* and should be restored, or that they are *leftovers* of a drop. Reads of the tree are recorded as the
 //! preconditions of a fix, unless they are marked as `unrecorded`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
+use std::rc::Rc;
 
 use agencysh_model::collection::system_collection_names;
 use agencysh_model::words::plain;
@@ -15,6 +16,7 @@ use serde_json::json;
 use super::collections::abandoned_creation;
 use super::{IN_USE_AT_ONCE, TreeEntry};
 use crate::Impact::{self, Blocked, Degraded, Leftover, Note};
+use crate::cache::CachedSnapshot;
 use crate::finding::Problem;
 
 checks! {
@@ -135,14 +137,17 @@ fn creation_stuck(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem>
 }
 
 /// Returns whether any database has collections. There are none until the first coordinator has started.
-fn has_any_collection(tree: &Tree) -> bool {
-    let mut databases = tree.node("Plan/Collections").unrecorded().children();
-    databases.any(|(_, collections)| !collections.is_empty())
+fn has_any_collection(snapshot: &CachedSnapshot<'_>) -> bool {
+    snapshot.cache.has_any_collection.get(&snapshot.tree, || {
+        let mut databases = snapshot.tree.node("Plan/Collections").unrecorded().children();
+        databases.any(|(_, collections)| !collections.is_empty())
+    })
 }
 
-fn without_collections(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
+fn without_collections(snapshot: &CachedSnapshot<'_>, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
-    if entry.key == SYSTEM_DATABASE || has_entries(tree, "Plan/Collections", entry.key) || !has_any_collection(tree) {
+    if entry.key == SYSTEM_DATABASE || has_entries(tree, "Plan/Collections", entry.key) || !has_any_collection(snapshot)
+    {
         return None;
     }
 
@@ -368,14 +373,14 @@ fn view_without_name(_: &Snapshot, view: &TreeEntry<'_>) -> Option<Problem> {
     Some(Note.at(&name, UNUSABLE, "it has no name").about(subject))
 }
 
-fn view_index_missing(snapshot: &Snapshot, view: &TreeEntry<'_>) -> Vec<Problem> {
+fn view_index_missing(snapshot: &CachedSnapshot<'_>, view: &TreeEntry<'_>) -> Vec<Problem> {
     let node = view.node.at("indexes");
 
     let mut problems = Vec::new();
     for used in node.elements() {
         let collection = child_str(used, "collection").unwrap_or_default();
         let index = child_str(used, "index").unwrap_or_default();
-        if has_index(&snapshot.tree, view.database, collection, index) {
+        if has_index(snapshot, view.database, collection, index) {
             continue;
         }
 
@@ -388,13 +393,23 @@ fn view_index_missing(snapshot: &Snapshot, view: &TreeEntry<'_>) -> Vec<Problem>
 }
 
 /// Returns whether a collection has an index. Both are given by name or by id.
-fn has_index(tree: &Tree, database: &str, collection: &str, index: &str) -> bool {
-    let mut collections = tree.collections_of(database);
-    let Some(owner) = collections.find(|planned| planned.name() == Some(collection) || planned.id == collection) else {
-        return false;
-    };
+fn has_index(snapshot: &CachedSnapshot<'_>, database: &str, collection: &str, index: &str) -> bool {
+    let by_collection = snapshot.cache.planned_indexes.get_for(&snapshot.tree, database, || {
+        let mut lists = HashMap::new();
+        for owner in snapshot.tree.collections_of(database) {
+            let list = owner.plan.at("indexes").value().cloned().unwrap_or_default();
+            for key in owner.name().into_iter().chain([owner.id]) {
+                lists.entry(key.to_owned()).or_insert_with(|| list.clone());
+            }
+        }
+        Rc::new(lists)
+    });
 
-    let mut indexes = owner.plan.at("indexes").elements().iter();
+    let mut indexes = by_collection
+        .get(collection)
+        .and_then(Value::as_array)
+        .unwrap_or_default()
+        .iter();
     indexes.any(|planned| child_str(planned, "name") == Some(index) || child_str(planned, "id") == Some(index))
 }
 

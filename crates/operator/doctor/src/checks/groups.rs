@@ -7,6 +7,7 @@
 //! matched by position: the nth shards of all collections form a sheaf, which the nth log replicates.
 
 use std::collections::HashSet;
+use std::rc::Rc;
 
 use agencysh_model::words::{count, listed, names, plain};
 use agencysh_model::{Collection, Log, Node, Outage, Shard, Snapshot, Step, Tree};
@@ -14,6 +15,7 @@ use serde_json::json;
 
 use super::{NO_ACCESS, NOT_AS_REQUESTED, TreeEntry};
 use crate::Impact::{Leftover, Note, Unavailable};
+use crate::cache::CachedSnapshot;
 use crate::finding::Problem;
 
 checks! {
@@ -71,6 +73,7 @@ fn log_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     let member_ids = group.node.at("collections").keys().into_iter();
     let members: Vec<_> = member_ids
         .filter_map(|id| tree.collection(group.database, id))
+        .map(|member| (member.plan.at("shardsR2").strings(), member))
         .collect();
     let node = group.node.at("shardSheaves");
 
@@ -82,8 +85,7 @@ fn log_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
 
         let cause = format!("the replicated log {id} does not exist");
         let problems_before = problems.len();
-        for member in &members {
-            let shard_names = member.plan.at("shardsR2").strings();
+        for (shard_names, member) in &members {
             let Some(shard) = shard_names.get(index).and_then(|name| member.shard(name)) else {
                 continue;
             };
@@ -392,12 +394,13 @@ fn name_unused(snapshot: &Snapshot, names: &TreeEntry<'_>) -> Vec<Problem> {
     problems
 }
 
-fn log_unused(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+fn log_unused(snapshot: &CachedSnapshot<'_>, log: &Log<'_>) -> Option<Problem> {
     let id = log.plan.at("properties/implementation/parameters/groupId").value()?;
-    let groups = snapshot.tree.node("Plan/CollectionGroups").child(log.database);
-    let uses_log = |group: &Node<'_>| log_ids(group).iter().any(|used| *used == log.id);
-    // The log's own group is checked first, which saves a search through all groups.
-    if uses_log(&groups.child(plain(Some(id)))) || groups.children().any(|(_, group)| uses_log(&group)) {
+    let used = snapshot.cache.used_logs.get_for(&snapshot.tree, log.database, || {
+        let groups = snapshot.tree.node("Plan/CollectionGroups").child(log.database);
+        Rc::new(groups.children().flat_map(|(_, group)| log_ids(&group)).collect())
+    });
+    if used.contains(&*log.id) {
         return None;
     }
 

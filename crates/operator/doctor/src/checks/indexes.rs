@@ -3,6 +3,8 @@
 //! The Plan has one list of indexes for a collection, while Current has one for each shard, reported by its leader. The
 //! first checks look at the planned list. The last four compare it with the reports, through `compare_reports`.
 
+use std::rc::Rc;
+
 use agencysh_model::collection::{EDGE_COLLECTION, index_id, indexes, is_true};
 use agencysh_model::words::plain;
 use agencysh_model::{Collection, Snapshot, Step, child_str, is_creator_running};
@@ -10,6 +12,7 @@ use agencysh_store::Value;
 use serde_json::json;
 
 use crate::Impact::{self, Degraded, Leftover, Note};
+use crate::cache::CachedSnapshot;
 use crate::finding::Problem;
 
 checks! {
@@ -161,7 +164,7 @@ fn first_repeated<'a>(indexes: &'a [Value], key: &str) -> Option<&'a Value> {
     None
 }
 
-fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+fn view_missing(snapshot: &CachedSnapshot<'_>, collection: &Collection<'_>) -> Vec<Problem> {
     let links = planned_indexes(collection)
         .iter()
         .filter(|index| kind(index) == Some("arangosearch"));
@@ -181,10 +184,15 @@ fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
 }
 
 /// A link names its view by `globallyUniqueId`. For an old view, that is the view's id or ends with the id.
-fn view_exists(snapshot: &Snapshot, database: &str, linked: &str) -> bool {
-    let mut views = snapshot.tree.node("Plan/Views").child(database).children();
-    views
-        .any(|(id, view)| view.at("globallyUniqueId").string() == Some(linked) || linked.rsplit('/').next() == Some(id))
+fn view_exists(snapshot: &CachedSnapshot<'_>, database: &str, linked: &str) -> bool {
+    let views = snapshot.tree.node("Plan/Views").child(database);
+    let unique_ids = snapshot.cache.view_ids.get_for(&snapshot.tree, database, || {
+        let ids = views
+            .children()
+            .filter_map(|(_, view)| view.at("globallyUniqueId").string());
+        Rc::new(ids.map(str::to_owned).collect())
+    });
+    unique_ids.contains(linked) || linked.rsplit('/').next().is_some_and(|id| views.child(id).exists())
 }
 
 fn creation_stuck(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {

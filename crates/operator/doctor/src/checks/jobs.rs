@@ -15,6 +15,7 @@ use agencysh_store::Value;
 
 use super::TreeEntry;
 use crate::Impact::{self, Blocked, Degraded, Leftover, Note};
+use crate::cache::CachedSnapshot;
 use crate::deadlock::{blocked_parent, deadlock_of, deadlocks};
 use crate::finding::Problem;
 use crate::waiting::why_waiting;
@@ -354,10 +355,9 @@ fn deadlocked(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
         let cause = format!("{}, and each has moves to another of these servers", locks.join(", "));
         let problem = Blocked.at(&tree.node(deadlock.jobs[0].path()), "block each other for ever", cause);
-        let ids = listed(deadlock.jobs.iter().map(|job| &job.id));
         problems.push(
             problem
-                .about(format!("jobs {ids}"))
+                .about(format!("jobs {}", deadlock.ids))
                 .servers(servers)
                 .next(&deadlock.remedy),
         );
@@ -365,7 +365,7 @@ fn deadlocked(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     problems
 }
 
-fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
+fn slow(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
     let is_running = job.state == JobState::Pending;
     let node = tree.node(job.path());
@@ -378,7 +378,7 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         return None;
     }
     // A deadlock is one finding. A move that waits for the lock of a server is left to its parent, which is older.
-    if deadlock_of(tree, job).is_some() || blocked_parent(tree, job).is_some() {
+    if deadlock_of(snapshot, job).is_some() || blocked_parent(tree, job).is_some() {
         return None;
     }
 
@@ -435,8 +435,10 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
 }
 
 /// The most recently created job to clean out a server, in whatever state.
-fn latest_cleanout(tree: &Tree, server: &Server<'_>) -> Option<Job> {
-    let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
+fn latest_cleanout<'a>(tree: &'a Tree, server: &Server<'_>) -> Option<&'a Job> {
+    let jobs = JobState::ALL
+        .into_iter()
+        .flat_map(|state| tree.jobs_of_server(state, server.id));
     let attempts =
         jobs.filter(|job| job.kind() == Some(JobKind::CleanOutServer) && job.string("server") == Some(server.id));
     // Of two jobs in the same second, the one that has not failed counts as the later one.

@@ -293,7 +293,7 @@ fn may_lock_shard(tree: &Tree, job: &Job, shard_name: &str) -> bool {
     }
 
     // Shards that are distributed like another one, their prototype, move together and share the prototype's lock.
-    let prototype = |name| tree.find_shard(name).map(|shard| shard.prototype().name);
+    let prototype = |name| tree.look_up_shard(name).map(|shard| shard.prototype().name);
     prototype(job_shard).is_none_or(|job_prototype| Some(job_prototype) == prototype(shard_name))
 }
 

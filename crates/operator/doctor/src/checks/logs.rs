@@ -91,7 +91,12 @@ fn stalled(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
             names(snapshot, servers.clone())
         );
 
-        for log in tree.logs().filter(|log| stall.logs.contains(&log.name())) {
+        let mut keys = Vec::from_iter(stall.logs.iter().filter_map(|name| name.split_once('/')));
+        keys.sort_unstable();
+        for log in keys
+            .into_iter()
+            .filter_map(|(database, id)| tree.log(database, id.into()))
+        {
             let problem = if log.outage().is_some_and(|outage| !outage.allows_reads()) {
                 Unavailable.at(&log.plan, NO_ACCESS, &cause)
             } else {

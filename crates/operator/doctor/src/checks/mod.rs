@@ -46,8 +46,9 @@ mod logs;
 mod servers;
 mod shards;
 
-use agencysh_model::{AgentState, Collection, Job, JobState, Log, Node, Role, Server, Shard, Snapshot, Tree};
+use agencysh_model::{AgentState, Collection, Job, JobState, Log, Node, Server, Shard, Snapshot, Tree};
 
+use crate::cache::CachedSnapshot;
 use crate::finding::Problem;
 pub(crate) use agents::AGENCY_WITHOUT_LEADER;
 pub(crate) use jobs::named_servers;
@@ -79,13 +80,13 @@ pub(crate) struct Check {
     pub(crate) tags: &'static [Tag],
     pub(crate) scope: CheckScope,
     /// Returns the problems of one entry in the check's scope.
-    function: fn(&Snapshot, &CheckSubject<'_>) -> Vec<Problem>,
+    function: fn(&CachedSnapshot<'_>, &CheckSubject<'_>) -> Vec<Problem>,
 }
 
 impl Check {
     /// Runs the check on an entry. Unless a problem names its own subject, it is about the database, collection, shard
     /// or log that was examined.
-    pub(crate) fn examine(&self, snapshot: &Snapshot, subject: &CheckSubject<'_>) -> Vec<Problem> {
+    pub(crate) fn examine(&self, snapshot: &CachedSnapshot<'_>, subject: &CheckSubject<'_>) -> Vec<Problem> {
         let problems = (self.function)(snapshot, subject).into_iter();
         let named = problems.map(|problem| {
             if problem.has_subject() {
@@ -296,13 +297,6 @@ fn database_entry_keys(tree: &Tree, parents: &[&'static str]) -> Vec<EntryKeys> 
         entries.extend(ids.into_iter().map(|id| keys(parent, database, id)));
     }
     entries
-}
-
-/// The number of DB-servers that should have a replica of each satellite collection.
-fn satellite_replicas(tree: &Tree) -> u64 {
-    tree.planned_servers(Role::DbServer)
-        .filter(|server| !server.is_cleaned())
-        .count() as u64
 }
 
 /// Consequences that several checks share.

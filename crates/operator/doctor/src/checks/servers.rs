@@ -7,19 +7,21 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::rc::Rc;
 use std::time::Duration;
 
 use agencysh_model::copy::original_address;
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::words::{bring_back, collection_of_job, duration, listed, names, server_with_state, shown, word};
 use agencysh_model::{
-    Advice, BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot,
-    Step, Tree, advice, repair,
+    Advice, BOOTSTRAP_DONE_SUFFIX, HealthStatus, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot, Step,
+    Tree, advice, repair,
 };
 use agencysh_store::Value;
 
 use super::TreeEntry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
+use crate::cache::{CachedSnapshot, SharedNames};
 use crate::finding::Problem;
 
 checks! {
@@ -67,7 +69,7 @@ fn all_planned(tree: &Tree) -> impl Iterator<Item = Server<'_>> {
     Role::IN_CLUSTER.into_iter().flat_map(|role| tree.planned_servers(role))
 }
 
-fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+fn failed(snapshot: &CachedSnapshot<'_>, server: &Server<'_>) -> Option<Problem> {
     if server.role() != Some(Role::DbServer) || !server.is_failed() {
         return None;
     }
@@ -79,12 +81,7 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     }
 
     // The supervision moves shards away from a failed server, but not replicated logs.
-    let has_logs = snapshot
-        .tree
-        .without_recording()
-        .logs()
-        .any(|log| log.participants().contains(&server.id));
-    let condition = if has_logs {
+    let condition = if log_participants(snapshot).contains(server.id) {
         "this lists the moves that its logs need"
     } else {
         "and once it has no shard"
@@ -99,6 +96,15 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
             .at(&server.health(), "the cluster is missing a DB-server", cause)
             .next(next_step),
     )
+}
+
+/// The ids of the servers that take part in a replicated log.
+fn log_participants(snapshot: &CachedSnapshot<'_>) -> SharedNames {
+    snapshot.cache.log_participants.get(&snapshot.tree, || {
+        let tree = snapshot.tree.without_recording();
+        let ids = tree.logs().flat_map(|log| log.participants());
+        Rc::new(ids.map(str::to_owned).collect())
+    })
 }
 
 fn failover_not_started(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -116,14 +122,14 @@ fn failover_not_started(snapshot: &Snapshot, server: &Server<'_>) -> Option<Prob
 fn failed_over_collections(tree: &Tree, server: &Server<'_>) -> Vec<String> {
     let failed_at = server.health().at("Timestamp").time();
     // `None` is less than any time, so all failovers of the server count if the time of its failure is unknown.
-    let jobs = Job::all(tree, JobState::Finished).filter(|job| {
+    let jobs = tree.jobs_of_server(JobState::Finished, server.id).iter().filter(|job| {
         job.kind() == Some(JobKind::FailedLeader)
             && job.string("fromServer") == Some(server.id)
             && job.string("toServer").is_some()
             && job.string("timeFinished").and_then(parse_timestamp) >= failed_at
     });
 
-    let mut names: Vec<_> = jobs.filter_map(|job| collection_of_job(tree, &job)).collect();
+    let mut names: Vec<_> = jobs.filter_map(|job| collection_of_job(tree, job)).collect();
     // The names have the form `database/collection`, and those of system collections begin with an underscore.
     names.sort_by_cached_key(|name| (name.contains("/_"), name.clone()));
     names.dedup();
@@ -322,7 +328,7 @@ fn is_local(endpoint: &str) -> bool {
             .is_ok_and(|ip: IpAddr| ip.is_loopback() || ip.is_unspecified())
 }
 
-fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+fn endpoint_unusable(snapshot: &CachedSnapshot<'_>, server: &Server<'_>) -> Option<Problem> {
     let node = server.entry("Current/ServersRegistered").at("endpoint");
     let endpoint = &original_address(node.string()?);
     if !is_local(endpoint) {
@@ -333,9 +339,10 @@ fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem
         "names no machine".to_owned()
     } else {
         // A local endpoint does no harm if all servers are on one machine, so look for evidence that they are not.
-        let remote = all_planned(&snapshot.tree)
-            .filter_map(|other| other.original_endpoint())
-            .find(|other| !is_local(other))?;
+        let remote = snapshot.cache.remote_endpoint.get(&snapshot.tree, || {
+            let mut endpoints = all_planned(&snapshot.tree).filter_map(|other| other.original_endpoint());
+            endpoints.find(|other| !is_local(other))
+        })?;
         format!("works only on its own machine, while another server is at {remote}")
     };
 
@@ -395,11 +402,8 @@ fn cleanout_abandoned(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
         return None;
     }
 
-    let pending = snapshot.tree.node("Target/Pending");
-    if pending
-        .children()
-        .any(|(_, job)| job.at("server").string() == Some(server.id))
-    {
+    let running = snapshot.tree.jobs_of_server(JobState::Pending, server.id);
+    if running.iter().any(|job| job.string("server") == Some(server.id)) {
         return None;
     }
 

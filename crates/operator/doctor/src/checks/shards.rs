@@ -8,6 +8,7 @@
 //! job is changing, since the two lists are then expected to differ.
 
 use std::collections::HashSet;
+use std::rc::Rc;
 
 use agencysh_model::repair::server::failover_command;
 use agencysh_model::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
@@ -16,8 +17,9 @@ use agencysh_model::words::{
 };
 use agencysh_model::{Advice, Job, JobState, Outage, Role, Server, Shard, ShardGroup, Snapshot, Step, Tree, advice};
 
-use super::{NO_ACCESS, NO_WRITES, REDUCED_REDUNDANCY, satellite_replicas};
+use super::{NO_ACCESS, NO_WRITES, REDUCED_REDUNDANCY};
 use crate::Impact::{Degraded, Note, Unavailable};
+use crate::cache::CachedSnapshot;
 use crate::finding::Problem;
 use crate::waiting::why_waiting;
 
@@ -104,11 +106,26 @@ fn is_leader_down(shard: &Shard<'_>) -> bool {
         .is_none_or(|leader| shard.tree().server(leader).is_down())
 }
 
-/// The shard group to which a fix of the planned servers applies. `None` if the prototype's fix covers this shard.
-fn group_to_fix<'a>(shard: &Shard<'a>) -> Option<ShardGroup<'a>> {
+/// The fix of the planned servers in the group of a shard. `None` if the prototype's fix covers this shard.
+///
+/// All shards of a group may have the same problem, so `decide` runs once for each group and `purpose`.
+fn group_fix(
+    snapshot: &CachedSnapshot<'_>,
+    shard: &Shard<'_>,
+    purpose: &str,
+    decide: impl FnOnce(&ShardGroup<'_>) -> Option<Step>,
+) -> Option<Rc<Step>> {
     let prototype = shard.prototype();
     let is_covered = prototype.name != shard.name && prototype.servers == shard.servers;
-    if is_covered { None } else { changeable_group(shard).ok() }
+    if is_covered || shard.collection.has_logs() {
+        return None;
+    }
+
+    let key = format!("{purpose} in {}", prototype.plan().path());
+    snapshot.cache.group_fixes.get_for(&snapshot.tree, &key, || {
+        let group = changeable_group(shard).ok()?;
+        decide(&group).map(Rc::new)
+    })
 }
 
 /// The filter for a `replan` that takes no server away from the shards.
@@ -242,7 +259,7 @@ fn is_replaced(shard: &Shard<'_>, follower: &str) -> bool {
             .is_some_and(|factor| factor > 0 && working >= factor)
 }
 
-fn on_unknown_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
+fn on_unknown_server(snapshot: &CachedSnapshot<'_>, shard: &Shard<'_>) -> Vec<Problem> {
     distinct_servers(shard)
         .into_iter()
         .filter(|id| !snapshot.tree.server(id).is_planned())
@@ -250,9 +267,11 @@ fn on_unknown_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
         .collect()
 }
 
-fn unknown_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
+fn unknown_replica(snapshot: &CachedSnapshot<'_>, shard: &Shard<'_>, id: &str) -> Problem {
     if snapshot.tree.server(id).is_removed(Role::DbServer) {
-        return lost_server(snapshot, shard, id).fix(replica_removal(snapshot, shard, id));
+        let purpose = format!("remove {id}");
+        let fix = group_fix(snapshot, shard, &purpose, |group| replica_removal(snapshot, group, id));
+        return lost_server(snapshot, shard, id).shared_fix(fix);
     }
 
     let cause = format!(
@@ -265,10 +284,9 @@ fn unknown_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem 
         .next(format!("restart {}", names(snapshot, [id])))
 }
 
-/// The step that removes a departed server from the group of a shard, or `None` if that is not safe.
-fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Option<Step> {
-    let group = group_to_fix(shard)?;
-    let object = format!("{} from {}", snapshot.tree.server(removed).name(), describe(&group));
+/// The step that removes a departed server from a group, or `None` if that is not safe.
+fn replica_removal(snapshot: &Snapshot, group: &ShardGroup<'_>, removed: &str) -> Option<Step> {
+    let object = format!("{} from {}", snapshot.tree.server(removed).name(), describe(group));
 
     let is_leader = |shard: &Shard<'_>| shard.leader() == Some(removed);
     if !group.shards().iter().any(is_leader) {
@@ -281,7 +299,7 @@ fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Opt
         }
         let new_leader = None;
         let step = Step::new("remove", object);
-        return Some(replan(step, &group, new_leader, |id| id != removed));
+        return Some(replan(step, group, new_leader, |id| id != removed));
     }
 
     // The server is a leader. It can be removed only if it leads the whole group and a follower can take over.
@@ -293,7 +311,7 @@ fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Opt
 
     let name = snapshot.tree.server(leader).name();
     let step = Step::new("remove", format!("{object}, with {name} as the new leader"));
-    Some(replan(step, &group, Some(leader), |id| id != removed).irreversible(LEADER_CHANGE))
+    Some(replan(step, group, Some(leader), |id| id != removed).irreversible(LEADER_CHANGE))
 }
 
 fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
@@ -328,13 +346,14 @@ fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
 }
 
 /// Reports a leader that was asked to resign although no job is running. The fix reinstates it.
-fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+fn leader_resigned(snapshot: &CachedSnapshot<'_>, shard: &Shard<'_>) -> Option<Problem> {
     let leader = snapshot.tree.server(shard.leader()?);
     if !is_asked_to_resign(shard) || !is_not_leading(shard) {
         return None;
     }
 
-    let fix = reinstatement(shard, &leader);
+    let purpose = format!("reinstate {}", leader.id);
+    let fix = group_fix(snapshot, shard, &purpose, |group| reinstatement(group, &leader));
 
     let cause = format!(
         "the leader {} was asked to resign, and no job chooses another",
@@ -344,14 +363,13 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         Unavailable
             .at(&shard.plan(), NO_ACCESS, cause)
             .servers([leader.id])
-            .fix(fix),
+            .shared_fix(fix),
     )
 }
 
 /// The step that makes a resigned leader lead again. It has to be healthy, and Current must show that no other server
 /// has taken over in the group.
-fn reinstatement(shard: &Shard<'_>, leader: &Server<'_>) -> Option<Step> {
-    let group = group_to_fix(shard)?;
+fn reinstatement(group: &ShardGroup<'_>, leader: &Server<'_>) -> Option<Step> {
     let was_last_leader = |shard: &Shard<'_>| shard.in_sync().first() == Some(&leader.id);
     let can_lead_again = leader.is_good()
         && group.shards().iter().all(|shard| shard.leader() == Some(leader.id))
@@ -360,19 +378,22 @@ fn reinstatement(shard: &Shard<'_>, leader: &Server<'_>) -> Option<Step> {
         return None;
     }
 
-    let object = format!("{} as the leader of {}", leader.name(), describe(&group));
+    let object = format!("{} as the leader of {}", leader.name(), describe(group));
     let step = Step::new("restore", object);
-    Some(replan(step, &group, Some(leader.id), keep_every_server).irreversible(LEADER_CHANGE))
+    Some(replan(step, group, Some(leader.id), keep_every_server).irreversible(LEADER_CHANGE))
 }
 
-fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+fn leader_change_stuck(snapshot: &CachedSnapshot<'_>, shard: &Shard<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let job = Job::find(tree, JobState::Pending, shard.running_job()?)?;
     if !is_not_leading(shard) || shard.is_in_transition(snapshot) {
         return None;
     }
 
-    let wait = why_waiting(snapshot, &job);
+    let wait = snapshot
+        .cache
+        .running_jobs
+        .get_for(tree, &job.id, || why_waiting(snapshot, &job));
     let cause = format!("a {} job is changing the leader: {}", job.type_name(), wait.reason);
     let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause);
     Some(
@@ -382,7 +403,7 @@ fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     )
 }
 
-fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+fn server_repeated(snapshot: &CachedSnapshot<'_>, shard: &Shard<'_>) -> Option<Problem> {
     let planned = shard.planned();
     let (_, repeated) = planned
         .iter()
@@ -390,17 +411,14 @@ fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         .find(|(at, id)| planned[..*at].contains(id))?;
 
     let name = snapshot.tree.server(repeated).name();
-    let fix = group_to_fix(shard).map(|group| {
-        let step = Step::new(
-            "remove",
-            format!("the second entry of {name} from {}", describe(&group)),
-        );
+    let fix = group_fix(snapshot, shard, &format!("deduplicate {name}"), |group| {
+        let step = Step::new("remove", format!("the second entry of {name} from {}", describe(group)));
         let new_leader = None;
-        replan(step, &group, new_leader, keep_every_server)
+        Some(replan(step, group, new_leader, keep_every_server))
     });
 
     let problem = Degraded.at(&shard.plan(), REDUCED_REDUNDANCY, format!("{name} is planned twice"));
-    Some(problem.servers([*repeated]).fix(fix))
+    Some(problem.servers([*repeated]).shared_fix(fix))
 }
 
 fn missing_in_current(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
@@ -495,7 +513,7 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
 fn required_replicas(shard: &Shard<'_>) -> Option<u64> {
     // A factor of 0 stands for a satellite collection.
     match shard.collection.replication_factor()? {
-        0 => Some(satellite_replicas(shard.tree())),
+        0 => Some(shard.tree().usable_db_servers()),
         factor => Some(factor),
     }
 }

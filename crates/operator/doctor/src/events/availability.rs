@@ -340,7 +340,8 @@ fn changed_shards<'a>(entry: &EntryDiff<'a>, servers: &[&str]) -> ChangedShards<
 /// Adds the shards that are planned on any of these servers. There is no index for this, as servers fail far more
 /// rarely than the Plan changes.
 fn add_shards_on<'a>(tree: &'a Tree, servers: &[&str], changed: &mut ChangedShards<'a>) {
-    let is_concerned = |planned: &Value| planned.as_str().is_some_and(|id| servers.contains(&server_id(id)));
+    let servers: BTreeSet<&str> = servers.iter().copied().collect();
+    let is_concerned = |planned: &Value| planned.as_str().is_some_and(|id| servers.contains(server_id(id)));
 
     for (database, id, plan) in tree.database_entries(paths::PLAN_COLLECTIONS) {
         let Some(shards) = plan.get("shards").and_then(|shards| shards.as_object()) else {
@@ -364,12 +365,11 @@ fn changed_logs<'a>(entry: &EntryDiff<'a>, servers: &[&str]) -> BTreeSet<(&'a st
     }
 
     if !servers.is_empty() {
+        let servers: BTreeSet<&str> = servers.iter().copied().collect();
         for (database, id, plan) in entry.after.database_entries(paths::PLAN_LOGS) {
             let participants = plan.get("participantsConfig").and_then(|all| all.get("participants"));
-            if servers
-                .iter()
-                .any(|server| participants.and_then(|all| all.get(server)).is_some())
-            {
+            let participants = participants.and_then(Value::as_object);
+            if participants.is_some_and(|all| all.keys().any(|server| servers.contains(&**server))) {
                 changed.insert((database, id));
             }
         }

@@ -29,15 +29,15 @@ pub(super) fn observe<'a>(entry: &EntryDiff<'a>, timeline: &mut EventTimeline) -
 }
 
 /// Reports the databases that were created or dropped, and returns their names.
-fn observe_databases<'a>(entry: &EntryDiff<'a>, timeline: &mut EventTimeline) -> Vec<&'a str> {
-    let mut reported_databases = Vec::new();
+fn observe_databases<'a>(entry: &EntryDiff<'a>, timeline: &mut EventTimeline) -> BTreeSet<&'a str> {
+    let mut reported_databases = BTreeSet::new();
     for name in entry.keys(&[("Plan", "Databases")]) {
         let (tree, kind, verb) = match (has_database(entry.before, name), has_database(entry.after, name)) {
             (false, true) => (entry.after, EventKind::DatabaseCreated, "created"),
             (true, false) => (entry.before, EventKind::DatabaseDropped, "dropped"),
             _ => continue,
         };
-        reported_databases.push(name);
+        reported_databases.insert(name);
 
         let text = format!("database {name} was {verb}");
         let mut collections = tree

@@ -12,6 +12,9 @@ use super::occurrence::{Affected, Occurrence};
 use super::timeline::EventTimeline;
 use super::{EventKind, collections, jobs, logs};
 
+/// The jobs whose state a log entry changes, by the shard that they name.
+type JobsByShard<'a> = HashMap<&'a str, &'a Job>;
+
 #[derive(Debug, Default)]
 pub(super) struct Leaders {
     /// The previous leader of each log that is in an election, by database and log id.
@@ -21,11 +24,17 @@ pub(super) struct Leaders {
 impl Leaders {
     /// `jobs` are the jobs whose state this log entry changes.
     pub(super) fn observe(&mut self, entry: &EntryDiff<'_>, jobs: &[Job], timeline: &mut EventTimeline) {
-        observe_shards(entry, jobs, timeline);
-        self.observe_logs(entry, jobs, timeline);
+        // In reverse, so that the first job of each shard remains.
+        let by_shard: JobsByShard<'_> = jobs
+            .iter()
+            .rev()
+            .filter_map(|job| Some((job.string("shard")?, job)))
+            .collect();
+        observe_shards(entry, &by_shard, timeline);
+        self.observe_logs(entry, &by_shard, timeline);
     }
 
-    fn observe_logs(&mut self, entry: &EntryDiff<'_>, jobs: &[Job], timeline: &mut EventTimeline) {
+    fn observe_logs(&mut self, entry: &EntryDiff<'_>, jobs: &JobsByShard<'_>, timeline: &mut EventTimeline) {
         for (database, plan) in entry.database_entries("Plan", "ReplicatedLogs") {
             let key = (database.to_owned(), plan.key.to_owned());
             let remembered = self.former_log_leaders.remove(&key);
@@ -60,7 +69,7 @@ impl Leaders {
 }
 
 /// Reports the new leaders of shards with replication version 1.
-fn observe_shards(entry: &EntryDiff<'_>, jobs: &[Job], timeline: &mut EventTimeline) {
+fn observe_shards(entry: &EntryDiff<'_>, jobs: &JobsByShard<'_>, timeline: &mut EventTimeline) {
     for (database, plan) in entry.database_entries("Plan", "Collections") {
         for servers in plan.child("shards").children() {
             // Most changes of the Plan concern only followers, and this cheap test rules them out.
@@ -90,17 +99,21 @@ fn is_first_server_replaced(servers: Changed<'_>) -> bool {
 }
 
 /// The job that has changed the leader of a shard. Jobs name and lock the shard of the prototype.
-fn responsible_job(shard: &Shard<'_>, changed_jobs: &[Job]) -> Option<Job> {
+fn responsible_job(shard: &Shard<'_>, changed_jobs: &JobsByShard<'_>) -> Option<Job> {
     let prototype = shard.prototype();
-    let changed = changed_jobs
-        .iter()
-        .find(|job| job.string("shard") == Some(prototype.name));
+    let changed = changed_jobs.get(prototype.name).copied();
     changed
         .cloned()
         .or_else(|| Job::find_open(shard.tree(), prototype.lock().holders().first()?))
 }
 
-fn new_shard_leader(entry: &EntryDiff<'_>, shard: &Shard<'_>, former: &str, leader: &str, jobs: &[Job]) -> Occurrence {
+fn new_shard_leader(
+    entry: &EntryDiff<'_>,
+    shard: &Shard<'_>,
+    former: &str,
+    leader: &str,
+    jobs: &JobsByShard<'_>,
+) -> Occurrence {
     let job = responsible_job(shard, jobs);
     let job = job.as_ref().map(|job| jobs::reported_id(entry.after, job));
     new_leader(entry, Affected::shard(shard), former, leader, job)

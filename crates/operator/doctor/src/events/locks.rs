@@ -3,7 +3,7 @@
 //! Jobs take and release locks all the time, which is not worth a line. The locks are tracked only to notice when one
 //! becomes *stale*, which means that its holder is no open job. An invalid lock has the empty string as its holder.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use agencysh_model::{Job, Lease, Lock, Tree};
 
@@ -38,13 +38,13 @@ impl Locks {
                 let key = (table, name.to_owned());
                 let before = lock(entry.before, table, name);
                 let after = lock(entry.after, table, name);
-                for job in before.holders().iter().filter(|job| !after.holders().contains(job)) {
+                for job in holders_only_in(&before, &after) {
                     self.release(entry.before, job, &key, timeline);
                 }
                 // A lock that is known already keeps its entry, so that it is not reported twice.
-                for job in after.holders() {
+                for job in holders_only_in(&after, &before) {
                     self.held
-                        .entry((*job).to_owned())
+                        .entry(job.to_owned())
                         .or_default()
                         .entry(key.clone())
                         .or_default();
@@ -93,6 +93,16 @@ impl Locks {
 
 fn lock<'a>(tree: &'a Tree, table: &'static str, name: &'a str) -> Lock<'a> {
     Lock::read(&tree.node("Supervision").at(table).child(name))
+}
+
+/// The jobs that hold `lock`, but not `other`.
+fn holders_only_in<'a>(lock: &Lock<'a>, other: &Lock<'_>) -> Vec<&'a str> {
+    let others: HashSet<&str> = other.holders().iter().copied().collect();
+    lock.holders()
+        .iter()
+        .copied()
+        .filter(|job| !others.contains(*job))
+        .collect()
 }
 
 fn locked_name(tree: &Tree, (table, name): &LockKey) -> String {

@@ -79,6 +79,7 @@ impl EventRecorder {
         let previous = self.latest.replace((revision.index, after.clone()));
         let is_first = previous.is_none();
         let before = previous.map_or_else(Tree::default, |(_, tree)| tree);
+        after.reuse_indexes(&before);
         let entry = EntryDiff::new(&before, &after);
 
         // Causes come before their consequences.

@@ -183,6 +183,8 @@ struct BurstGroups<'a> {
     groups: Vec<OccurrenceGroup<'a>>,
     /// The index in `groups` of each group that can still be joined.
     open: HashMap<Wording<'a>, usize>,
+    /// Those of these indexes whose group is of the kind `InSync`.
+    open_in_sync: Vec<usize>,
     order: OrderGuard<'a>,
 }
 
@@ -197,6 +199,7 @@ impl<'a> BurstGroups<'a> {
 
         if self.order.needs_new_groups(kind, affected) {
             self.open.clear();
+            self.open_in_sync.clear();
             self.order = OrderGuard::default();
         }
         self.order.record(kind, affected);
@@ -209,6 +212,9 @@ impl<'a> BurstGroups<'a> {
         if let Some(&slot) = self.open.get(&wording) {
             self.join(slot, recorded, anchor);
         } else {
+            if kind == EventKind::InSync {
+                self.open_in_sync.push(self.groups.len());
+            }
             self.open.insert(wording, self.groups.len());
             self.groups.push(OccurrenceGroup::new(recorded, anchor));
         }
@@ -224,10 +230,8 @@ impl<'a> BurstGroups<'a> {
 
         // A collection must be reported as available before it is reported as in sync.
         if group.kind == EventKind::Available {
-            for (wording, &open_slot) in &self.open {
-                if wording.kind == EventKind::InSync {
-                    self.groups[open_slot].anchor = anchor;
-                }
+            for &open_slot in &self.open_in_sync {
+                self.groups[open_slot].anchor = anchor;
             }
         }
     }

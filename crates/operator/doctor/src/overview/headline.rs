@@ -3,10 +3,10 @@
 //! The headline is one sentence. A known outage always comes first. Without one, it says "Nothing is unavailable" only
 //! if the whole tree was read and nothing casts doubt on the health records, and is more cautious otherwise.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use agencysh_model::Snapshot;
 use agencysh_model::words::{count, listed};
+use agencysh_model::{Server, Snapshot};
 
 use super::{CollectionHealth, DatedFinding, ReplicaState};
 use crate::checks::{SUPERVISION_MAINTENANCE, Tag};
@@ -91,9 +91,23 @@ fn down_servers(snapshot: &Snapshot, collections: &[CollectionHealth]) -> Vec<St
         .map(|replica| &*replica.server)
         .collect();
 
+    // A name that two servers have selects neither.
+    let mut servers: HashMap<&str, Option<Server<'_>>> = HashMap::new();
+    for server in snapshot.tree.known_servers() {
+        servers
+            .entry(server.name())
+            .and_modify(|other| *other = None)
+            .or_insert(Some(server));
+    }
+
     let mut by_state: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for name in names {
-        let state = match snapshot.tree.find_server(name).filter(|server| server.is_planned()) {
+        let state = match servers
+            .get(name)
+            .copied()
+            .flatten()
+            .filter(|server| server.is_planned())
+        {
             None => "left the cluster",
             Some(server) if server.is_failed() => "FAILED",
             Some(server) if server.has_shut_down() => "shut down",

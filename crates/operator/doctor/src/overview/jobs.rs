@@ -8,16 +8,20 @@ use agencysh_model::{Job, JobState, Snapshot, Tree, child_str};
 use agencysh_store::Value;
 
 use super::JobSummary;
+use crate::cache::{CachedSnapshot, watched};
 use crate::waiting::{stopped_by, why_waiting};
 
 /// Only the [`Overview::jobs`](super::Overview::jobs), without the cost of a diagnosis.
 pub fn job_summaries(snapshot: &Snapshot) -> Vec<JobSummary> {
     let unreadable = Job::all_open(&snapshot.tree).find(Job::blocks_all_jobs);
 
+    let watched = watched(snapshot);
+    let cached = CachedSnapshot::new(&watched);
+
     let mut summaries = Vec::new();
     for state in [JobState::ToDo, JobState::Pending, JobState::Failed, JobState::Finished] {
         let first = summaries.len();
-        summaries.extend(Job::all(&snapshot.tree, state).map(|job| summary(snapshot, &job, unreadable.as_ref())));
+        summaries.extend(Job::all(&snapshot.tree, state).map(|job| summary(&cached, &job, unreadable.as_ref())));
         // Within a state, the newest job comes first. Among jobs of the same second, the length puts 99 before 100.
         summaries[first..].sort_by_key(|job: &JobSummary| (Reverse(job.created), job.id.len()));
     }
@@ -25,7 +29,7 @@ pub fn job_summaries(snapshot: &Snapshot) -> Vec<JobSummary> {
 }
 
 /// Summarizes a job. If an `unreadable` job stops the supervision, that is the reason why every open job waits.
-fn summary(snapshot: &Snapshot, job: &Job, unreadable: Option<&Job>) -> JobSummary {
+fn summary(snapshot: &CachedSnapshot<'_>, job: &Job, unreadable: Option<&Job>) -> JobSummary {
     let tree = &snapshot.tree;
     let time = |key| job.string(key).and_then(parse_timestamp);
     let wait = if !JobState::OPEN.contains(&job.state) {

@@ -27,6 +27,14 @@ use crate::{Event, Impact, diagnose};
 /// Assesses a cluster. `events` are the events up to the snapshot, oldest first, and may be empty. They are used to
 /// date the problems for which the tree has no timestamp.
 pub fn overview(snapshot: &Snapshot, events: &[Event]) -> Overview {
+    Overview {
+        jobs: job_summaries(snapshot),
+        ..overview_without_jobs(snapshot, events)
+    }
+}
+
+/// Like [`overview()`], but leaves [`Overview::jobs`] empty, which saves explaining each job.
+pub fn overview_without_jobs(snapshot: &Snapshot, events: &[Event]) -> Overview {
     let findings = diagnose(snapshot, &[]).into_iter();
     let problems: Vec<DatedFinding> = findings
         .map(|finding| DatedFinding {
@@ -45,7 +53,7 @@ pub fn overview(snapshot: &Snapshot, events: &[Event]) -> Overview {
         problems,
         collections,
         servers: server_health(snapshot),
-        jobs: job_summaries(snapshot),
+        jobs: Vec::new(),
     };
     overview.date_problems(snapshot, events);
     overview

@@ -11,11 +11,16 @@ use crate::checks::{AGENCY_WITHOUT_LEADER, LOCK_STALE, SERVER_MAINTENANCE, Tag};
 use crate::finding::AffectedData;
 use crate::{Event, EventKind, Finding, Impact};
 
-/// The time since which each collection has been harmed without interruption, by its full name.
+/// What the events say about the start of problems.
 #[derive(Default)]
 struct Onsets<'a> {
+    /// The time since which each collection has been harmed without interruption, by its full name.
     unavailable: HashMap<&'a str, SystemTime>,
     degraded: HashMap<&'a str, SystemTime>,
+    /// The start of each server's maintenance, by its id.
+    maintenance: HashMap<&'a str, Option<SystemTime>>,
+    /// The position and the time of the latest event about a stale lock, by the id of its job.
+    stale_locks: HashMap<&'a str, (usize, Option<SystemTime>)>,
 }
 
 impl<'a> Onsets<'a> {
@@ -23,7 +28,8 @@ impl<'a> Onsets<'a> {
     /// available again still counts as degraded until it is in sync.
     fn of(events: &'a [Event]) -> Self {
         let mut onsets = Self::default();
-        for event in events {
+        for (position, event) in events.iter().enumerate() {
+            onsets.add_maintenance_or_lock(position, event);
             for name in event.collections.iter().map(String::as_str) {
                 match (event.kind, event.time) {
                     (EventKind::Unavailable, Some(time)) => {
@@ -46,6 +52,28 @@ impl<'a> Onsets<'a> {
         }
 
         onsets
+    }
+
+    fn add_maintenance_or_lock(&mut self, position: usize, event: &'a Event) {
+        match event.kind {
+            // A maintenance that was extended has several events; the first one since the last end counts.
+            EventKind::MaintenanceOn => {
+                for id in &event.servers {
+                    self.maintenance.entry(id.as_str()).or_insert(event.time);
+                }
+            }
+            EventKind::MaintenanceOff => {
+                for id in &event.servers {
+                    self.maintenance.remove(id.as_str());
+                }
+            }
+            EventKind::LockStale => {
+                for id in &event.jobs {
+                    self.stale_locks.insert(id.as_str(), (position, event.time));
+                }
+            }
+            _ => {}
+        }
     }
 
     /// The earliest onset among the collections of a finding, provided that the finding is about replicas.
@@ -83,7 +111,7 @@ pub(super) fn set_onsets(problems: &mut [DatedFinding], snapshot: &Snapshot, eve
         let finding = &problem.finding;
         problem.since = by_timestamp(tree, finding)
             .or_else(|| onsets.earliest(tree, finding))
-            .or_else(|| by_event(tree, finding, events));
+            .or_else(|| by_event(tree, finding, &onsets));
 
         // Nothing is written without a leader, so the loss of the leader leaves no trace.
         if finding.id == AGENCY_WITHOUT_LEADER {
@@ -126,22 +154,16 @@ fn timestamp_at(tree: &Tree, path: &str) -> Option<SystemTime> {
 }
 
 /// Dates the maintenance of a server, or a stale lock, by the event that reported it.
-fn by_event(tree: &Tree, finding: &Finding, events: &[Event]) -> Option<SystemTime> {
+fn by_event(tree: &Tree, finding: &Finding, onsets: &Onsets<'_>) -> Option<SystemTime> {
     let (_, key) = finding.path.rsplit_once('/')?;
-    let mut latest_first = events.iter().rev();
-    let event = match finding.id {
-        // A maintenance that was extended has several events; the first one since the last end counts.
-        SERVER_MAINTENANCE => latest_first
-            .filter(|event| event.servers.iter().any(|id| id == key))
-            .take_while(|event| event.kind != EventKind::MaintenanceOff)
-            .filter(|event| event.kind == EventKind::MaintenanceOn)
-            .last(),
+    match finding.id {
+        SERVER_MAINTENANCE => *onsets.maintenance.get(key)?,
         LOCK_STALE => {
             let lock = agencysh_model::Lock::read(&tree.node(&finding.path));
-            let is_holder = |id: &String| lock.holders().contains(&id.as_str());
-            latest_first.find(|event| event.kind == EventKind::LockStale && event.jobs.iter().any(is_holder))
+            let reports = lock.holders().iter().filter_map(|id| onsets.stale_locks.get(*id));
+            let (_, time) = reports.max()?;
+            *time
         }
         _ => None,
-    };
-    event?.time
+    }
 }

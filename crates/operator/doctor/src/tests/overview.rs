@@ -301,6 +301,59 @@ fn a_job_says_why_it_waits() {
 }
 
 #[test]
+fn jobs_share_a_reason_and_its_uncertainty() {
+    let mut cluster = cluster();
+    cluster.with(json!({
+        "Target/ToDo/7": shard_job("7", "moveShard"), "Target/ToDo/8": shard_job("8", "moveShard"),
+        "Target/ToDo/9": shard_job("9", "failedLeader"),
+    }));
+    let reasons = |snapshot: &Snapshot| {
+        let jobs = job_summaries(snapshot).into_iter().filter(|job| job.id != "9");
+        jobs.map(|job| job.waiting.unwrap()).collect::<Vec<_>>()
+    };
+    assert_eq!(
+        reasons(&cluster.snapshot()),
+        ["the failover 9 (failedLeader) has to start first"; 2]
+    );
+
+    // Only the failover depends on Current.
+    let part = json!({"arango": cluster.set("Current", Json::Null).tree});
+    let part = Snapshot::of_dump(part.into(), None, Agents::default());
+    assert_eq!(reasons(&part), ["unknown, as only a part of the tree was read"; 2]);
+}
+
+#[test]
+fn each_job_knows_its_own_deadlock() {
+    // 1, 2 and 3 wait in a ring, and 4 and 5 for each other. 3 also waits for 4, and 6 for 1.
+    let mut cluster = cluster();
+    for (id, awaited) in [(1, "2"), (2, "3"), (3, "14"), (4, "5"), (5, "4"), (6, "1")] {
+        let parent = job(
+            &id.to_string(),
+            "cleanOutServer",
+            json!({"server": format!("PRMR-{id}")}),
+        );
+        cluster.set(&format!("Target/Pending/{id}"), parent);
+        cluster.set(&format!("Supervision/DBServers/PRMR-{id}"), json!(id.to_string()));
+        for other in awaited.chars() {
+            let part = format!("{id}-{other}");
+            let destination = json!({"toServer": format!("PRMR-{other}")});
+            cluster.set(&format!("Target/ToDo/{part}"), job(&part, "moveShard", destination));
+        }
+    }
+
+    let jobs = job_summaries(&cluster.snapshot());
+    let summary = |id: char| jobs.iter().find(|job| job.id == id.to_string()).unwrap();
+    for (members, names, aborted) in [("123", "1, 2 and 3", 3), ("45", "4 and 5", 5)] {
+        for job in members.chars().map(summary) {
+            assert_eq!(job.waiting, Some(format!("jobs {names} wait for each other's locks")));
+            let remedy = job.next_step.as_ref().unwrap().without_target();
+            assert_eq!(remedy, format!("agencysh server clean-out --abort {aborted}"));
+        }
+    }
+    assert_eq!(summary('6').waiting.as_deref(), Some("it waits for its sub-job 6-1"));
+}
+
+#[test]
 fn a_failed_clean_out_counts_until_it_is_repeated_or_old() {
     let is_reported = |changes: Json| {
         let mut cluster = cluster();
