@@ -89,6 +89,7 @@ impl SignsOfLife {
 pub(crate) struct Observation<'a> {
     pub(super) tree: Tree,
     servers: &'a [Server],
+    servers_by_id: HashMap<&'a str, &'a Server>,
     signs: &'a SignsOfLife,
     agency: &'a AgencyClient,
     stalls: &'a StallSearch<'a>,
@@ -98,7 +99,7 @@ pub(crate) struct Observation<'a> {
 
 impl Observation<'_> {
     fn server(&self, id: &str) -> Option<&Server> {
-        self.servers.iter().find(|server| server.id.as_deref() == Some(id))
+        self.servers_by_id.get(id).copied()
     }
 
     /// The tree, in which the servers that are down or have given no sign of life are marked for the model's rules.
@@ -357,6 +358,10 @@ pub(crate) fn observe_until<T>(
             attempt(&Observation {
                 tree: tree.clone(),
                 servers: &servers,
+                servers_by_id: servers
+                    .iter()
+                    .filter_map(|server| Some((server.id.as_deref()?, server)))
+                    .collect(),
                 signs: &signs,
                 agency: &agency,
                 stalls: &stalls,
