@@ -187,6 +187,7 @@ fn each_method_of_the_agency_manager_is_found_with_and_without_its_object() {
     let docs: Vec<_> = docs.cloned().collect();
     let methods = docs.iter().filter(|doc| doc.namespace == "arangosh/agency_mgr");
     let methods = methods.filter(|doc| !doc.name.starts_with("get_") && !doc.name.starts_with("set_"));
+    let methods = methods.filter(|doc| doc.name != "assigned");
     let methods: Vec<&str> = methods.map(|doc| doc.name.trim_end_matches('_')).collect();
     assert!(methods.contains(&"getAt"), "{methods:?}");
 

@@ -53,6 +53,11 @@ fn get_urls() { js::get(global::OVERRIDES, "urls") ?? js::map(get_agencyInstance
 /// `agency_mgr::get_endpoints() -> List`
 fn get_endpoints() { js::get(global::OVERRIDES, "endpoints") ?? js::map(get_agencyInstances(), "endpoint") }
 
+/// Records the servers that are assigned to a member. The managers refuse to act while one is of another cluster.
+///
+/// `agency_mgr::assigned(name: string, value: any) -> any`
+fn assigned(name, value) { servers::record_assignment("agencyMgr", name, value) }
+
 /// Describes the agency as plain data.
 ///
 /// `agency_mgr::getStructure() -> Object`
@@ -62,10 +67,15 @@ fn getStructure() {
     js::assign(js::omit(js::value(config), ["agentNames"]), global::OVERRIDES)
 }
 
-/// Adopts a result of `getStructure`. As in arangosh, requests still go to `agencyInstances`.
+/// Adopts a result of `getStructure`. With that of another cluster, the managers refuse to act.
 ///
 /// `agency_mgr::setFromStructure(structure: Object) -> ()`
-fn setFromStructure(structure) { js::assign(global::OVERRIDES, js::pick(structure, global::STRUCTURE_MEMBERS)); () }
+fn setFromStructure(structure) {
+    js::assign(global::OVERRIDES, js::pick(structure, global::STRUCTURE_MEMBERS));
+    for entry in js::entries(global::OVERRIDES) {
+        servers::record_assignment("agencyMgr.getStructure()", entry[0], entry[1]);
+    }
+}
 
 /// Returns whether all agents are running.
 ///
@@ -87,7 +97,7 @@ fn moreIsAlreadyRunning() { count_running(servers::with_role()) > get_agencySize
 fn detectAgencyAlive() { detectAgencyAlive(()) }
 fn detectAgencyAlive(auth) {
     if shouldBeCompleted() && !moreIsAlreadyRunning() {
-        election::wait_for_common_leader(#{ cluster: cluster::current(), timeout: () }, ());
+        election::wait_for_common_leader(#{ cluster: servers::managed_cluster(), timeout: () }, ());
         warn_on_error("cannot reset the log level", || cluster::set_log_level("agent", "agency", "info"));
     }
 }
@@ -175,7 +185,8 @@ fn getAgency(path, method, body) { send_text(method, path, body, #{}) }
 /// `agency_mgr::getAnyAgent(agent: server, path: string, method: string, body?: string) -> Object`
 fn getAnyAgent(agent, path, method) { getAnyAgent(agent, path, method, ()) }
 fn getAnyAgent(agent, path, method, body) {
-    let response = send_text(method, path, body, #{ agent: agent.endpoint, timeout: 10 });
+    let address = agent?.url ?? agent?.endpoint ?? servers::instance_of(agent).url;
+    let response = send_text(method, path, body, #{ agent: address, timeout: 10 });
     if response.code == 307 { getAgency(path, method, body) } else { response }
 }
 
@@ -200,7 +211,7 @@ fn dumpAgent(agent, path, method, name, directory) {
 /// `agency_mgr::dumpAgency() -> string`
 ///
 /// Errors: those of `dump::agency`.
-fn dumpAgency() { dump::agency(cluster::current()).archive }
+fn dumpAgency() { dump::agency(servers::managed_cluster()).archive }
 
 /// Takes one dump before a forced shutdown, unless a timeout caused the shutdown. A failed dump is only logged.
 ///
@@ -208,7 +219,7 @@ fn dumpAgency() { dump::agency(cluster::current()).archive }
 fn dumpAgencyIfNotYet(forceTerminate) { dumpAgencyIfNotYet(forceTerminate, ()) }
 fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
     if js::truthy(forceTerminate) && !js::truthy(timeoutReached) {
-        warn_on_error("cannot dump the agency", || dump::if_not_yet(cluster::current(), "forced"));
+        warn_on_error("cannot dump the agency", || dump::if_not_yet(servers::managed_cluster(), "forced"));
     }
 }
 
@@ -216,7 +227,7 @@ fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
 ///
 /// `agency_mgr::delaySupervisionFailoverActions(seconds: integer) -> ()`
 fn delaySupervisionFailoverActions(seconds) {
-    cluster::configure_agents(#{
+    servers::managed_cluster().configure_agents(#{
         supervision_delay_add_follower: seconds,
         supervision_delay_failed_follower: seconds,
     });
@@ -237,7 +248,7 @@ fn getServerRebootId(id) { getAt(`Current/ServersKnown/${js::text(id)}/rebootId`
 /// `agency_mgr::bumpServerRebootId(id: string) -> integer`
 ///
 /// Errors: `cluster.unknown_server`.
-fn bumpServerRebootId(id) { cluster::find(id).bump_reboot_id() }
+fn bumpServerRebootId(id) { servers::managed_cluster().find(id).bump_reboot_id() }
 
 /// Returns the entry of a server in `Current/DBServers`; undefined if there is none.
 ///
@@ -265,8 +276,9 @@ fn serverFailed(id) { checkServerHealth(id, "FAILED") }
 ///
 /// Errors: those of `server.remove`.
 fn removeServerFromAgency(id) {
+    let owner = servers::managed_cluster();
     try {
-        cluster::find(id).remove();
+        owner.find(id).remove();
     } catch (error) {
         let is_unknown = errors::normalize(error).kind == "cluster.unknown_server";
         if !is_unknown || servers::agency().exists(`Supervision/Health/${js::text(id)}`) { throw; }
@@ -339,7 +351,7 @@ fn getCollectionShardsAndLogs(db, collection) {
 ///
 /// Errors: those of `recovery::recover`. Unlike that function, this one also removes the leaders from the Target.
 fn bumpTermOfLogsAndWaitForConfirmation(database, collection) {
-    let location = #{ cluster: cluster::current(), database: database };
+    let location = #{ cluster: servers::managed_cluster(), database: database };
     let affected = recovery::logs_of(collection._name, location);
     let written = affected.map(|log| {
         log.set_leader((), #{ wait: false });
@@ -569,7 +581,7 @@ fn createTermSpecification(term, participants, leader) {
     if leader !in js::plain(participants) {
         throw errors::of_kind("log.bad_spec", `leader ${leader} is not a participant`);
     }
-    js::object(specs::term(cluster::current(), term, leader))
+    js::object(specs::term(servers::managed_cluster(), term, leader))
 }
 
 /// Returns the path of a key. As in JavaScript, undefined becomes "undefined", where Rhai would write nothing.

@@ -29,5 +29,5 @@ fn member(name) {
 
 /// Returns what is stored when a script assigns a value: the environment has only strings.
 ///
-/// `env::assigned(value: any) -> string`
-fn assigned(value) { js::text(value) }
+/// `env::assigned(name: string, value: any) -> string`
+fn assigned(name, value) { js::text(value) }

@@ -54,6 +54,11 @@ fn get_options() { servers::options() }
 /// `instance_manager::get_rootDir() -> string`
 fn get_rootDir() { fs::temp_dir() }
 
+/// Records the servers that are assigned to a member. The managers refuse to act while one is of another cluster.
+///
+/// `instance_manager::assigned(name: string, value: any) -> any`
+fn assigned(name, value) { servers::record_assignment("instanceManager", name, value) }
+
 /// Describes the cluster as plain data, without secrets.
 ///
 /// `instance_manager::getStructure() -> Object`
@@ -82,12 +87,12 @@ fn getTypeToUrlsMap() {
 /// Returns `endpoint`.
 ///
 /// `instance_manager::findEndpoint() -> string`
-fn findEndpoint() { get_endpoint() }
+fn findEndpoint() { js::require("arangosh/instance_manager").endpoint }
 
 /// Makes the server at `endpoint` the current one, in the database `_system`.
 ///
 /// `instance_manager::reconnect() -> boolean`
-fn reconnect() { servers::frontends()[0].connect() }
+fn reconnect() { arango::reconnect(findEndpoint(), #{ keep_credentials: true, arangosh_defaults: true }) }
 
 /// Saves the current connection and database, and changes to the database `_system`.
 ///
@@ -130,7 +135,7 @@ fn stopServerWaitFailed(server) {
 fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
     let suspended = if js::is_nil(server) {
-        cluster::servers().filter(|server| server.state() in ["suspended", "unreachable"])
+        servers::managed_cluster().servers().filter(|server| server.state() in ["suspended", "unreachable"])
     } else {
         [servers::instance_of(server)].filter(|server| server.state() != "running")
     };
@@ -160,14 +165,14 @@ fn checkInstanceAlive() { js::every(servers::with_role(), |server| server.isRunn
 ///
 /// Errors: `cluster.crashed`; `wait.timeout`.
 fn checkClusterAlive() {
-    wait::poll(|| check_statuses(cluster::current()), #{ label: "all servers to be GOOD", timeout: 60 });
+    wait::poll(|| check_statuses(servers::managed_cluster()), #{ label: "all servers to be GOOD", timeout: 60 });
     true
 }
 
 /// Stops all servers, and returns whether none has crashed or had to be killed.
 ///
 /// `instance_manager::shutdownInstance() -> boolean`
-fn shutdownInstance() { cluster::shutdown(#{ dump: false }).clean }
+fn shutdownInstance() { servers::managed_cluster().shutdown(#{ dump: false }).clean }
 
 /// Returns `status` true: servers without JavaScript have no garbage to collect.
 ///
@@ -199,6 +204,9 @@ fn resignLeaderShip(server) { jobs::resign_leadership(servers::instance_of(serve
 /// Errors: `cluster.unknown_shard`; `change.refused`; `jobs.failed`; `wait.timeout`.
 fn moveShard(db, name, shard, from, to) { moveShard(db, name, shard, from, to, ()) }
 fn moveShard(db, name, shard, from, to, seconds) {
+    let owner = servers::managed_cluster();
+    let ends = #{ from: servers::instance_in(owner, from), to: servers::instance_in(owner, to) };
+
     let collection = `${name}`;
     if regex::is_match(collection, "^[0-9]+$") {
         collection = agency::get(`Plan/Collections/${db}/${collection}/name`) ?? collection;
@@ -208,7 +216,7 @@ fn moveShard(db, name, shard, from, to, seconds) {
         throw errors::of_kind("cluster.unknown_shard", `${db}/${name} has no shard ${shard}`);
     }
 
-    let job = jobs::move_shard(moved, #{ from: servers::instance_of(from), to: servers::instance_of(to) });
+    let job = jobs::move_shard(moved, ends);
     if seconds != () && seconds < 0 {
         return job.id;
     }
@@ -277,9 +285,9 @@ fn debugResetRaceControl(role, server) {
 ///
 /// `instance_manager::debugTerminate() -> ()`
 fn debugTerminate() {
-    for server in servers::with_role() {
+    for instance in servers::matching((), ()) {
         // `server.debugTerminate()` would call this very function.
-        js::apply_method(server, "debugTerminate", []);
+        js::apply_method(servers::handle_of(instance), "debugTerminate", []);
     }
 }
 

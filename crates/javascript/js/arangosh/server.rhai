@@ -221,7 +221,7 @@ fn getMetric(name) { servers::metric(servers::instance_of(this), name) }
 ///
 /// Errors: `cluster.unsupported` for a server without failure points.
 fn debugSetFailAt(point) {
-    fail_points::set_on(point, (), this.url);
+    fail_points::set_on(point, (), this);
     true
 }
 
@@ -230,7 +230,7 @@ fn debugSetFailAt(point) {
 /// `server.debugClearFailAt(point?: string) -> boolean`
 fn debugClearFailAt() { this.debugClearFailAt(()) }
 fn debugClearFailAt(point) {
-    fail_points::clear_on(point, (), this.url);
+    fail_points::clear_on(point, (), this);
     true
 }
 

@@ -7,7 +7,7 @@
 
 import "<stdlib>/arangosh/support/servers" as servers;
 
-// The failure points to clear when a suspended server resumes. Each entry has the server's `name` and the `point`.
+// The failure points to clear when a suspended server resumes. Each entry has the `server` and the `point`.
 const POSTPONED = js::list();
 
 /// Sets a failure point on the running servers that match a role and a server, both optional.
@@ -36,7 +36,7 @@ fn clear_on(point, role, server) {
         if servers::may_respond(instance) {
             clear_now(instance, point);
         } else if instance.state() in ["suspended", "unreachable"] {
-            js::handle(global::POSTPONED).push(#{ name: instance.name, point: point });
+            js::handle(global::POSTPONED).push(#{ server: key_of(instance), point: point });
         }
     }
 }
@@ -46,7 +46,7 @@ fn clear_on(point, role, server) {
 /// `fail_points::clear_postponed(instance: Server) -> ()`
 fn clear_postponed(instance) {
     let postponed = global::POSTPONED;
-    for entry in js::filter(postponed, #{ name: instance.name }) {
+    for entry in js::filter(postponed, #{ server: key_of(instance) }) {
         postponed.splice(postponed.indexOf(entry), 1);
         clear_now(instance, entry.point);
     }
@@ -84,6 +84,8 @@ fn crash(instance) {
     try_request(instance, "PUT", "/_admin/debug/crash");
     wait::poll(|| !try_request(instance, "GET", "/_api/version"), #{ label: `${instance.name} to end` });
 }
+
+private fn key_of(instance) { `${instance.cluster.number}/${instance.name}` }
 
 private fn clear_now(instance, point) {
     if_supported(|| if point == () { instance.clear_fail_at() } else { instance.clear_fail_at(point) });

@@ -21,7 +21,7 @@ fn at(database, id) {
     if type_of(database) != "string" || database == "" || "/" in database {
         throw errors::of_kind("argument.invalid", `${term::compact(database)} is not the name of a database`);
     }
-    store::log_handle(cluster::current(), database, number)
+    store::log_handle(servers::managed_cluster(), database, number)
 }
 
 /// Returns the ids of the given number of random DB-servers, 3 if the number is `()`.

@@ -12,16 +12,74 @@ import "<stdlib>/arangosh/support/values" as values;
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();
 
-// The instance of each handle, by `name_and_url`. With it, a handle stays with its cluster if the target changes.
+// The instance of each handle, by `identity_of`. With it, a handle stays with its cluster if the target changes.
 const INSTANCES = cell::create(#{});
 
 // The `details` of the servers' version by the number of their cluster. They are requested once.
 const BUILDS = cell::create(#{});
 
-/// Returns the agency of the run's cluster.
+// The members of the managers that name servers.
+const SERVER_MEMBERS = ["agencyEndpoint", "agencyInstances", "arangods", "endpoint", "endpoints", "url", "urls"];
+
+// What scripts have assigned to those, by names such as `agencyMgr.urls`. A list may change after its assignment.
+const ASSIGNED = js::object();
+
+// The handles of the agents by the number of their cluster. Scripts can change their addresses.
+const AGENTS = js::object();
+
+// The keys are the numbers of clusters, each with a server that has been found in it.
+const VERIFIED = js::object();
+
+/// Records an assignment to a member of a manager for `managed_cluster`, and returns the value.
+///
+/// `servers::record_assignment(manager: string, name: string, value: any) -> any`
+fn record_assignment(manager, name, value) {
+    if name in global::SERVER_MEMBERS {
+        js::set_member(global::ASSIGNED, `${manager}.${name}`, value);
+    }
+    value
+}
+
+/// Returns the run's cluster, on which the managers act, unless a script has given them servers of another one.
+///
+/// `servers::managed_cluster() -> Cluster`
+///
+/// Errors: `cluster.unknown_server`.
+fn managed_cluster() {
+    let current = cluster::current();
+    for entry in js::entries(global::ASSIGNED) {
+        check_member(current, entry[0], entry[1]);
+    }
+    check_member(current, "agencyMgr.agencyInstances", js::get(global::AGENTS, `${current.number}`));
+    current
+}
+
+/// Throws unless the value of a member, a server or a list of them, belongs to a cluster.
+private fn check_member(current, member, value) {
+    for server in js::list().concat(value) {
+        if !js::truthy(server) {
+            continue;
+        }
+        let key = `${current.number} ${identity_of(server)}`;
+        if key in global::VERIFIED {
+            continue;
+        }
+
+        try {
+            instance_in(current, server);
+        } catch (error) {
+            if errors::normalize(error).kind != "cluster.unknown_server" { throw; }
+            let problem = `${member} names a server outside the run's cluster, on which alone the managers act`;
+            throw errors::of_kind("cluster.unknown_server", `${problem}: ${errors::normalize(error).message}`);
+        }
+        js::set_member(global::VERIFIED, key, true);
+    }
+}
+
+/// Returns the agency of `managed_cluster`.
 ///
 /// `servers::agency() -> Agency`
-fn agency() { cluster::agency() }
+fn agency() { managed_cluster().agency() }
 
 /// Returns `global.instanceManager`: that of the test framework, or else ours.
 ///
@@ -46,20 +104,48 @@ fn with_role(role) {
     js::list(instances.map(|instance| handle_of(instance)))
 }
 
-/// Finds the instance for a handle, an id, a name, a short name, a URL or an endpoint.
+/// Finds the instance for a handle, a structure, an id, a name, a short name, a URL or an endpoint.
 ///
 /// `servers::instance_of(server: any) -> Server`
 ///
+/// A handle or a `Server` stays with its cluster. Anything else has to belong to that of the run.
 /// Errors: `cluster.unknown_server`.
-fn instance_of(server) {
+fn instance_of(server) { known_instance(server) ?? instance_in(managed_cluster(), server) }
+
+/// Like `instance_of`, but the server has to belong to the given cluster.
+///
+/// `servers::instance_in(owner: Cluster, server: any) -> Server`
+///
+/// Errors: `cluster.unknown_server`.
+fn instance_in(owner, server) {
     if type_of(server) == "string" {
-        return cluster::find(server);
+        return owner.find(server);
     }
-    let key = name_and_url(server);
-    global::INSTANCES.get().get(key) ?? cluster::find(server.name)
+    let known = known_instance(server);
+    if known?.cluster?.number == owner.number {
+        return known;
+    }
+
+    // All clusters use the same names, and a copy of a cluster even has the same ids.
+    let addresses = [server?.url, server?.endpoint].filter(|address| js::truthy(address));
+    let instance = owner.find(addresses.get(0) ?? server?.id ?? server.name);
+    let has_other_id = js::truthy(server?.id) && instance.id != () && instance.id != server.id;
+    if has_other_id || addresses.some(|address| owner.find(address) != instance) {
+        throw errors::of_kind("cluster.unknown_server", `the cluster has no server '${identity_of(server)}'`);
+    }
+    instance
 }
 
-private fn name_and_url(handle) { `${handle.name} ${handle?.url}` }
+private fn known_instance(server) {
+    if type_of(server) == "Server" { server } else { global::INSTANCES.get().get(identity_of(server)) }
+}
+
+private fn identity_of(server) {
+    if type_of(server) == "string" {
+        return server;
+    }
+    `${server?.name} ${server?.id} ${server?.url} ${server?.endpoint}`
+}
 
 /// Finds the instance that `arango` is connected to.
 ///
@@ -74,7 +160,7 @@ fn current_instance() { cluster::find(http::endpoint_to_url(arango::endpoint()))
 ///
 /// Errors: `cluster.unknown_server`.
 fn matching(role, server) {
-    let instances = if js::truthy(server) { [instance_of(server)] } else { all_instances() };
+    let instances = if js::truthy(server) { [instance_of(server)] } else { instances_in(managed_cluster()) };
     instances.filter(|instance| !js::truthy(role) || instance.role == role)
 }
 
@@ -106,8 +192,14 @@ fn handle_of(instance) {
             url: status.url,
         });
         let instances = global::INSTANCES;
-        let name = name_and_url(handles[key]);
-        instances.modify(|| { this[name] = instance; });
+        let identity = identity_of(handles[key]);
+        instances.modify(|| { this[identity] = instance; });
+
+        if status.role == "agent" {
+            let number = `${instance.cluster.number}`;
+            let agents = js::get(global::AGENTS, number) ?? js::list();
+            js::set_member(global::AGENTS, number, agents.concat(handles[key]));
+        }
     }
     handles[key]
 }
@@ -125,11 +217,13 @@ fn frontends() {
 /// `servers::options() -> Object`
 fn options() {
     let build = build_details();
+    let instances = all_instances();
+    let count = |role| instances.filter(|instance| instance.role == role).len();
     js::object(#{
-        agencySize: matching("agent", ()).len(),
-        cluster: matching("single", ()).is_empty(),
-        coordinators: matching("coordinator", ()).len(),
-        dbServers: matching("dbserver", ()).len(),
+        agencySize: count.call("agent"),
+        cluster: count.call("single") == 0,
+        coordinators: count.call("coordinator"),
+        dbServers: count.call("dbserver"),
         isInstrumented: "true" in [build?.asan, build?.tsan, build?.coverage],
         skipServerJS: (build["v8-version"] ?? "none") in ["none", ""],
     })
@@ -169,9 +263,9 @@ private fn build_details() {
 }
 
 /// Lists all servers. Unlike `cluster::servers`, arangosh keeps those that have been removed from the agency.
-private fn all_instances() {
-    cluster::snapshot().arangods.map(|server| cluster::find(server.name))
-}
+private fn all_instances() { instances_in(cluster::current()) }
+
+private fn instances_in(owner) { owner.snapshot().arangods.map(|server| owner.find(server.name)) }
 
 /// Like `requests::raw`, but repeats a refused request as the superuser, to whom arangod reserves some routes.
 ///

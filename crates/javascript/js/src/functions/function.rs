@@ -344,14 +344,18 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
 /// Writes a property, or calls its setter.
 pub(crate) fn set_property(ctx: &Call, object: &JsObject, name: ImmutableString, value: Dynamic) -> Result<()> {
     let Some(accessor) = object.property(&name).and_then(Dynamic::try_cast::<Accessor>) else {
-        object.insert(name, arangosh_module::assigned_value(ctx, object, value)?);
+        let stored = arangosh_module::assigned_value(ctx, object, &name, value)?;
+        object.insert(name, stored);
         return Ok(());
     };
 
     match accessor.setter {
         Some(setter) => drop(call(ctx, &setter, Some(&object.clone().into()), vec![value])?),
         // Our modules use getters for what are plain, writable properties in arangosh, so allow the assignment.
-        None if ArangoshModule::of(object).is_some() => object.insert(name, value),
+        None if ArangoshModule::of(object).is_some() => {
+            let stored = arangosh_module::assigned_value(ctx, object, &name, value)?;
+            object.insert(name, stored);
+        }
         None => {}
     }
 

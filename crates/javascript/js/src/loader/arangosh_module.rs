@@ -32,7 +32,7 @@ pub(super) const GETTER_PREFIX: &str = "get_";
 /// `fn member(name)` returns an undeclared property, such as `db.orders`, or `()` if there is none.
 const LOOKUP_FUNCTION: &str = "member";
 
-/// `fn assigned(value)` converts each value that is assigned to a property. The environment stores only strings, say.
+/// `fn assigned(name, value)` returns what an assignment stores. The environment stores only strings, say.
 const CONVERSION_FUNCTION: &str = "assigned";
 
 /// In `fn join(first, rest)`, the last parameter gets all remaining arguments as a list.
@@ -233,9 +233,9 @@ pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> 
 }
 
 /// Returns the value that is stored when `value` is assigned to a property of `object`.
-pub(crate) fn assigned_value(ctx: &Call, object: &JsObject, value: Dynamic) -> Result {
+pub(crate) fn assigned_value(ctx: &Call, object: &JsObject, name: &str, value: Dynamic) -> Result {
     match ArangoshModule::of(object).and_then(|module| module.conversion.clone()) {
-        Some(conversion) => call(ctx, &conversion, None, vec![value]),
+        Some(conversion) => call(ctx, &conversion, None, vec![name.into(), value]),
         None => Ok(value),
     }
 }
