@@ -308,10 +308,13 @@ fn shut_down(options: &GlobalOptions) -> Result<ExitCode, CommandFailure> {
 
 /// The cluster of a `cluster up`, and its topology file.
 fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), CommandFailure> {
-    if let Servers::Missing(problem) = options.connection.named_servers() {
-        return Err(usage(problem));
-    }
-    let Some(topology) = options.connection.announced_topology_file() else {
+    let topology = match options.connection.named_servers() {
+        Servers::Missing(problem) => return Err(usage(problem)),
+        Servers::Topology(_) => options.connection.announced_topology_file(),
+        // An endpoint in the file of `-c` outranks AGENCYSH_TOPOLOGY, which may name another cluster.
+        _ => None,
+    };
+    let Some(topology) = topology else {
         return Err(usage("--topology FILE is needed; `cluster up` prints it".to_owned()));
     };
 

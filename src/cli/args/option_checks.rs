@@ -19,6 +19,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
 use super::argv::{self, RewrittenArgs};
+use super::config_file::{AllowedNames, ConfigFiles};
 use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_protective};
 use super::tokens::{ArgToken, takes_next_word, words};
 use crate::cli::{CommandResult, UsageError, output};
@@ -100,9 +101,12 @@ impl ParsedCommandLine<'_> {
         // The arguments of the script are the last words of the command line.
         let first_argument = words.len().saturating_sub(call.argument_count);
         let before_separator = words.iter().take_while(|word| *word != "--");
-        for word in before_separator.skip(first_argument) {
-            let name = ArgToken::new(word).option;
-            if let Some(option) = self.usage_if_protective(&name) {
+        for (index, word) in before_separator.enumerate().skip(first_argument) {
+            let token = ArgToken::new(word);
+            let name = token.option;
+            let value = token.value.map(PathBuf::from);
+            let value = value.or_else(|| words.get(index + 1).map(PathBuf::from));
+            if let Some(option) = self.usage_if_protective(&name, value.as_deref()) {
                 let script = &call.usage;
                 return Err(UsageError::Other(format!(
                     "{name} after the script would be passed to the script, and have no effect on the run; write \
@@ -148,11 +152,14 @@ impl ParsedCommandLine<'_> {
             "eval" => "eval CODE".to_owned(),
             "run" => {
                 let file = matches.get_one::<PathBuf>("file")?;
-                // The name of a missing file may be a misspelt command, for which `run` has a better message.
-                if !file.exists() && file != Path::new("-") {
+                if file == Path::new("-") {
+                    "run -".to_owned()
+                } else if file.exists() {
+                    path_word(file)
+                } else {
+                    // The name of a missing file may be a misspelt command, for which `run` has a better message.
                     return None;
                 }
-                path_word(file)
             }
             _ => return None,
         };
@@ -163,9 +170,9 @@ impl ParsedCommandLine<'_> {
 
     /// If `name` is a spelling of a protective option, returns it as a usage line has it, such as `--endpoint URL`. The
     /// actual value is not repeated, because it may be a secret.
-    fn usage_if_protective(&self, name: &str) -> Option<String> {
-        // A configuration file may set any protective option.
-        if name == "--configuration" {
+    fn usage_if_protective(&self, name: &str, value: Option<&Path>) -> Option<String> {
+        // A configuration file may set any protective option. Scripts often use the shorter names for their own files.
+        if name == "--configuration" || (matches!(name, "-c" | "--config") && value.is_some_and(sets_endpoint)) {
             return Some(format!("{name} FILE"));
         }
 
@@ -220,4 +227,22 @@ impl ParsedCommandLine<'_> {
         let value = self.matches.try_get_one::<bool>(option.get_id().as_str());
         matches!(value, Ok(Some(false)))
     }
+}
+
+/// Returns whether a path leads to a configuration file of arangosh that names a server.
+fn sets_endpoint(file: &Path) -> bool {
+    // A pipe can be read only once.
+    if !file.is_file() {
+        return false;
+    }
+
+    let mut config = ConfigFiles::default();
+    config.add(file.to_owned());
+    let names = AllowedNames {
+        known: &["server.endpoint"],
+        is_tolerated: |_, _| true,
+    };
+    config
+        .read(names)
+        .is_ok_and(|options| options.iter().any(|option| option.name == "server.endpoint"))
 }

@@ -94,6 +94,24 @@ fn two_variables_choose_no_servers() {
 }
 
 #[test]
+fn the_endpoint_of_a_configuration_file_is_never_passed_over() {
+    let folder = Folder::new();
+    let file = folder.file("a.conf", "[server]\nendpoint = tcp://127.0.0.1:1\n");
+    let run = |args: &[&str]| output_of(program().env("AGENCYSH_TOPOLOGY", folder.path_of("t.json")).args(args));
+
+    let result = run(&["-c", &file, "cluster", "suspend", "agent1"]);
+    assert_exit(&result, 2, "--topology FILE is needed");
+
+    let result = run(&["eval", "1", "-c", &file]);
+    assert_exit(&result, 2, "`agencysh -c FILE eval CODE`");
+    let result = run(&["run", "-", "--config", &file]);
+    assert_exit(&result, 2, "`agencysh --config FILE run -`");
+
+    let own = folder.file("own.conf", "[shop]\nopen = true\n");
+    assert_prints(&run(&["--embedded", "eval", "env::args().len()", "-c", &own]), "2\n");
+}
+
+#[test]
 fn a_suite_does_not_run_on_the_servers_of_a_variable() {
     let folder = Folder::new();
     let suite = "const jsunity = require('jsunity');
