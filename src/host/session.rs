@@ -169,6 +169,7 @@ impl ReplSession {
         };
 
         let mut variables = self.variables();
+        variables.extend(self.shadowed_constants());
         variables.retain(|(_, value)| self.reaches(vec![value.clone()], Vec::new(), is_behind));
 
         let resolver = &self.host.interpreter.resolver;
@@ -452,6 +453,16 @@ impl ReplSession {
         visible
             .into_iter()
             .map(|(name, value)| (name.to_owned(), value.flatten()))
+            .collect()
+    }
+
+    /// The constants that a variable of the same name hides, as `global::NAME`. Functions still use them by that name.
+    pub(crate) fn shadowed_constants(&self) -> BTreeMap<String, Dynamic> {
+        let scope = lock(&self.scope);
+        scope
+            .iter_raw()
+            .filter(|(name, is_constant, _)| *is_constant && scope.is_constant(name) == Some(false))
+            .map(|(name, _, value)| (format!("global::{name}"), value.flatten_clone()))
             .collect()
     }
 

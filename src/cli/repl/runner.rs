@@ -4,7 +4,7 @@
 //! JavaScript in a call, `run_entry` evaluates the Rhai, and `finish` reports the result. They pass along a callback
 //! `show`, with which commands such as `:time` and `:type` choose what to print for the value.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::rc::Rc;
@@ -69,6 +69,8 @@ pub(super) struct EntryRunner<'o> {
     pub(super) target: TargetSummary,
     /// Why the target is refused, while `arango` is connected to another cluster.
     pub(super) target_refusal: Option<String>,
+    /// Whether the session has moved to another cluster.
+    has_moved: Cell<bool>,
     /// Set while pasted entries are waiting to run. A pager would block them.
     has_more_entries: bool,
     /// The Rhai for JavaScript that has just been refused, which the next prompt suggests.
@@ -96,6 +98,7 @@ impl<'o> EntryRunner<'o> {
             probe,
             target,
             target_refusal: None,
+            has_moved: Cell::new(false),
             has_more_entries: false,
             suggestion: None,
             transcript: Transcript::default(),
@@ -129,12 +132,18 @@ impl<'o> EntryRunner<'o> {
             return ControlFlow::Continue(());
         }
 
+        let shadowed = self.session.borrow().shadowed_constants().len();
         let begin = Instant::now();
         let next = self.dispatch(text);
         self.last_duration = begin.elapsed();
         run::note_unsupported(self.options, self.session.borrow().host());
         if next.is_continue() {
             self.note_left_target();
+
+            // `let` seems to replace a constant that has stayed behind, but functions keep using it.
+            if self.has_moved.get() && self.session.borrow().shadowed_constants().len() > shadowed {
+                self.note_left_behind();
+            }
         }
         next
     }
@@ -161,6 +170,7 @@ impl<'o> EntryRunner<'o> {
 
     /// Names the variables and modules that have not followed to another cluster.
     fn note_left_behind(&self) {
+        self.has_moved.set(true);
         let left_behind = self.session.borrow().leave_behind(self.target_refusal.is_some());
         for (text, names) in [
             ("these variables still use the former cluster", left_behind.variables),

@@ -243,3 +243,17 @@ fn a_failed_target_ends_a_piped_session() {
     let result = output_of(arangosh.arg("--server.endpoint=none").write_stdin(input));
     assert_eq!((result.code, result.stdout.as_str()), (Some(1), "1\n"));
 }
+
+#[test]
+fn a_shadowed_constant_that_stays_behind_is_named() {
+    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
+    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
+    repl.run("const A = agency::current(); const B = agency::current();");
+    repl.run("let A = 1;");
+
+    let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
+    assert_contains(&shown, "former cluster: B, global::A\r\n");
+    let shown = repl.run("let B = agency::current();");
+    assert_contains(&shown, "former cluster: global::A, global::B\r\n");
+    repl.leave();
+}
