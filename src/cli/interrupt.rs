@@ -40,6 +40,9 @@ static FIRST_SIGNAL: Mutex<Option<Instant>> = Mutex::new(None);
 /// Set when the next Ctrl-C exits the process.
 static EXITS_ON_NEXT: AtomicBool = AtomicBool::new(false);
 
+/// Set when SIGTERM or SIGHUP has interrupted an entry of the REPL.
+static ENDS_REPL: AtomicBool = AtomicBool::new(false);
+
 /// Set while the REPL runs in a paused script. An interrupt then concerns only one of its entries.
 static IS_PAUSED: AtomicBool = AtomicBool::new(false);
 
@@ -72,12 +75,18 @@ pub(crate) fn exit_on_next() {
 /// Makes the next Ctrl-C interrupt the script.
 pub(crate) fn reset() {
     EXITS_ON_NEXT.store(false, Ordering::SeqCst);
+    ENDS_REPL.store(false, Ordering::SeqCst);
     *lock(&FIRST_SIGNAL) = None;
 }
 
 /// Returns whether Ctrl-C has been pressed, provided that neither `reset` nor `exit_on_next` was called since.
 pub(crate) fn is_pressed() -> bool {
     EXITS_ON_NEXT.load(Ordering::SeqCst) || output::failure().is_some()
+}
+
+/// Returns whether the signal that has interrupted an entry was meant for the whole REPL.
+pub(crate) fn ends_repl() -> bool {
+    ENDS_REPL.load(Ordering::SeqCst)
 }
 
 /// Stops the run like a first signal, without counting as one. After a signal, the run is ending anyway.
@@ -145,6 +154,9 @@ fn record_arrival() -> bool {
 pub(crate) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
     on_signal(move |signal| {
         if count_request(signal) == StopRequest::First {
+            if signal == SignalKind::terminate() || signal == SignalKind::hangup() {
+                ENDS_REPL.store(true, Ordering::SeqCst);
+            }
             // The terminal does this itself for Ctrl-C, but not for a signal from another process.
             discard_terminal_input();
             handle.interrupt();

@@ -202,6 +202,9 @@ impl<'a> TerminalRepl<'a> {
                     if self.run_entry(&entry).is_break() {
                         break;
                     }
+                    if interrupt::ends_repl() {
+                        return ReplEnding::Exit(ExitCode::INTERRUPTED);
+                    }
                     if interrupt::is_pressed() {
                         self.discard_read_ahead();
                     } else if self.runner.code != ExitCode::OK && !entry.trim().is_empty() {
