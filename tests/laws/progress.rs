@@ -119,7 +119,7 @@ fn a_change_that_a_quorum_has_committed_needs_no_heartbeats() {
 
 #[test]
 fn a_call_that_changes_nothing_still_needs_heartbeats() {
-    let mut world = prepared(Subject::Log, 1);
+    let world = prepared(Subject::Log, 1);
     world.caller.run("log.set_leader(log.leader())");
     // Unlike a suspension, this is not known to the caller.
     world.other.run("cluster.partition([[log.leader()]])");

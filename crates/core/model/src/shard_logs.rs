@@ -14,7 +14,10 @@ use crate::{Tree, paths};
 enum Pairing<'a> {
     /// In ArangoDB versions without collection groups, a log's id is the number of its shard.
     ByNumber(&'a Object),
-    BySheaf { shards: &'a [Value], sheaves: &'a [Value] },
+    BySheaf {
+        shards: &'a [Value],
+        sheaves: &'a [Value],
+    },
 }
 
 impl Tree {
@@ -25,7 +28,10 @@ impl Tree {
 
         let planned = paths::plan_collection(database, collection);
         let Some(group) = self.number(&format!("{planned}/groupId")) else {
-            return self.get(&format!("{planned}/shards"))?.as_object().map(Pairing::ByNumber);
+            return self
+                .get(&format!("{planned}/shards"))?
+                .as_object()
+                .map(Pairing::ByNumber);
         };
 
         let sheaves = self.elements(&format!("{}/shardSheaves", paths::plan_group(database, group)));
