@@ -468,7 +468,7 @@ pub mod natives {
     /// The model is that of `model::read(cluster, paths)`, but without the time. A log in it has a `problem` until its
     /// leader and a quorum have shown that they are alive: by a heartbeat during the wait, or by committing a term or a
     /// configuration that was not planned at its start.
-    /// Option `since: Model`: an earlier read of the same call, which stands for the start. A log that it lacks is new.
+    /// Option `since: any`: an earlier model of the same call, which stands for the start. A log that it lacks is new.
     /// Option `timeout: seconds = 120`.
     /// Option `heartbeats: boolean = true`: without them, a log is judged by its records alone.
     /// Option `label: string = "the cluster"`: completes "waiting for …" in errors.
@@ -493,9 +493,10 @@ pub mod natives {
 
         let label = options.string("label")?.unwrap_or_default();
         let needs_heartbeats = options.is_set("heartbeats")?;
-        let since = options
-            .value("since")?
-            .and_then(|since| since.clone().try_cast::<Model>());
+        let since = options.value("since")?.map(|since| since.clone().try_cast::<Model>());
+        let since = since
+            .map(|model| model.ok_or_else(|| NativeError::wrong_type("expected a Model")))
+            .transpose()?;
         let progress = Progress::new(&wanted, since.as_ref().map(|model| &model.tree));
 
         // With an agent, a change ends the pause.
