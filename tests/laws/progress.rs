@@ -109,12 +109,26 @@ fn a_change_that_a_quorum_has_committed_needs_no_heartbeats() {
         "log.bump_term()",
         "log.set_flags(log.followers()[0], #{ forced: true })",
         "log.set_leader(log.followers()[0])",
-        "log.reconfigure(#{ leader: log.followers()[0] }).wait_until_finished()",
         "log.add_participant(spare)",
     ] {
         // Two heartbeats of a server are a second apart, and the first pause for them is half of that.
         assert_within(&world.call(change, None), 0.49);
     }
+
+    // The supervision looks for new jobs once a second.
+    let job = "log.reconfigure(#{ leader: log.followers()[0] }).wait_until_finished()";
+    assert_within(&world.call(job, None), 1.49);
+}
+
+#[test]
+fn a_shard_can_move_as_soon_as_its_leader_has_changed() {
+    let world = prepared(Subject::Shard, 1);
+    world.caller.run(
+        "for round in 0..4 {
+            logs::of_shard(shard).set_leader(shard.followers()[0]);
+            jobs::move_shard(shard, #{ to: shard.followers()[0] }).wait_until_finished();
+        }",
+    );
 }
 
 #[test]

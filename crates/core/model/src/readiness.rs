@@ -105,6 +105,7 @@ impl<'a> Log<'a> {
             .or_else(|| self.uncommitted_config())
             .or_else(|| self.late_participant())
             .or_else(|| self.stale_shard())
+            .or_else(|| self.stale_shard_report())
             .or_else(|| self.unverified_quorum())?;
 
         let reports = self.current.at("supervision/StatusReport").elements();
@@ -300,6 +301,13 @@ impl<'a> Log<'a> {
     fn stale_shard(&self) -> Option<String> {
         let stale = self.shards().into_iter().find(Shard::lags_behind_log)?;
         Some(format!("shard {} does not list the servers of its log yet", stale.name))
+    }
+
+    /// A new leader reports its shards last. Until then, a move of one would be refused.
+    fn stale_shard_report(&self) -> Option<String> {
+        let is_stale = |shard: &Shard<'_>| !shard.in_sync().is_empty() && !shard.is_led_as_planned();
+        let stale = self.shards().into_iter().find(is_stale)?;
+        Some(format!("Current still has the former leader of shard {}", stale.name))
     }
 }
 
