@@ -25,6 +25,11 @@ const DESCRIBED_MEMBERS = [
     "name", "instanceRole", "id", "shortName", "url", "endpoint", "port", "pid", "suspended", "exitStatus",
 ];
 
+/// Records that an address is assigned. The managers refuse to act while an agent has one of another cluster.
+///
+/// `server::assigned(name: string, value: any) -> any`
+fn assigned(name, value) { servers::record_change_of_handle(name, value) }
+
 /// The name in the cluster, such as `DBServer0001`; undefined for agents.
 ///
 /// `server.get_shortName() -> string | ()`

@@ -40,6 +40,14 @@ fn record_assignment(manager, name, value) {
     value
 }
 
+/// Records an assignment to a member of a handle, after which `managed_cluster` checks the agents. Returns the value.
+///
+/// `servers::record_change_of_handle(name: string, value: any) -> any`
+fn record_change_of_handle(name, value) {
+    record_assignment("server", name, ());
+    value
+}
+
 /// Returns the run's cluster, on which the managers act, unless a script has given them servers of another one.
 ///
 /// `servers::managed_cluster() -> Cluster`
@@ -47,6 +55,10 @@ fn record_assignment(manager, name, value) {
 /// Errors: `cluster.unknown_server`.
 fn managed_cluster() {
     let current = cluster::current();
+    if js::is_empty(global::ASSIGNED) {
+        return current;
+    }
+
     for entry in js::entries(global::ASSIGNED) {
         check_member(current, entry[0], entry[1]);
     }
@@ -183,7 +195,7 @@ fn handle_of(instance) {
     let key = `${instance.cluster.number}/${instance.name}`;
     if key !in handles {
         let status = instance.status();
-        handles[key] = js::assign(js::create(js::require("arangosh/server")), #{
+        let members = js::object(#{
             endpoint: status.endpoint,
             id: status.id,
             instanceRole: status.role,
@@ -191,6 +203,7 @@ fn handle_of(instance) {
             port: status.port,
             url: status.url,
         });
+        handles[key] = js::set_prototype(members, js::require("arangosh/server"));
         let instances = global::INSTANCES;
         let identity = identity_of(handles[key]);
         instances.modify(|| { this[identity] = instance; });
