@@ -87,7 +87,7 @@ const FEATURES = {
   "sha256": [text, (content) => crypto.sha256(content).length],
   "base64": [text, (content) => internal.base64Decode(internal.base64Encode(content)).length === content.length],
   "jwt": [records, (list) => crypto.jwtDecode("key", crypto.jwtEncode("key", { list }, "HS256")).list.length],
-  "random": [() => records().length, (length) => crypto.genRandomAlphaNumbers(length).length],
+  "random": [() => records().length, (length) => crypto.genRandomSalt(length).length],
   "logging": [() => records().length, logLines],
 };
 

@@ -74,7 +74,7 @@ fn prepare(feature) {
         "sha256" => [fs::read("text.txt"), || crypto::sha256(this).len()],
         "base64" => [fs::read("text.txt"), || crypto::base64_decode(crypto::base64_encode(this)).len() == this.len()],
         "jwt" => [#{ list: json::read("records.json") }, || jwt::decode("key", jwt::encode("key", this)).list.len()],
-        "random" => [json::read("records.json").len(), || random::alphanumeric(this).len()],
+        "random" => [json::read("records.json").len(), || random::salt(this).len()],
         "logging" => [json::read("records.json").len(), || { for i in 0..this { log::warn("item"); } }],
         _ => throw `unknown feature '${feature}'`,
     }
