@@ -121,12 +121,15 @@ fn a_change_that_a_quorum_has_committed_needs_no_heartbeats() {
 }
 
 #[test]
-fn a_shard_can_move_as_soon_as_its_leader_has_changed() {
+fn a_shard_can_move_as_soon_as_its_servers_have_changed() {
     let world = prepared(Subject::Shard, 1);
     world.caller.run(
         "for round in 0..4 {
             logs::of_shard(shard).set_leader(shard.followers()[0]);
             jobs::move_shard(shard, #{ to: shard.followers()[0] }).wait_until_finished();
+            let follower = shard.followers()[0];
+            jobs::move_shard(shard, #{ from: follower, to: spare }).wait_until_finished();
+            jobs::move_shard(shard, #{ from: spare, to: follower }).wait_until_finished();
         }",
     );
 }

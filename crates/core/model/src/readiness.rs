@@ -303,11 +303,18 @@ impl<'a> Log<'a> {
         Some(format!("shard {} does not list the servers of its log yet", stale.name))
     }
 
-    /// A new leader reports its shards last. Until then, a move of one would be refused.
+    /// The leader reports its shards last. While Current has former servers, a move would be refused.
     fn stale_shard_report(&self) -> Option<String> {
-        let is_stale = |shard: &Shard<'_>| !shard.in_sync().is_empty() && !shard.is_led_as_planned();
+        let is_stale = |shard: &Shard<'_>| {
+            let planned = shard.planned();
+            let reported = [shard.in_sync(), shard.failover_candidates()].concat();
+            !reported.is_empty() && (!shard.is_led_as_planned() || reported.iter().any(|id| !planned.contains(id)))
+        };
         let stale = self.shards().into_iter().find(is_stale)?;
-        Some(format!("Current still has the former leader of shard {}", stale.name))
+        Some(format!(
+            "Current still lists the former servers of shard {}",
+            stale.name
+        ))
     }
 }
 
