@@ -1,17 +1,14 @@
 //! Parses JSON straight into script values.
 
-use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::fmt;
 
 use agencysh_control::RunControl;
 use agencysh_store::allocation::MemoryGuard;
-use rhai::Identifier;
-use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::large_integer::from_unsigned;
-use crate::map_shapes::{MapShapes, Member, hash_end};
+use crate::map_shapes::{KEY_END, MapShapes, split_keys};
 use crate::prelude::*;
 
 /// Arrays and objects between two deadline checks.
@@ -22,6 +19,9 @@ const MEMBERS_BETWEEN_CHECKS: usize = 1024;
 
 /// The cache has 2^10 strings.
 const CACHE_BITS: u32 = 10;
+
+/// An odd multiplier that spreads keys over the high bits: 2^64 divided by the golden ratio.
+const FIBONACCI_HASH: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// An object with this many members is keyed by data such as ids, so no other is likely to have its shape.
 const MANY_MEMBERS: usize = 48;
@@ -37,6 +37,9 @@ pub struct JsonParser<'d> {
     /// A cache of recent strings, indexed by hash. A new string evicts the one in its slot.
     strings: RefCell<Vec<Option<ImmutableString>>>,
     shapes: RefCell<MapShapes>,
+    /// The keys and the values of the objects that have begun, the innermost last.
+    open_keys: RefCell<Vec<u8>>,
+    open_values: RefCell<Vec<Dynamic>>,
     /// Tells whether parsing has failed for lack of memory.
     pub memory: MemoryGuard,
 }
@@ -51,6 +54,8 @@ impl<'d> JsonParser<'d> {
             containers: Cell::new(0),
             strings,
             shapes: RefCell::default(),
+            open_keys: RefCell::default(),
+            open_values: RefCell::default(),
             memory: MemoryGuard::default(),
         }
     }
@@ -58,7 +63,11 @@ impl<'d> JsonParser<'d> {
     /// Returns a string, sharing memory with a recent equal one. Most values in an agency occur many times.
     pub fn string(&self, text: &str) -> ImmutableString {
         // Only the last eight bytes are hashed; a collision costs no more than an allocation.
-        let slot = hash_end(0, text) >> (u64::BITS - CACHE_BITS);
+        let end = match text.as_bytes().last_chunk::<8>() {
+            Some(bytes) => u64::from_le_bytes(*bytes),
+            None => text.bytes().fold(0_u64, |end, byte| (end << 8) | u64::from(byte)),
+        };
+        let slot = end.wrapping_mul(FIBONACCI_HASH) >> (u64::BITS - CACHE_BITS);
 
         let mut strings = self.strings.borrow_mut();
         let recent = &mut strings[slot as usize];
@@ -88,10 +97,31 @@ impl<'de> DeserializeSeed<'de> for &JsonParser<'_> {
     }
 }
 
-/// A key that is not copied unless it has an escape.
-#[derive(Deserialize)]
-#[serde(transparent)]
-struct BorrowedKey<'a>(#[serde(borrow)] Cow<'a, str>);
+/// Appends a key to a list of keys.
+struct KeyVisitor<'k>(&'k mut Vec<u8>);
+
+impl<'de> DeserializeSeed<'de> for KeyVisitor<'_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
+        from.deserialize_str(self)
+    }
+}
+
+impl Visitor<'_> for KeyVisitor<'_> {
+    type Value = ();
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("a key")
+    }
+
+    fn visit_str<E: Error>(self, key: &str) -> Result<(), E> {
+        self.0.try_reserve(key.len() + 1).map_err(E::custom)?;
+        self.0.extend_from_slice(key.as_bytes());
+        self.0.push(KEY_END);
+        Ok(())
+    }
+}
 
 /// Builds one value, which lies inside `depth` arrays and objects.
 #[derive(Clone, Copy)]
@@ -125,12 +155,26 @@ impl DynamicVisitor<'_> {
     }
 
     /// Appends a member of an array or object, unless memory or time has run out.
+    #[inline]
     fn push<T, E: Error>(self, members: &mut Vec<T>, member: T) -> Result<(), E> {
         self.parser.memory.push(members, member).map_err(E::custom)?;
         if members.len().is_multiple_of(MEMBERS_BETWEEN_CHECKS) {
             self.parser.control.check_run().map_err(E::custom)?;
         }
         Ok(())
+    }
+
+    fn build_map<E: Error>(self, keys: &[u8], values: &mut [Dynamic]) -> Result<Map, E> {
+        if values.len() < MANY_MEMBERS {
+            return Ok(self.parser.shapes.borrow_mut().build(keys, values));
+        }
+
+        let mut entries = Vec::new();
+        for entry in split_keys(keys).zip(values.iter_mut().map(Dynamic::take)) {
+            self.push::<_, E>(&mut entries, entry)?;
+        }
+        self.parser.memory.check_copies(&entries).map_err(E::custom)?;
+        Ok(entries.into_iter().collect())
     }
 }
 
@@ -187,22 +231,23 @@ impl<'de> Visitor<'de> for DynamicVisitor<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Dynamic, A::Error> {
         let nested = self.nested()?;
 
-        let mut first: Vec<Member<'de>> = Vec::with_capacity(MANY_MEMBERS);
-        while first.len() < MANY_MEMBERS {
-            let Some(BorrowedKey(key)) = members.next_key()? else {
-                return Ok(self.parser.shapes.borrow_mut().build(first).into());
-            };
-            let member = (key, members.next_value_seed(nested)?);
-            self.push::<_, A::Error>(&mut first, member)?;
+        let JsonParser {
+            open_keys, open_values, ..
+        } = self.parser;
+        let first_key = open_keys.borrow().len();
+        let first_value = open_values.borrow().len();
+        while members
+            .next_key_seed(KeyVisitor(&mut open_keys.borrow_mut()))?
+            .is_some()
+        {
+            let value = members.next_value_seed(nested)?;
+            self.push::<_, A::Error>(&mut open_values.borrow_mut(), value)?;
         }
 
-        let first = first.into_iter().map(|(key, value)| (Identifier::from(&*key), value));
-        let mut entries: Vec<_> = first.collect();
-        while let Some(key) = members.next_key::<Identifier>()? {
-            let entry = (key, members.next_value_seed(nested)?);
-            self.push::<_, A::Error>(&mut entries, entry)?;
-        }
-        self.parser.memory.check_copies(&entries).map_err(A::Error::custom)?;
-        Ok(entries.into_iter().collect::<Map>().into())
+        let (mut keys, mut values) = (open_keys.borrow_mut(), open_values.borrow_mut());
+        let map = self.build_map(&keys[first_key..], &mut values[first_value..]);
+        keys.truncate(first_key);
+        values.truncate(first_value);
+        map.map(Dynamic::from_map)
     }
 }
