@@ -183,15 +183,13 @@ fn push_reference<'a>(template: &mut String, text: &'a str, groups: usize, has_n
     text
 }
 
-/// Calls `visit` with each match, its map, and the text since the previous match. Returns the end of the last match.
+/// Calls `visit` with each match, its index, and the text since the previous match. Returns the end of the last match.
 fn for_each_match(
     run: &Run,
     text: &str,
-    pattern: &str,
-    mut visit: impl FnMut(&Captures<'_>, Map, &str) -> Result<()>,
+    regex: &Regex,
+    mut visit: impl FnMut(&Captures<'_>, usize, &str) -> Result<()>,
 ) -> Result<usize> {
-    let regex = cached_regex(run, pattern)?;
-
     let mut end = 0;
     let mut counted = 0;
     let mut characters = 0;
@@ -203,8 +201,7 @@ fn for_each_match(
         characters += text[counted..whole.start()].chars().count();
         counted = whole.start();
 
-        let map = to_map(&regex, &captures, characters);
-        visit(&captures, map, &text[end..whole.start()])?;
+        visit(&captures, characters, &text[end..whole.start()])?;
         end = whole.end();
     }
 
@@ -271,9 +268,10 @@ pub(crate) mod natives {
     /// assert::equal(pairs.map(|pair| pair.groups[2]), ["1", "2"]);
     /// ```
     fn find_all(run: &Run, text: &str, pattern: &str) -> Result<Array> {
+        let regex = cached_regex(run, pattern)?;
         let mut matches = Array::new();
-        for_each_match(run, text, pattern, |_, map, _| {
-            matches.push(Dynamic::from_map(map));
+        for_each_match(run, text, &regex, |captures, index, _| {
+            matches.push(Dynamic::from_map(to_map(&regex, captures, index)));
             Ok(())
         })?;
         Ok(matches)
@@ -300,12 +298,12 @@ pub(crate) mod natives {
         let max_bytes = ctx.engine().max_string_size();
 
         let mut replaced = String::new();
-        let end = for_each_match(run, text, pattern, |captures, map, before| {
+        let end = for_each_match(run, text, &regex, |captures, index, before| {
             replaced.push_str(before);
             match (&template, &function) {
                 (Some(template), _) => captures.expand(template, &mut replaced),
                 (_, Some(function)) => {
-                    let value: Dynamic = function.call_within_context(ctx, (map,))?;
+                    let value: Dynamic = function.call_within_context(ctx, (to_map(&regex, captures, index),))?;
                     replaced.push_str(&value.to_string());
                 }
                 _ => {
