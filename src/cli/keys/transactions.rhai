@@ -77,6 +77,12 @@ fn send(agency, transactions, options) {
     if options.dry_run { return show(agency.preview(transactions)); }
     if options.undo != () && fs::exists(options.undo) { throw undo_file_exists(options.undo); }
 
+    // Nothing needs the former values. Only a refusal is examined, for its reason.
+    if options.force && options.undo == () && transactions.len() == 1 {
+        let response = agency.write(transactions);
+        if response.applied { return #{ applied: true, results: response.results, client_ids: response.client_ids }; }
+    }
+
     // The later transactions of a long batch are examined only when it is their turn, so check them beforehand, too.
     if transactions.len() > global::MAX_STEPS { examine(agency, transactions, options.force); }
 
