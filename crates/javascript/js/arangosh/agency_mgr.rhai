@@ -125,7 +125,7 @@ fn transact(body) { call_("transact", body) }
 /// Reads a key and returns the tree from the root, which has `arango`.
 ///
 /// `agency_mgr::get(key: string) -> Object`
-fn get(key) { js::value(operations::post(servers::agency(), "read", [["/arango/" + js::text(key)]]))[0] }
+fn get(key) { operations::read_absolute(servers::agency(), "/arango/" + js::text(key)) }
 
 /// Same as `get`.
 ///

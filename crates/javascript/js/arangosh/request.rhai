@@ -52,7 +52,8 @@ fn request(options) {
     }
 
     let content = content_of(given);
-    let download = js::assign(js::pick(given, global::DOWNLOAD_OPTIONS), credentials_of(given?.auth), #{
+    let credentials = if "auth" in given { credentials_of(given.auth) };
+    let download = js::assign(js::pick(given, global::DOWNLOAD_OPTIONS), credentials, #{
         followRedirects: given?.followRedirect,
         headers: content.headers + values::headers(given?.headers),
         maxRedirects: given.maxRedirects ?? global::MAX_REDIRECTS,
@@ -112,7 +113,7 @@ private fn url_of(options) {
         throw js::error("the request has no URL");
     }
 
-    let query = form_text(options?.qs, options);
+    let query = if "qs" in options { form_text(options.qs, options) } else { "" };
     if query == "" { url } else { `${url.split("?")[0]}?${query}` }
 }
 

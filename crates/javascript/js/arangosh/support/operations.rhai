@@ -32,6 +32,17 @@ fn post(agency, operation, body) {
     }
 }
 
+/// Reads one absolute key, and returns the tree from the root as an object of JavaScript.
+///
+/// `operations::read_absolute(agency: Agency, key: string) -> Object`
+fn read_absolute(agency, key) {
+    let response = agency.request("POST", "/_api/agency/read", #{ json: [[key]] });
+    if response.code == 200 {
+        return js::parse(response.body)[0];
+    }
+    checked_body("read", response.code, json_or_text(response.body))
+}
+
 /// Like `post` for "write", if all keys are known to begin with a slash.
 ///
 /// `operations::write_absolute(agency: Agency, transactions: array) -> map`

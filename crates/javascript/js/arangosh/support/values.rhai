@@ -31,8 +31,9 @@ fn ordered(value) { if js::is_nil(value) { () } else { js::parse(js::serialize(v
 fn members(object) {
     let members = #{};
     for name in js::keys(given_or(object, #{})) {
-        if !js::is_nil(object[name]) {
-            members[name] = object[name];
+        let value = object[name];
+        if !js::is_nil(value) {
+            members[name] = value;
         }
     }
     members
@@ -69,6 +70,9 @@ fn texts(object) {
 ///
 /// `values::headers(object: any) -> map`
 fn headers(object) {
+    if js::is_nil(object) {
+        return #{};
+    }
     let given = texts(object);
     given.keys().zip(given.values(), |name, value| [name.to_lower(), value]).to_map()
 }
