@@ -83,7 +83,7 @@ const FEATURES = {
   "json-stringify": [records, (list) => JSON.stringify(list).endsWith("}]")],
   "velocypack": [records, (list) => VPACK_TO_V8(V8_TO_VPACK(list)).length],
   "files": [text, writeAndRead],
-  "regex": [text, (content) => content.match(/item\d+/g).length],
+  "regex": [text, (content) => [...content.matchAll(/item\d+/g)].length],
   "sha256": [text, (content) => crypto.sha256(content).length],
   "base64": [text, (content) => internal.base64Decode(internal.base64Encode(content)).length === content.length],
   "jwt": [records, (list) => crypto.jwtDecode("key", crypto.jwtEncode("key", { list }, "HS256")).list.length],
