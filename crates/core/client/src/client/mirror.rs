@@ -125,8 +125,11 @@ impl Mirror {
 
             let former = copy.root.clone();
             if poll.first_index.is_some() && !copy.apply(&client, &self.scope, &poll) {
-                // The same can happen to the next copy, so some of the pause stays.
                 self.copy = None;
+                if self.is_small {
+                    return Ok(());
+                }
+                // The same can happen to the next copy, so some of the pause stays before a large download.
                 return client.control().sleep(budget.remaining() / 10);
             }
             if !copy.root.ptr_eq(&former) {
@@ -147,6 +150,10 @@ impl Mirror {
     /// Makes the next read ask the agency, for a caller that needs a tree as recent as something else.
     pub fn forget_news(&mut self) {
         self.has_news = false;
+    }
+
+    fn keeps_copy(&self) -> bool {
+        self.is_following || !self.is_small
     }
 
     /// Returns whether a key may have expired since the last download.
@@ -173,7 +180,7 @@ impl Mirror {
             // Unlike the request for its position, a read is refused or redirected by an agent that no longer leads.
             client.read_sized_value(&[paths::CLUSTER_ID], budget)?;
         }
-        let position = if (is_same && self.is_small) || !client.reads_from_agents() {
+        let position = if (is_same && !self.keeps_copy()) || !client.reads_from_agents() {
             None
         } else {
             if_offered(client.log_position(budget))?
@@ -224,9 +231,9 @@ impl Mirror {
         }
 
         let (root, bytes) = client.read_sized_value(&scope.paths(), budget)?;
-        self.is_small = bytes <= MAX_SMALL_BYTES && !self.is_following;
+        self.is_small = bytes <= MAX_SMALL_BYTES;
         // The value is good even if the second position cannot be had.
-        if !self.is_small
+        if self.keeps_copy()
             && let Some(before) = before
             && let Ok(after) = client.log_position(budget)
             && after.is_of_leader
