@@ -5,7 +5,7 @@
 //! assert::equal(request::get(base_url + "/json").json.answer, 42);
 //! ```
 
-import "<stdlib>/arangosh/support/downloads" as downloads;
+import "./downloads" as downloads;
 import "<stdlib>/arangosh/support/values" as values;
 
 // Options that `internal.download` has under the same names.
@@ -52,14 +52,15 @@ fn request(options) {
     }
 
     let content = content_of(given);
-    let credentials = if "auth" in given { credentials_of(given.auth) };
-    let download = js::assign(js::pick(given, global::DOWNLOAD_OPTIONS), credentials, #{
-        followRedirects: given?.followRedirect,
-        headers: content.headers + values::headers(given?.headers),
-        maxRedirects: given.maxRedirects ?? global::MAX_REDIRECTS,
-        returnBodyAsBuffer: true,
-    });
-    let native = downloads::native_options(download) + #{ body: content.body };
+    let download = if "auth" in given { credentials_of(given.auth) } else { #{} };
+    for name in global::DOWNLOAD_OPTIONS {
+        if name in given { download[name] = given[name]; }
+    }
+    if "followRedirect" in given { download.followRedirects = given.followRedirect; }
+    download.headers = content.headers + values::headers(given?.headers);
+
+    let defaults = #{ as_blob: true, body: content.body, max_redirects: global::MAX_REDIRECTS };
+    let native = defaults + downloads::renamed(download);
 
     response_of(http::request(given["method"] ?? "GET", url_of(given), native), options)
 }

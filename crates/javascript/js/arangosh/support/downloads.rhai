@@ -1,7 +1,7 @@
 //! HTTP requests to any URL, for `internal.download` and `@arangodb/request`.
 //!
 //! ```rhai
-//! import "<stdlib>/arangosh/support/downloads" as downloads;
+//! import "./downloads" as downloads;
 //! assert::equal(downloads::native_options(#{ followRedirects: false }).follow_redirects, false);
 //! ```
 
@@ -27,10 +27,22 @@ const NATIVE_NAMES = #{
 ///
 /// Errors: `argument.invalid` for an unknown option, or a value that our HTTP client cannot honour.
 fn native_options(options) {
-    let names = global::NATIVE_NAMES;
     let others = ["addContentLength", "method", "sslProtocol", "verifyCertificates"];
-    let given = values::options(options, names.keys() + others);
+    let given = values::options(options, global::NATIVE_NAMES.keys() + others);
     given.remove("method");
+    if "headers" in given {
+        given.headers = values::headers(given.headers);
+    }
+    renamed(given)
+}
+
+/// Like `native_options`, for a map of known options that are not null, whose headers are a result of
+/// `values::headers`.
+///
+/// `downloads::renamed(given: map) -> map`
+///
+/// Errors: `argument.invalid` for a value that our HTTP client cannot honour.
+fn renamed(given) {
     if given.remove("sslProtocol") !in [(), 5, 9] {
         throw errors::of_kind("argument.invalid", "sslProtocol must be 5 or 9, as both TLS 1.2 and 1.3 are accepted");
     }
@@ -47,7 +59,7 @@ fn native_options(options) {
     }
 
     for name in given.keys() {
-        native[names[name]] = if name == "headers" { values::headers(given[name]) } else { given[name] };
+        native[global::NATIVE_NAMES[name]] = given[name];
     }
     native
 }
