@@ -5,7 +5,7 @@
 //! assert::equal(request::get(base_url + "/json").json.answer, 42);
 //! ```
 
-import "./downloads" as downloads;
+import "<stdlib>/arangosh/support/downloads" as downloads;
 import "<stdlib>/arangosh/support/values" as values;
 
 // Options that `internal.download` has under the same names.

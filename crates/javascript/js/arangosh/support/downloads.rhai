@@ -1,7 +1,7 @@
 //! HTTP requests to any URL, for `internal.download` and `@arangodb/request`.
 //!
 //! ```rhai
-//! import "./downloads" as downloads;
+//! import "<stdlib>/arangosh/support/downloads" as downloads;
 //! assert::equal(downloads::native_options(#{ followRedirects: false }).follow_redirects, false);
 //! ```
 
