@@ -26,6 +26,7 @@ use std::path::PathBuf;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::host::debugging::PausedFailures;
+use crate::host::target_choice::RunKind;
 use crate::parts;
 use crate::parts::emulation::arangod;
 use crate::parts::javascript::commands::arangosh;
@@ -260,6 +261,7 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -
     // The run consumes the options, and fills in this shared cell.
     let used_seed = cli.options.connection.used_seed();
     let has_seed = cli.options.connection.seed.is_some();
+    let target = cli.options.connection.configured_target(RunKind::Script, &[]);
 
     let code = if rewritten.steps.is_empty() {
         dispatch(cli, name, selected.transpose()?)
@@ -272,13 +274,14 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -
         && output::failure().is_none()
         && ![ExitCode::OK, ExitCode::USAGE].contains(&code)
     {
-        output::note(&seed_note(name, seed, has_seed));
+        output::note(&seed_note(name, seed, has_seed, &target));
     }
     Ok(code)
 }
 
 /// Says how to repeat a failed command. `has_seed` is true if an option or the environment has set the seed.
-fn seed_note(command: &str, seed: u64, has_seed: bool) -> String {
+/// `target` has the options that stand for the target of a configuration file.
+fn seed_note(command: &str, seed: u64, has_seed: bool, target: &[String]) -> String {
     // The arguments of other commands, such as `eval`, may be whole scripts.
     if command != "run" || has_seed {
         return format!("note: the same command with `--seed {seed}` generates the same random numbers");
@@ -286,7 +289,7 @@ fn seed_note(command: &str, seed: u64, has_seed: bool) -> String {
 
     // The option comes first, because the words after the file belong to the script.
     let arguments = secrets::masked_arguments();
-    let arguments = shlex::try_join(arguments.iter().map(String::as_str)).unwrap_or_default();
+    let arguments = shlex::try_join(target.iter().chain(&arguments).map(String::as_str)).unwrap_or_default();
     format!("note: to repeat with the same seed: agencysh --seed {seed} {arguments}")
 }
 

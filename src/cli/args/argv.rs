@@ -80,7 +80,7 @@ const NUMERIC_OPTIONS: [(&str, ValueKind); 7] = [
 ];
 
 const ENDPOINT: &str = "--server.endpoint";
-const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
+pub(super) const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
 pub(crate) const DEFINE: &str = "--define";
 
 /// The commands that load scripts. Their errors advise options such as [`STARTUP_DIRECTORY`], so those may follow them.
@@ -371,9 +371,9 @@ impl RewrittenArgs {
         self.configured.iter().any(|token| token.names(option))
     }
 
-    /// Returns whether the endpoint comes from a configuration file.
-    pub(crate) fn has_configured_endpoint(&self) -> bool {
-        self.configured.iter().any(|token| token.option == ENDPOINT)
+    /// Returns whether a configuration file sets an option, such as `--server.endpoint`.
+    pub(crate) fn has_configured(&self, name: &str) -> bool {
+        self.configured.iter().any(|token| token.option == name)
     }
 
     /// Lets the last value of an option count, as in arangosh, if only arangosh's spelling repeats it.

@@ -7,6 +7,7 @@
 
 use std::io::IsTerminal;
 use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, Once, OnceLock};
 use std::time::Duration;
 
@@ -151,6 +152,12 @@ pub(crate) struct ConnectionArgs {
     /// The options and variables that name servers
     #[arg(skip)]
     settings: Vec<TargetSetting>,
+    /// The database, if a configuration file names it
+    #[arg(skip)]
+    configured_database: Option<String>,
+    /// Whether the latest script has ended on another connection or database than these options select
+    #[arg(skip)]
+    pub(crate) has_switched: AtomicBool,
     #[arg(skip)]
     pub(crate) arangosh: ArangoshUsage,
     /// Whether a terminal is asked for root's password if there are no credentials
@@ -182,7 +189,7 @@ impl ConnectionArgs {
         }
         if !self.endpoint.is_empty() {
             let servers = Servers::Endpoints(self.endpoint.clone());
-            if !rewritten.has_configured_endpoint() {
+            if !rewritten.has_configured("--server.endpoint") {
                 add("--endpoint", SettingOrigin::Argument, servers);
             } else if let Some(file) = &rewritten.default_config_file {
                 let name = format!("server.endpoint in '{}'", file.display());
@@ -224,6 +231,25 @@ impl ConnectionArgs {
 
         self.settings = settings;
         self.arangosh = rewritten.arangosh.clone();
+        if rewritten.has_configured("--server.database") {
+            self.configured_database.clone_from(&self.database);
+        }
+    }
+
+    /// The options that name what configuration files have chosen of the target, without credentials. A later command
+    /// needs them, because a placeholder in such a file may have another value by then.
+    pub(crate) fn configured_target(&self, kind: RunKind, further: &[TargetSetting]) -> Vec<String> {
+        let mut words = Vec::new();
+        let setting = self.choose(kind, further).ok().and_then(|choice| choice.setting);
+        if setting.is_some_and(|chosen| chosen.origin == SettingOrigin::ArangoshFile || is_from_default_file(&chosen)) {
+            for endpoint in &self.endpoint {
+                words.extend(["--endpoint".to_owned(), without_credentials(endpoint, true)]);
+            }
+        }
+        if let Some(name) = &self.configured_database {
+            words.extend(["--database".to_owned(), name.clone()]);
+        }
+        words
     }
 
     /// Chooses the servers of a run. `further` are the settings that only its command has.

@@ -11,7 +11,7 @@
 //! An option is *typed* if it comes from the command line itself. Variables and configuration files serve many
 //! commands, so it is no mistake if one of their options has no effect, unless it is a restriction.
 
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
 use agencysh_model::words::path_word;
@@ -176,6 +176,10 @@ impl ParsedCommandLine<'_> {
             return Some(format!("{name} FILE"));
         }
 
+        if name == argv::DEFINE && value.is_some_and(|value| self.changes_protection(&value.to_string_lossy())) {
+            return Some(format!("{name} NAME=VALUE"));
+        }
+
         // An option of arangosh such as `--javascript.allow-port-testing` stands for one of our flags if it is false.
         if let Some(flag) = argv::flag_for_false(name) {
             return self.protective_option(flag).map(|_| format!("{name} false"));
@@ -186,6 +190,37 @@ impl ParsedCommandLine<'_> {
             Some([value]) if takes_next_word(option) => Some(format!("{name} {value}")),
             _ => Some(name.to_owned()),
         }
+    }
+
+    /// Returns whether `--define` with this `NAME=VALUE` would change a protective option if it preceded the script.
+    fn changes_protection(&self, definition: &str) -> bool {
+        // A pipe cannot be read again to find out.
+        let own = &self.tokens[..self.tokens.len().saturating_sub(self.rewritten.tail.len())];
+        let configurations = own
+            .iter()
+            .filter(|token| argv::CONFIG_OPTIONS.contains(&token.option.as_str()));
+        let mut files = configurations.filter_map(|token| token.value.as_deref()).map(Path::new);
+        if files.any(|file| file.exists() && !file.is_file()) {
+            return true;
+        }
+
+        // The definition takes the place of all others for its name.
+        let name = definition.split('=').next();
+        let mut tokens = self.tokens.to_vec();
+        tokens.retain(|token| {
+            token.option != argv::DEFINE || token.value.as_deref().and_then(|value| value.split('=').next()) != name
+        });
+        tokens.insert(1, ArgToken::new(format!("{}={definition}", argv::DEFINE)));
+
+        let Ok(changed) = argv::rewrite(&tokens, &crate::cli::base_command()) else {
+            return true;
+        };
+        self.protective_words(&changed) != self.protective_words(self.rewritten)
+    }
+
+    fn protective_words(&self, rewritten: &RewrittenArgs) -> Vec<OsString> {
+        let tokens = rewritten.args.iter();
+        words(tokens.filter(|token| self.protective_option(&token.option).is_some()))
     }
 
     /// Looks up a name with its dashes among the protective options.

@@ -8,12 +8,14 @@
 //! the host, it is dropped first, so that the error message follows any output of that shutdown.
 
 use std::path::Path;
+use std::sync::atomic::Ordering;
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_natives::{open_source, source_error};
 use agencysh_runtime::script::file_kind::follow_forwarder;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
@@ -284,8 +286,8 @@ pub(crate) fn read_and_run(
     result
 }
 
-/// Returns the final result of a run, which a crashed server fails. Records the use of the seed. Reports unsupported
-/// features, and after a failure the texts of `errors::add_note`.
+/// Returns the final result of a run, which a crashed server fails. Records the use of the seed, and a switch of the
+/// connection. Reports unsupported features, and after a failure the texts of `errors::add_note`.
 fn after_run(options: &GlobalOptions, host: &Host, result: RunResult) -> RunResult {
     let result = match (result, crash_error(host)) {
         (Ok(_), Some(crash)) => Err(crash),
@@ -296,6 +298,8 @@ fn after_run(options: &GlobalOptions, host: &Host, result: RunResult) -> RunResu
         (result, _) => result,
     };
     options.connection.record_seed_use(host, result.as_ref().err());
+    let has_switched = host.context.extension::<ArangoTarget>().has_switched();
+    options.connection.has_switched.store(has_switched, Ordering::Relaxed);
     note_unsupported(options, host);
 
     if let Err(error) = &result {

@@ -112,6 +112,79 @@ fn the_endpoint_of_a_configuration_file_is_never_passed_over() {
 }
 
 #[test]
+fn a_definition_after_the_script_is_refused_if_it_would_change_the_target() {
+    let folder = Folder::new();
+    let file = folder.file("a.conf", "[server]\nendpoint = tcp://127.0.0.1:@PORT@\n");
+    let script = folder.file("a.rhai", "print(env::args().len())");
+    let run = |args: &[&str]| output_of(program().env("PORT", "1").args(["-c", &file]).args(args));
+
+    for args in [
+        &[script.as_str(), "--define", "PORT=2"][..],
+        &["--define", "PORT=1", &script, "--define=PORT=2"],
+        &["--server.database", "@SHOP@", &script, "--define", "SHOP=a"],
+    ] {
+        assert_exit(&run(args), 2, "--define after the script");
+    }
+    assert_prints(&run(&[&script, "--define", "PORT=1"]), "2\n");
+    assert_prints(&run(&[&script, "--define", "COLOR=red"]), "2\n");
+}
+
+#[test]
+fn a_repeat_command_names_the_target_of_a_configuration_file() {
+    let folder = Folder::new();
+    let cluster = embedded(1, 0, 0);
+    let url = cluster.find("agent1").unwrap().url;
+    folder.file("a.conf", "[server]\nendpoint = @URL@\ndatabase = _system\n");
+    folder.file("a_test.rhai", "fn test_it() { throw random::float() }");
+    folder.file("a.rhai", "throw random::float()");
+    let run = |args: &[&str]| {
+        let mut command = program();
+        command.current_dir(folder.path()).env_remove("AGENCYSH_SEED");
+        output_of(command.env("URL", &url).args(["-c", "a.conf"]).args(args))
+    };
+
+    let target = format!("--endpoint {url} --database _system -c a.conf");
+    assert_contains(&run(&["test", "--no-dump", "a_test.rhai"]).stdout, &target);
+    assert_contains(&run(&["a.rhai"]).stderr, &target);
+
+    let outranked = run(&["test", "--no-dump", "--backend", "simulated", "a_test.rhai"]);
+    assert_contains(&outranked.stdout, "agencysh --database _system -c a.conf");
+}
+
+#[test]
+fn no_script_falls_back_to_the_first_connection_or_database() {
+    let folder = Folder::new();
+    let clusters = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [first, second] = clusters
+        .each_ref()
+        .map(|cluster| cluster.find("coordinator1").unwrap().url);
+    folder.file("next.js", "print('has run')");
+    let run = |code: &str, option: &str| {
+        let args = [
+            "--server.endpoint",
+            &first,
+            "--javascript.execute-string",
+            code,
+            option,
+            "next.js",
+        ];
+        agencysh_in(&folder, &args)
+    };
+
+    let reconnect = |url: &str| format!("arango.reconnect('{url}', '_system', 'root', '');");
+    for code in [reconnect(&second).as_str(), "arango.setDatabaseName('shop');"] {
+        for option in ["--javascript.execute", "--javascript.unit-tests"] {
+            let result = run(code, option);
+            assert_exit(&result, 2, "another connection or database");
+            assert_eq!(result.stdout, "");
+        }
+    }
+
+    let there_and_back = format!("db._version(); {} {} 0", reconnect(&second), reconnect(&first));
+    assert_prints(&run(&there_and_back, "--javascript.execute"), "has run\n");
+}
+
+#[test]
 fn a_suite_does_not_run_on_the_servers_of_a_variable() {
     let folder = Folder::new();
     let suite = "const jsunity = require('jsunity');

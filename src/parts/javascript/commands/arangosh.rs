@@ -1,12 +1,13 @@
 //! Runs what a command line for arangosh names: its `--javascript.*` options, or JavaScript from stdin.
 
 use std::path::Path;
+use std::sync::atomic::Ordering;
 
 use crate::cli::args::argv::{RewrittenArgs, ScriptAction};
 use crate::cli::args::options;
 use crate::cli::repl::show::print_handles;
 use crate::cli::scripting::run::{self, STDIN, file_builder, print_result, read_and_run, read_stdin, report_result};
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, code_or_report, output};
+use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, code_or_report, output};
 use crate::host::{ReplSession, Script, ScriptKind};
 use crate::parts::editor::commands::check;
 
@@ -31,8 +32,12 @@ pub(crate) fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> E
             break;
         }
         let result = match step {
-            ScriptAction::RunFile(file) => run::run_file(options, file, arguments),
-            ScriptAction::RunCode(code) => run_javascript(options, code, arguments),
+            ScriptAction::RunFile(file) => {
+                refuse_after_switch(options).and_then(|()| run::run_file(options, file, arguments))
+            }
+            ScriptAction::RunCode(code) => {
+                refuse_after_switch(options).and_then(|()| run_javascript(options, code, arguments))
+            }
             ScriptAction::CheckFile(file) => check::run(options, std::slice::from_ref(file)),
             ScriptAction::RunTests(file) => {
                 test_files.push(file.as_str());
@@ -49,6 +54,19 @@ pub(crate) fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> E
         options,
         run_unit_tests(options, &test_files, rewritten.test_filters(), arguments),
     )
+}
+
+/// Fails if the previous script has ended on another connection or database. The next one gets a new host, and would
+/// be back on the first one.
+fn refuse_after_switch(options: &GlobalOptions) -> CommandResult<()> {
+    if !options.connection.has_switched.load(Ordering::Relaxed) {
+        return Ok(());
+    }
+    Err(UsageError::Other(
+        "a script has switched to another connection or database, which would not carry over, so the remaining \
+         scripts have not run; select it with --server.endpoint and --server.database, or use one script"
+            .to_owned(),
+    ))
 }
 
 /// Pins the scripts, so that one cannot replace a later one with a link. Invalid permissions are ignored here, because
@@ -142,6 +160,7 @@ fn run_unit_tests(options: &GlobalOptions, files: &[&str], filters: &[String], a
         return Ok(ExitCode::OK);
     }
 
+    refuse_after_switch(options)?;
     options.connection.refuse_variable_for_tests()?;
 
     let files = serde_json::json!(files);

@@ -205,7 +205,10 @@ fn begin_reports(
 
     // A report on stdout must not be mixed with readable text.
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
-    let repeat = RepeatCommand::new(argv, args, args.failed || paths.names_tests());
+    let target = options
+        .connection
+        .configured_target(RunKind::Test, &args.target_settings());
+    let repeat = RepeatCommand::new([target, argv].concat(), args, args.failed || paths.names_tests());
     let text = TextReport::new(options, args, repeat, to_stderr);
     Ok(LiveReports { text, jsonl })
 }

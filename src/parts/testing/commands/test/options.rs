@@ -125,20 +125,7 @@ impl TestArgs {
             return Err(UsageError::Conflict("--single", "numbers of servers"));
         }
 
-        let mut own = Vec::new();
-        if !self.server_option.is_empty() {
-            own.push(TargetSetting::argument(
-                "--server-option",
-                Servers::Started(BackendKind::Processes),
-            ));
-        }
-        if let Some(backend) = self.backend {
-            own.push(TargetSetting::argument(
-                &format!("--backend {backend}"),
-                Servers::Started(backend),
-            ));
-        }
-        let choice = connection.choose(RunKind::Test, &own)?;
+        let choice = connection.choose(RunKind::Test, &self.target_settings())?;
         let backend = match choice.servers {
             Servers::Started(backend) => backend,
             Servers::Missing(message) => return Err(UsageError::Other(message)),
@@ -166,6 +153,24 @@ impl TestArgs {
             },
             program: None,
         }))
+    }
+
+    /// The settings that name servers, and that only this command has.
+    pub(super) fn target_settings(&self) -> Vec<TargetSetting> {
+        let mut own = Vec::new();
+        if !self.server_option.is_empty() {
+            own.push(TargetSetting::argument(
+                "--server-option",
+                Servers::Started(BackendKind::Processes),
+            ));
+        }
+        if let Some(backend) = self.backend {
+            own.push(TargetSetting::argument(
+                &format!("--backend {backend}"),
+                Servers::Started(backend),
+            ));
+        }
+        own
     }
 
     /// The tests and files for `--failed`; `None` without that option.

@@ -13,7 +13,7 @@ mod target_guard;
 pub mod verbs;
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use agencysh_client::connection::{
     Connection, ConnectionOptions, Connections, SYSTEM_DATABASE, SharedConnectionSettings,
@@ -37,6 +37,8 @@ pub struct ArangoTarget {
     first: Mutex<Option<ArangoConnector>>,
     /// The database of that connection, which is known without starting or contacting a server.
     first_database: String,
+    /// The server and the user of that connection, once it exists.
+    first_login: OnceLock<(String, String)>,
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
     /// How often the target has been replaced.
@@ -45,6 +47,15 @@ pub struct ArangoTarget {
     selected: Mutex<Vec<Weak<Connection>>>,
     /// The message of the error for a use without a server.
     no_server: String,
+}
+
+/// The server and the user of a connection. One without a user has the rights of root.
+fn login_of(connection: &Connection) -> (String, String) {
+    let user = match connection.user() {
+        "" => "root",
+        name => name,
+    };
+    (connection.endpoint().url(), user.to_owned())
 }
 
 impl Default for ArangoTarget {
@@ -60,6 +71,7 @@ impl ArangoTarget {
             connections: Connections::new(settings),
             first: Mutex::default(),
             first_database: SYSTEM_DATABASE.to_owned(),
+            first_login: OnceLock::new(),
             has_reconnected: AtomicBool::new(false),
             replacements: AtomicU32::new(0),
             selected: Mutex::default(),
@@ -101,6 +113,13 @@ impl ArangoTarget {
     /// Returns whether a script has selected a server itself, which need not belong to the run's target.
     pub fn has_reconnected(&self) -> bool {
         self.has_reconnected.load(Ordering::Relaxed)
+    }
+
+    /// Returns whether the current server, user or database may differ from those with which the run has begun.
+    pub fn has_switched(&self) -> bool {
+        let Some(current) = self.existing() else { return false };
+        let has_other_login = self.has_reconnected() && self.first_login.get() != Some(&login_of(&current));
+        has_other_login || current.database() != self.first_database
     }
 
     /// Makes the server of a new target the current one, without contacting it.
@@ -151,6 +170,7 @@ impl ArangoTarget {
         });
         let connection = Arc::new(connection.map_err(|error| to_script_error(error, "arango", None))?);
 
+        self.first_login.get_or_init(|| login_of(&connection));
         self.connections.set_current(Arc::clone(&connection));
         *first = None;
         Ok(connection)
