@@ -22,9 +22,16 @@ use crate::prelude::*;
 /// The inserted method. Its argument has the names of the properties and of the method, separated by dots.
 const MARK: &str = "temporary__";
 
+/// Ends the argument for `values().filter(…)`. One step serves both, since Rhai looks through the whole value for each.
+const VALUES_THEN_FILTER: &str = "values, filter";
+
 /// A map or an array that is dropped after the next method.
 #[derive(Clone)]
 struct Temporary<T>(T);
+
+/// A temporary map whose values are a [`Temporary`], too.
+#[derive(Clone)]
+struct MapToFilter(Map);
 
 pub(crate) fn register_functions(module: &mut Module) {
     // With a typed parameter, Rhai would hide that the receiver is a captured variable.
@@ -38,6 +45,13 @@ pub(crate) fn register_functions(module: &mut Module) {
     add_reader(module, "values", |map: &mut Temporary<Map>| -> EngineResult<Array> {
         Ok(take(&mut map.0).into_values().collect())
     });
+    add_reader(
+        module,
+        "values",
+        |map: &mut MapToFilter| -> EngineResult<Temporary<Array>> {
+            Ok(Temporary(take(&mut map.0).into_values().collect()))
+        },
+    );
     add_reader(
         module,
         "filter",
@@ -60,8 +74,13 @@ fn mark(value: &mut Dynamic, path: &str) {
         }
     } else if path == "filter" && value.is_array() {
         *value = Dynamic::from(Temporary(value.take().cast::<Array>()));
-    } else if path == "values" && value.as_map_ref().is_ok_and(|map| !map.contains_key(path)) {
-        *value = Dynamic::from(Temporary(value.take().cast::<Map>()));
+    } else if path != "filter" && value.as_map_ref().is_ok_and(|map| !map.contains_key("values")) {
+        let map = value.take().cast::<Map>();
+        *value = if path == VALUES_THEN_FILTER {
+            Dynamic::from(MapToFilter(map))
+        } else {
+            Dynamic::from(Temporary(map))
+        };
     }
 }
 
@@ -72,7 +91,8 @@ pub(super) fn apply(part: Part<'_>, analysis: &Analysis) {
 
     // The index of the last part that has made a temporary value, and the properties since then.
     let mut source: Option<(usize, String)> = None;
-    let mut marks = Vec::new();
+    // For each step to insert: its position, the properties, the methods, and the index of the first method.
+    let mut marks: Vec<(usize, String, String, usize)> = Vec::new();
     for (index, part) in visit::chain(chain).into_iter().enumerate() {
         source = match (&*part, source) {
             (root, _) if index == 0 => variable_name(root).is_none().then(|| (index, String::new())),
@@ -81,7 +101,14 @@ pub(super) fn apply(part: Part<'_>, analysis: &Analysis) {
                 if let Some((start, path)) = source
                     && has_overload(call, analysis)
                 {
-                    marks.push((start, format!("{MARK}(\"{path}{}\")", call.name)));
+                    match marks.last_mut() {
+                        Some((_, _, methods, at))
+                            if *at + 1 == index && methods == "values" && call.name == "filter" =>
+                        {
+                            VALUES_THEN_FILTER.clone_into(methods);
+                        }
+                        _ => marks.push((start, path, call.name.to_string(), index)),
+                    }
                 }
                 Some((index, String::new()))
             }
@@ -89,8 +116,8 @@ pub(super) fn apply(part: Part<'_>, analysis: &Analysis) {
         };
     }
 
-    for (position, step) in marks.into_iter().rev() {
-        insert_step(chain, position, &step);
+    for (position, path, methods, _) in marks.into_iter().rev() {
+        insert_step(chain, position, &format!("{MARK}(\"{path}{methods}\")"));
     }
 }
 
