@@ -2,6 +2,7 @@
 
 import "arangosh/agency_mgr" as agencyMgr;
 import "arangosh/instance_manager" as instanceManager;
+import "arangosh/internal" as internal;
 
 fn cluster() {
     #{ agents: 1, dbservers: 1, coordinators: 1 }
@@ -67,4 +68,15 @@ fn test_reconnect_uses_the_assigned_endpoint() {
     manager.endpoint = former;
     instanceManager::reconnect();
     assert::equal(reached, coordinator.url);
+}
+
+fn test_faults_without_a_server_are_refused_after_a_reconnect_to_another_cluster() {
+    let former = arango::endpoint();
+    arango::reconnect(launch_other().find("coordinator1").endpoint);
+    refused(|| internal::debugSetFailAt("LogicalCollection::insert"), "connected to another one");
+    refused(|| internal::debugTerminate(), "connected to another one");
+
+    arango::reconnect(former);
+    internal::debugSetFailAt("LogicalCollection::insert");
+    internal::debugClearFailAt();
 }

@@ -636,12 +636,13 @@ fn continueExternal(pid) {
 /// `internal::debugCanUseFailAt() -> boolean`
 fn debugCanUseFailAt() { call_instance_manager("debugCanUseFailAt", []) }
 
-/// Sets a failure point on all running servers.
+/// Sets a failure point on all running servers of the run's cluster.
 ///
 /// `internal::debugSetFailAt(point: string) -> ()`
 ///
-/// Errors: `cluster.unsupported` for servers without failure points.
-fn debugSetFailAt(point) { call_instance_manager("debugSetFailAt", [point]); }
+/// Errors: `cluster.unsupported` for servers without failure points; `usage.target` after a reconnect to another
+/// cluster.
+fn debugSetFailAt(point) { inject_fault("debugSetFailAt", [point]); }
 
 /// Removes a failure point from all servers.
 ///
@@ -657,7 +658,9 @@ fn debugClearFailAt(point) { call_instance_manager("debugClearFailAt", [point]);
 /// Logs a message, and does what `instanceManager.debugTerminate` does.
 ///
 /// `internal::debugTerminate(message?: string) -> ()`
-fn debugTerminate() { call_instance_manager("debugTerminate", []); }
+///
+/// Errors: `usage.target` after a reconnect to another cluster.
+fn debugTerminate() { inject_fault("debugTerminate", []); }
 fn debugTerminate(message) {
     js::console_log(message);
     debugTerminate();
@@ -674,6 +677,18 @@ private fn colors() {
         colors[`COLOR_${kind}`] = colors.COLOR_BRIGHT;
     }
     colors
+}
+
+/// These functions name no server, so a script that has left the run's cluster may well mean the other one.
+private fn inject_fault(name, arguments) {
+    let is_elsewhere = false;
+    // A connection whose cluster cannot be found, such as one to a server that is down, is no evidence of another.
+    try { is_elsewhere = arango::cluster_of(arango::origin()) != cluster::current(); } catch {}
+    if is_elsewhere {
+        let problem = `internal.${name} acts on the run's cluster, but arango is connected to another one`;
+        throw errors::of_kind("usage.target", `${problem}; make that the target, or call instanceManager.${name}`);
+    }
+    call_instance_manager(name, arguments)
 }
 
 /// A method call would resolve to the function in this file with the same name.
