@@ -616,11 +616,13 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
         args: vec![program.clone()],
         ..RewrittenArgs::default()
     };
-    if !rest.iter().any(|token| CONFIG_OPTIONS.contains(&token.option.as_str()))
-        && let Some(file) = profile.default_config_file(program.words[0].as_ref())
-    {
+    let add_default = |config: &mut ConfigFiles| {
+        let file = profile.default_config_file(program.words[0].as_ref())?;
         config.add(file.clone());
-        result.default_config_file = Some(file);
+        Some(file)
+    };
+    if !rest.iter().any(|token| CONFIG_OPTIONS.contains(&token.option.as_str())) {
+        result.default_config_file = add_default(&mut config);
     }
 
     while let Some(token) = rest.pop_front() {
@@ -647,6 +649,10 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
     };
     if has_command {
         result.add_command(rest.into(), command, &mut config)?;
+    }
+    // Any such option has turned out to belong to the script.
+    if !config.is_chosen {
+        result.default_config_file = add_default(&mut config);
     }
     result.prepend_options(result.translated_settings()?);
 

@@ -26,6 +26,8 @@ const MAX_INCLUDES: usize = 10;
 #[derive(Debug, Default)]
 pub(crate) struct ConfigFiles {
     files: Vec<PathBuf>,
+    /// Whether a file has been added, or `none`.
+    pub(crate) is_chosen: bool,
     /// Whether each `FILE` is followed by `FILE.local`, if that exists. An option there replaces the earlier values.
     pub(crate) reads_local: bool,
     definitions: BTreeMap<String, String>,
@@ -75,6 +77,7 @@ pub(crate) enum ConfigFileError {
 impl ConfigFiles {
     /// Adds a file, unless it is called `none`.
     pub(crate) fn add(&mut self, file: PathBuf) {
+        self.is_chosen = true;
         if file != Path::new("none") {
             self.files.push(file);
         }

@@ -519,6 +519,16 @@ fn arangosh_finds_its_configuration_and_passes_words_to_its_script() {
 }
 
 #[test]
+fn an_option_of_the_script_does_not_replace_the_configuration() {
+    let folder = Folder::new();
+    folder.file(".arangodb/arangosh.conf", "[server]\nendpoint = tcp://127.0.0.1:1\n");
+    folder.file("where.js", "print(arango.getEndpoint(), ARGUMENTS.join())");
+
+    let output = arangosh(&folder).args(["where.js", "-c", "5"]).output().unwrap();
+    assert!(output.stdout.ends_with(b"127.0.0.1:1 -c,5\n"), "{output:?}");
+}
+
+#[test]
 fn a_known_media_type_loses_its_parameters() {
     let code = r#"import "<stdlib>/arangosh/support/requests" as requests;
         for name in ["application/x-arango-dump", "text/csv"] {
