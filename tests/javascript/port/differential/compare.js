@@ -13,7 +13,10 @@ const PROCESS_TIMEOUT_MS = 120_000;
 const MAX_OUTPUT_BYTES = 64 << 20;
 const SEPARATOR = '-- end of the program --';
 
-const ENVIRONMENT = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('AGENCYSH_')));
+const ENVIRONMENT = {
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('AGENCYSH_'))),
+  AGENCYSH_NO_CACHE: '1',
+};
 
 function call(agencysh, args, cwd) {
   const options = { cwd, env: ENVIRONMENT, timeout: PROCESS_TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES };
