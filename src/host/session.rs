@@ -30,8 +30,8 @@ use super::run::is_data;
 use super::target::first_connection;
 use super::target_choice::TARGET_VARIABLES;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
-use crate::parts::assigned_globals;
 use crate::parts::javascript::{SessionNames, existing_module_object, inspection};
+use crate::parts::{assigned_globals, own_manager};
 
 /// Signature of a function that was defined or imported in the session.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -169,6 +169,12 @@ impl ReplSession {
         };
 
         let mut variables = self.variables();
+        // At the Rhai prompt, `:load` runs JavaScript, too.
+        if !self.uses_javascript {
+            let globals = assigned_globals(run).into_iter();
+            variables.extend(globals.filter(|(name, _)| self.rhai_variable(name).is_none()));
+            variables.extend(own_manager(run).map(|manager| ("instanceManager.agencyMgr".to_owned(), manager)));
+        }
         variables.extend(self.shadowed_constants());
         variables.retain(|(_, value)| self.reaches(vec![value.clone()], Vec::new(), is_behind));
 

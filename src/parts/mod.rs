@@ -116,6 +116,8 @@ cfg_select! {
     feature = "testing" => {
         pub(crate) use agencysh_js::ObjectRegistry;
         pub(crate) use agencysh_js::loader::globals::assigned as assigned_globals;
+        #[cfg(feature = "cli")]
+        pub(crate) use agencysh_js::loader::own_manager::installed as own_manager;
         pub(crate) use testing::api::TestRun as TestResults;
     }
     _ => {

@@ -257,3 +257,21 @@ fn a_shadowed_constant_that_stays_behind_is_named() {
     assert_contains(&shown, "former cluster: global::A, global::B\r\n");
     repl.leave();
 }
+
+#[test]
+fn what_javascript_keeps_is_named_at_the_rhai_prompt() {
+    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
+    let folder = Folder::new();
+    folder.file("@arangodb/testutils/agency.js", "exports.agencyMgr = {};");
+    folder.file(
+        "keep.js",
+        "global.kept = instanceManager.agencyMgr.leader = instanceManager.arangods[0]; 0",
+    );
+    let modules = folder.path().to_str().unwrap();
+    let mut repl = Repl::start_with(&["--module-path", modules, "--endpoint", &url(&first, "agent1")]);
+    repl.run(&format!(":load {}", folder.path().join("keep.js").display()));
+
+    let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
+    assert_contains(&shown, " kept, instanceManager.agencyMgr\r\n");
+    repl.leave();
+}
