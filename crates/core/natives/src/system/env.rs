@@ -29,6 +29,12 @@ impl EnvironmentVariables {
         std::env::var_os(name).map(|value| value.to_string_lossy().into_owned())
     }
 
+    /// Returns whether the script has set a variable to a value that this process does not have.
+    pub(crate) fn has_new_value(&self, name: &str) -> bool {
+        let value = self.get(name);
+        value.is_some() && value != std::env::var_os(name).map(|own| lossy(&own))
+    }
+
     /// Sets a variable, or removes it with `None`.
     pub fn set(&self, name: &str, value: Option<String>) {
         lock(&self.changes).insert(name.to_owned(), value);

@@ -15,7 +15,7 @@ use agencysh_runtime::prelude::*;
 use super::spawn::SpawnRequest;
 use super::{Child, Children, Communication, OutputPipe, script, status_map, with_pid};
 use crate::io_error;
-use crate::system::env::inherited_environment;
+use crate::system::env::{EnvironmentVariables, inherited_environment};
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
 use crate::testing::test::TestRegistry;
@@ -398,7 +398,7 @@ pub(crate) mod natives {
                 .and_then(|variables| variables.get(name))
                 .is_some_and(|value| !value.is_unit());
             ensure!(
-                !is_set,
+                !is_set && !run.extension::<EnvironmentVariables>().has_new_value(name),
                 "a second client has the target of this run; for {name}, use process::start"
             );
         }
