@@ -40,6 +40,9 @@ const FAULTS = #{
 const DEFAULT_FAULTS = ["kill", "suspend", "restart", "election", "move_shard"];
 const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
 
+// For each schedule that was drawn with the option `cluster`, that cluster. The keys are the schedules as JSON.
+const OWNERS = cell::create(#{});
+
 /// Generates a fault schedule from the run's seed. It changes nothing.
 ///
 /// `nemesis::schedule(options?: map) -> array`
@@ -87,7 +90,10 @@ fn schedule(options) {
         check_fault(cluster, fault);
     }
 
-    draw_steps(cluster, faults, names, options)
+    let steps = draw_steps(cluster, faults, names, options);
+    let owners = global::OWNERS;
+    owners.modify(|| { this[json::stringify(steps)] = options.cluster; });
+    steps
 }
 
 /// Draws the steps of a schedule. Where a step may overlap the `active` ones, it does so in three of four cases.
@@ -137,6 +143,10 @@ fn run(steps, work, options) {
     let inject_all = || {
         let cluster = operation::cluster_in(options);
         let groups = checked_groups(cluster, steps);
+        if options.cluster == () {
+            check_owner(cluster, steps);
+        }
+
         let lines = groups.flat().map(|step| `    ${source_of(step)},` + "\n").join("");
         // Without a placeholder, the pasted call would inject the faults into the current cluster.
         let rest = if options.cluster == () { "" } else { ", (), #{ cluster: CLUSTER }" };
@@ -158,6 +168,13 @@ fn run(steps, work, options) {
 }
 fn run(steps, work) { if type_of(work) == "map" { run(steps, (), work) } else { run(steps, work, #{}) } }
 fn run(steps) { run(steps, (), #{}) }
+
+/// Throws if a schedule was drawn for another cluster. Its steps have only names, which all clusters share.
+private fn check_owner(cluster, steps) {
+    let is_plain = steps.all(|step| step.values().all(|value| type_of(value) != "Server"));
+    let owner = if is_plain { global::OWNERS.get().get(json::stringify(steps)) };
+    require(owner == () || owner == cluster, "the schedule was drawn for another cluster; pass the option 'cluster'");
+}
 
 /// Returns a number below `limit` that depends only on `key`. The workload can therefore use `random` freely.
 private fn draw(key, limit) { parse_int(crypto::sha256(key).sub_string(0, 12), 16) % limit }
