@@ -51,7 +51,7 @@ fn wait_for_lag(cluster: &TestCluster, count: usize) -> Snapshot {
     let lagging = try_wait_for(Duration::from_secs(5), || {
         let snapshot = source.snapshot().unwrap();
         let is_lagging = snapshot.lagging_logs().len() == count;
-        is_lagging.then_some(snapshot)
+        if is_lagging { Some(snapshot) } else { None }
     });
     lagging.expect("the logs do not lag")
 }

@@ -16,7 +16,7 @@ use crate::{Advice, Log, Snapshot, advice, paths};
 /// The time after a step of the supervision in which healthy participants confirm a term. They need about a second.
 const MAX_CONFIRMATION_DELAY: Duration = Duration::from_secs(15);
 
-/// What the participants of a log have answered when they were asked for their own term.
+/// The terms that the participants of a log have reported when they were asked directly.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TermAnswers {
     /// The term of each participant that has answered, by its id.

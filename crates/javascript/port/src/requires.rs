@@ -56,7 +56,7 @@ pub(crate) struct RequireCall<'a> {
     pub(crate) call: &'a Expr,
     pub(crate) is_load: bool,
     pub(crate) target: RequireTarget,
-    /// What the target follows from, if the name is completely known.
+    /// The lookup that has found the target, if the name is completely known.
     pub(crate) lookup: Option<ModuleLookup>,
 }
 

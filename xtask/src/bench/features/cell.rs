@@ -27,7 +27,7 @@ const MIN_COMMAND_SECONDS: f64 = 0.002;
 /// The commands that inspect a cluster report problems with this exit code, and `check` its findings with 1.
 const EXIT_CODES: [i32; 3] = [0, 1, 5];
 
-/// What the inputs call each of their records.
+/// The prefix of the names of all generated records.
 const ITEM: &str = "item";
 
 #[derive(Clone, Copy)]
@@ -67,7 +67,7 @@ pub(super) struct Setup<'a> {
     folder: &'a Path,
     pub(super) size: usize,
     agency: Option<&'a Agency>,
-    /// What a command needs to start, and to connect if there is a cluster.
+    /// The start-up time of a command, including its connection if there is a cluster.
     start_seconds: f64,
 }
 

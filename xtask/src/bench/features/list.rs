@@ -121,7 +121,7 @@ pub(super) struct CommandLine {
     pub(super) arguments_from: Option<&'static str>,
 }
 
-/// What shows that a call has done its work.
+/// The output that is checked after a call.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Evidence {
     /// Its result, where `true` counts as 1.

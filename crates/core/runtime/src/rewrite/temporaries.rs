@@ -22,7 +22,7 @@ use crate::prelude::*;
 /// The inserted method. Its argument has the names of the properties and of the method, separated by dots.
 const MARK: &str = "temporary__";
 
-/// Ends the argument for `values().filter(…)`. One step serves both, since Rhai looks through the whole value for each.
+/// Ends the argument for `values().filter(…)`. One step serves both, since Rhai scans the whole value for each.
 const VALUES_THEN_FILTER: &str = "values, filter";
 
 /// A map or an array that is dropped after the next method.
@@ -95,7 +95,7 @@ pub(super) fn apply(part: Part<'_>, analysis: &Analysis) {
     let mut marks: Vec<(usize, String, String, usize)> = Vec::new();
     for (index, part) in visit::chain(chain).into_iter().enumerate() {
         source = match (&*part, source) {
-            (root, _) if index == 0 => variable_name(root).is_none().then(|| (index, String::new())),
+            (root, _) if index == 0 && variable_name(root).is_none() => Some((index, String::new())),
             (Expr::Property(names, _), Some((start, path))) => Some((start, format!("{path}{}.", names.2))),
             (Expr::MethodCall(call, _), source) => {
                 if let Some((start, path)) = source

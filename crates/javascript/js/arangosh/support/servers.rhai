@@ -21,7 +21,7 @@ const BUILDS = cell::create(#{});
 // The members of the managers that name servers.
 const SERVER_MEMBERS = ["agencyEndpoint", "agencyInstances", "arangods", "endpoint", "endpoints", "url", "urls"];
 
-// What scripts have assigned to those, by names such as `agencyMgr.urls`. A list may change after its assignment.
+// The values assigned to those members, by names such as `agencyMgr.urls`. A list may change after its assignment.
 const ASSIGNED = js::object();
 
 // The handles of the agents by the number of their cluster. Scripts can change their addresses.

@@ -11,7 +11,7 @@ use crate::checks::{AGENCY_WITHOUT_LEADER, LOCK_STALE, SERVER_MAINTENANCE, Tag};
 use crate::finding::AffectedData;
 use crate::{Event, EventKind, Finding, Impact};
 
-/// What the events say about the start of problems.
+/// The start times of problems, according to the events.
 #[derive(Default)]
 struct Onsets<'a> {
     /// The time since which each collection has been harmed without interruption, by its full name.
