@@ -17,6 +17,7 @@ mod loop_closure;
 mod lost_change;
 mod lost_in_cell;
 mod lost_in_module;
+mod other_cluster;
 mod reduce_start;
 mod response_status;
 mod string_subtraction;
@@ -55,6 +56,7 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
     lost_change::check,
     lost_in_cell::changed_copy,
     lost_in_cell::idle_modify,
+    other_cluster::check,
     reduce_start::check,
     response_status::check,
     string_subtraction::check,
