@@ -40,8 +40,8 @@ const FAULTS = #{
 const DEFAULT_FAULTS = ["kill", "suspend", "restart", "election", "move_shard"];
 const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
 
-// For each schedule that was drawn with the option `cluster`, that cluster. The keys are the schedules as JSON.
-const OWNERS = cell::create(#{});
+// The clusters for which schedules have been drawn with the option `cluster`.
+const OWNERS = cell::create([]);
 
 /// Generates a fault schedule from the run's seed. It changes nothing.
 ///
@@ -90,10 +90,11 @@ fn schedule(options) {
         check_fault(cluster, fault);
     }
 
-    let steps = draw_steps(cluster, faults, names, options);
     let owners = global::OWNERS;
-    owners.modify(|| { this[json::stringify(steps)] = options.cluster; });
-    steps
+    if options.cluster != () && cluster !in owners.get() {
+        owners.modify(|| this.push(cluster));
+    }
+    draw_steps(cluster, faults, names, options)
 }
 
 /// Draws the steps of a schedule. Where a step may overlap the `active` ones, it does so in three of four cases.
@@ -127,7 +128,7 @@ private fn draw_steps(cluster, faults, names, options) {
 /// succeed within the cleanup time limit. Healing a network fault also heals those that the script has injected
 /// itself. If the test or the script fails, even after this call, the schedule is printed.
 /// Option `timeout: seconds`: without it, each wait may take 120 s.
-/// Option `cluster: Cluster`: the current one by default.
+/// Option `cluster: Cluster`: the current one by default; required once a schedule was drawn for another one.
 /// Errors: those of `schedule` and `cluster.unknown_server`, before anything is changed; those of `server.restart`,
 /// `job.wait_until_finished` and `cluster::wait_until_healthy`.
 ///
@@ -144,7 +145,7 @@ fn run(steps, work, options) {
         let cluster = operation::cluster_in(options);
         let groups = checked_groups(cluster, steps);
         if options.cluster == () {
-            check_owner(cluster, steps);
+            check_owners(cluster);
         }
 
         let lines = groups.flat().map(|step| `    ${source_of(step)},` + "\n").join("");
@@ -169,11 +170,10 @@ fn run(steps, work, options) {
 fn run(steps, work) { if type_of(work) == "map" { run(steps, (), work) } else { run(steps, work, #{}) } }
 fn run(steps) { run(steps, (), #{}) }
 
-/// Throws if a schedule was drawn for another cluster. Its steps have only names, which all clusters share.
-private fn check_owner(cluster, steps) {
-    let is_plain = steps.all(|step| step.values().all(|value| type_of(value) != "Server"));
-    let owner = if is_plain { global::OWNERS.get().get(json::stringify(steps)) };
-    require(owner == () || owner == cluster, "the schedule was drawn for another cluster; pass the option 'cluster'");
+/// Throws if any schedule was drawn for another cluster. Steps have only names, and scripts edit and combine them.
+private fn check_owners(cluster) {
+    let message = "a schedule was drawn for another cluster; pass the option 'cluster' to say which one is meant";
+    require(global::OWNERS.get().all(|owner| owner == cluster), message);
 }
 
 /// Returns a number below `limit` that depends only on `key`. The workload can therefore use `random` freely.

@@ -115,8 +115,8 @@ fn test_an_error_of_the_work_ends_the_schedule_after_the_fault_is_healed() {
 
 fn test_a_schedule_for_another_cluster_needs_that_option() {
     let other = cluster::launch(#{ agents: 1, dbservers: 1, coordinators: 1 });
-    let options = #{ count: 1, faults: ["suspend"], roles: ["coordinator"], max_seconds: 1, cluster: other };
-    let steps = nemesis::schedule(options);
+    let options = #{ count: 2, faults: ["suspend"], roles: ["coordinator"], max_seconds: 1, cluster: other };
+    let steps = [nemesis::schedule(options)[1] + #{ seconds: 0.5 }];
     assert::contains(assert::throws(|| nemesis::run(steps), "argument.invalid").message, "another cluster");
     nemesis::run(steps, #{ cluster: other });
 }
