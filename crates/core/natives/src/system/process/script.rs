@@ -23,6 +23,7 @@ use crate::cluster::Clusters;
 use crate::cluster::arango::{ArangoTarget, TargetGuard};
 use crate::cluster::target::TargetSettings;
 use crate::cluster_error;
+use crate::system::env::EnvironmentVariables;
 use crate::testing::test::TestRegistry;
 
 /// A longer error of a child is cut off.
@@ -149,6 +150,25 @@ pub(super) fn program(run: &Run) -> Result<String> {
         bail!("the path of agencysh is unknown: set AGENCYSH_PROGRAM");
     };
     Ok(program.to_string_lossy().into_owned())
+}
+
+/// Fails if the `variables` or `arguments` for a child name a target, which it would not use.
+pub(super) fn refuse_other_target(run: &Run, variables: Option<&Dynamic>, arguments: &[String]) -> Result<()> {
+    let variables = variables.and_then(|variables| variables.read_lock::<Map>());
+    let is_set = |name: &&str| {
+        let value = variables.as_ref().and_then(|variables| variables.get(*name));
+        value.is_some_and(|value| !value.is_unit()) || run.extension::<EnvironmentVariables>().has_new_value(name)
+    };
+    let variable = ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"].into_iter().find(is_set);
+
+    let own = arguments.iter().take_while(|word| *word != "--");
+    let mut options = own.filter_map(|word| word.split('=').next());
+    let option = options.find(|name| ["--endpoint", "--server.endpoint", "--topology"].contains(name));
+
+    if let Some(name) = variable.or(option) {
+        bail!("a second client has the target of this run; for {name}, use process::start");
+    }
+    Ok(())
 }
 
 /// Adds the arguments with which agencysh runs `file` on the current connection.

@@ -15,7 +15,7 @@ use agencysh_runtime::prelude::*;
 use super::spawn::SpawnRequest;
 use super::{Child, Children, Communication, OutputPipe, script, status_map, with_pid};
 use crate::io_error;
-use crate::system::env::{EnvironmentVariables, inherited_environment};
+use crate::system::env::inherited_environment;
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
 use crate::testing::test::TestRegistry;
@@ -375,7 +375,8 @@ pub(crate) mod natives {
     /// A script that a test has started ends with that test, and any other with the test file. If it has failed, so
     /// does the test or the file, unless that has killed it or has caught the error of `process::wait_for_script`.
     /// Options of `start`.
-    /// Option `args: array`: the script's `env::args()`.
+    /// Option `args: array`: the script's `env::args()`. An option such as `--endpoint` would not change the target,
+    ///   and is refused unless `--` precedes it.
     /// Errors: `process.not_found` (14) if the working directory has no such file;
     /// `process.simulated` (9) for simulated servers; `arango.no_connection`; those of `process::start`.
     /// arangosh equivalent: `launchInShellBG` of `@arangodb/testutils/client-tools`.
@@ -389,25 +390,16 @@ pub(crate) mod natives {
     fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.control.check()?;
-        let variables = options
-            .value("env")?
-            .and_then(|variables| variables.clone().try_cast::<Map>());
-        for name in ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"] {
-            let is_set = variables
-                .as_ref()
-                .and_then(|variables| variables.get(name))
-                .is_some_and(|value| !value.is_unit());
-            ensure!(
-                !is_set && !run.extension::<EnvironmentVariables>().has_new_value(name),
-                "a second client has the target of this run; for {name}, use process::start"
-            );
-        }
+        let arguments = options
+            .value("args")?
+            .map(argument_strings)
+            .transpose()?
+            .unwrap_or_default();
+        script::refuse_other_target(run, options.value("env")?, &arguments)?;
 
         let mut request = spawn_request(run, &script::program(run)?, Vec::new(), &options)?;
         let target = script::configure(run, &mut request, file)?;
-        if let Some(args) = options.value("args")? {
-            request.arguments.extend(argument_strings(args)?);
-        }
+        request.arguments.extend(arguments);
 
         let pid = start_in_background(run, request, &options)?;
         script::register(run, pid, file, &target);
