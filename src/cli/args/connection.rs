@@ -313,6 +313,10 @@ impl ConnectionArgs {
             {
                 announce(&setting.name);
             }
+            let origin = choice.setting.as_ref().map(|setting| setting.origin);
+            if origin == Some(SettingOrigin::ArangoshFile) && self.has_outranked_variable() {
+                announce("server.endpoint of the configuration file, and not the servers in the environment");
+            }
             self.route_variables.iter().for_each(|assignment| announce(assignment));
         });
     }

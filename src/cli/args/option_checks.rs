@@ -102,7 +102,10 @@ impl ParsedCommandLine<'_> {
         let first_argument = words.len().saturating_sub(call.argument_count);
         let before_separator = words.iter().take_while(|word| *word != "--");
         for (index, word) in before_separator.enumerate().skip(first_argument) {
-            let token = ArgToken::new(word);
+            let token = match word.to_str().and_then(|word| word.strip_prefix("-c")) {
+                Some(file) if Path::new(file).is_file() => ArgToken::new(format!("-c={file}")),
+                _ => ArgToken::new(word),
+            };
             let name = token.option;
             let value = token.value.map(PathBuf::from);
             let value = value.or_else(|| words.get(index + 1).map(PathBuf::from));
