@@ -92,6 +92,8 @@ pub(crate) struct ReplSession {
     /// The imports of the script that has paused for this session.
     script_imports: Imports,
     input_count: usize,
+    /// False if a paused script has a guard of its own.
+    has_guarded_target: bool,
 }
 
 impl ReplSession {
@@ -106,7 +108,7 @@ impl ReplSession {
             host.interpreter.resolver.parser.declare_module(alias);
         }
 
-        guard_target(&host);
+        let has_guarded_target = guard_target(&host);
 
         let mut scope = names.variables;
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
@@ -119,6 +121,7 @@ impl ReplSession {
             script_imports: names.imports,
             modules: BTreeMap::new(),
             input_count: 0,
+            has_guarded_target,
         }
     }
 
@@ -130,9 +133,14 @@ impl ReplSession {
     /// Switches the target to other running servers. Handles keep their client; see [`Self::leave_behind`].
     ///
     /// # Errors
-    /// The options are invalid. The servers are not contacted yet.
+    /// The options are invalid, or a team's own manager is in use. The servers are not contacted yet.
     pub(crate) fn connect(&self, agency: ClientOptions) -> Result<(), HostError> {
         let context = &self.host.context;
+        if own_manager(context).is_some() {
+            let message = "your own agency.js may remember servers of the present target; start another session";
+            return Err(NativeError::plain("usage.target", message).into());
+        }
+
         let connection = first_connection(&agency, super::Frontend::FirstEndpoint);
         let client = AgencyClient::new(agency.clone(), context.control.clone()).map_err(NativeError::from)?;
 
@@ -143,7 +151,6 @@ impl ReplSession {
         context.extension::<TargetSettings>().replace(agency);
         context.extension::<Clusters>().leave_current();
         context.extension::<EnvironmentVariables>().withhold(&TARGET_VARIABLES);
-        guard_target(&self.host);
         Ok(())
     }
 
@@ -558,18 +565,20 @@ impl ReplSession {
 /// A paused script resumes with the same context.
 impl Drop for ReplSession {
     fn drop(&mut self) {
-        TargetGuard::disable(&self.host.context);
+        if self.has_guarded_target {
+            TargetGuard::disable(&self.host.context);
+        }
     }
 }
 
-/// Makes a reconnect to another cluster block the present target of a session.
-fn guard_target(host: &Host) {
+/// Makes a reconnect to another cluster block the target of a session. Returns false if it does so already.
+fn guard_target(host: &Host) -> bool {
     let remedy = if host.is_paused() {
         "to use commands, agency and cluster, reconnect to the cluster of the script"
     } else {
         "to use commands, agency and cluster, switch with `:target URL`, or reconnect to the target"
     };
-    TargetGuard::enable(&host.context, remedy);
+    TargetGuard::enable(&host.context, remedy)
 }
 
 /// A server of arangosh's `instanceManager` stays with its cluster too, but holds no handle.

@@ -107,6 +107,16 @@ fn the_endpoint_of_a_configuration_file_is_never_passed_over() {
     let result = run(&["run", "-", "--config", &file]);
     assert_exit(&result, 2, "`agencysh --config FILE run -`");
 
+    assert_exit(
+        &run(&["eval", "1", &format!("-c{file}")]),
+        2,
+        "`agencysh -c FILE eval CODE`",
+    );
+    assert_contains(
+        &run(&["-c", &file, "eval", "1"]).stderr,
+        "not the servers in the environment",
+    );
+
     let own = folder.file("own.conf", "[shop]\nopen = true\n");
     assert_prints(&run(&["--embedded", "eval", "env::args().len()", "-c", &own]), "2\n");
 }
@@ -330,8 +340,43 @@ fn db_does_not_follow_a_copied_tree_to_the_original_cluster() {
 }
 
 #[test]
+fn a_script_that_has_reconnected_elsewhere_needs_a_handle_for_its_target() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let run = |name: &str, code: &str| {
+        folder.file(name, code.replace("URL", &format!("`{elsewhere}`")));
+        agencysh_in(&folder, &["--endpoint", &target, name])
+    };
+
+    for (name, code) in [
+        ("a.rhai", "arango::reconnect(URL); agency::set(`Mark`, 1);"),
+        ("b.rhai", "arango::reconnect(URL); cluster::agency().set(`Mark`, 1);"),
+        (
+            "c.js",
+            "arango.reconnect(URL, '_system'); instanceManager.agencyMgr.set('Mark', 1);",
+        ),
+    ] {
+        assert_exit(&run(name, code), 2, "is not known to belong to the target");
+    }
+    assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
+
+    let code = "let own = cluster::agency(); let home = arango::handle(); arango::reconnect(URL); own.set(`Mark`, 1);
+                arango::use_handle(home); print(agency::get(`Mark`));";
+    assert_prints(&run("d.rhai", code), "1\n");
+}
+
+#[test]
 fn a_second_client_cannot_be_given_another_target() {
-    let code = "process::start_script(`a.rhai`, #{ env: #{ AGENCYSH_ENDPOINT: `127.0.0.1:1` } })";
-    let result = output_of(program().args(["--endpoint=none", "eval", code]));
-    assert_exit(&result, 1, "has the target of this run");
+    let folder = Folder::new();
+    folder.file("child.rhai", "");
+    for (setup, options) in [
+        ("env::set(`AGENCYSH_ENDPOINT`, `http://127.0.0.1:1`);", "#{}"),
+        ("", "#{ env: #{ AGENCYSH_TOPOLOGY: `other.json` } }"),
+        ("", "#{ args: [`--endpoint`, `http://127.0.0.1:1`] }"),
+        ("", "#{ args: [`a`, `--topology=other.json`] }"),
+    ] {
+        let code = format!("{setup} process::start_script(`child.rhai`, {options})");
+        assert_exit(&agencysh_in(&folder, &["eval", &code]), 1, "has the target of this run");
+    }
 }

@@ -262,16 +262,49 @@ fn a_shadowed_constant_that_stays_behind_is_named() {
 fn what_javascript_keeps_is_named_at_the_rhai_prompt() {
     let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
     let folder = Folder::new();
-    folder.file("@arangodb/testutils/agency.js", "exports.agencyMgr = {};");
-    folder.file(
-        "keep.js",
-        "global.kept = instanceManager.agencyMgr.leader = instanceManager.arangods[0]; 0",
-    );
-    let modules = folder.path().to_str().unwrap();
-    let mut repl = Repl::start_with(&["--module-path", modules, "--endpoint", &url(&first, "agent1")]);
-    repl.run(&format!(":load {}", folder.path().join("keep.js").display()));
+    let script = folder.file("keep.js", "global.kept = instanceManager.arangods[0]; 0");
+    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
+    repl.run(&format!(":load {script}"));
 
-    let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
-    assert_contains(&shown, " kept, instanceManager.agencyMgr\r\n");
+    assert_contains(&repl.run(&format!(":target {}", url(&second, "agent1"))), " kept\r\n");
+    repl.leave();
+}
+
+#[test]
+fn a_manager_that_may_remember_its_leader_keeps_the_target() {
+    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
+    let folder = Folder::new();
+    folder.file("@arangodb/testutils/agency.js", "exports.agencyMgr = {};");
+    let mut repl = Repl::start_with(&[
+        "--module-path",
+        &folder.path_of(""),
+        "--endpoint",
+        &url(&first, "agent1"),
+    ]);
+    repl.run(":language javascript");
+    repl.run("agencyMgr.leader = agencyMgr.urls[0]");
+
+    assert_contains(
+        &repl.run(&format!(":target {}", url(&second, "agent1"))),
+        "start another session",
+    );
+    repl.leave();
+}
+
+#[test]
+fn handles_of_connections_do_not_lead_back_unnoticed() {
+    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
+    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
+    repl.run("let home = arango::handle();");
+
+    let elsewhere = url(&second, "agent1");
+    repl.run(&format!(
+        "arango::reconnect(`{elsewhere}`); arango::drop_handle(arango::handle())"
+    ));
+    assert_contains(&repl.run(":set Mark 1"), REFUSAL);
+
+    repl.run(&format!(":target {elsewhere}"));
+    assert_contains(&repl.run("arango::use_handle(home)"), "arango.unknown_handle");
+    assert!(!has_mark(&first));
     repl.leave();
 }

@@ -14,7 +14,7 @@ use crate::cluster::connection_settings;
 /// no such agency.
 ///
 /// # Errors
-/// The agency does not start, or the user of a REPL has left its cluster.
+/// The agency does not start, or `arango` has left its cluster.
 pub fn target_client(run: &Run) -> Result<Option<AgencyClient>> {
     TargetGuard::check(run)?;
     let client = run.extension::<AgencyTarget>().client(&run.control)?;

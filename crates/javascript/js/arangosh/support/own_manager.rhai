@@ -33,7 +33,7 @@ fn create(exports, instance_manager) {
     manager
 }
 
-/// Lets a member have the present value of that of `source`, so that it follows the target, until it is assigned.
+/// Lets a member have the present value of that of `source`, so that it follows the servers, until it is assigned.
 private fn forward(manager, name, source) {
     js::define_property(manager, name, #{
         configurable: true,

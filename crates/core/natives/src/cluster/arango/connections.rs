@@ -10,8 +10,8 @@ use agencysh_runtime::argument;
 use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
 
-use super::ArangoTarget;
 use super::error::{to_script_error, to_transport_error};
+use super::{ArangoTarget, TargetGuard};
 use crate::cluster::connection_settings::{self, settings_error};
 use crate::cluster::target::TargetAccess;
 
@@ -388,7 +388,8 @@ pub mod natives {
     /// user name. With a user name one token is requested at `/_open/auth`; servers without tokens get Basic
     /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30
     /// seconds. Each call logs in again. A server of the run's target gets the target's credentials and trust settings,
-    /// unless options replace them. Any other server gets neither.
+    /// unless options replace them. Any other server gets neither. While the current server belongs to another cluster,
+    /// `agency::`, `cluster::` and the manager [may be refused](../../guides/connecting.md#two-clusters-in-one-script).
     /// Option `database: string`: "_system" by default.
     /// Option `jwt_token: string`.
     /// Option `jwt_secret: string`: signs tokens for the user `arangosh`.
@@ -510,6 +511,8 @@ pub mod natives {
     /// assert::equal(arango::is_connected(), false);
     /// ```
     fn drop_handle(run: &Run, handle: &str) -> Result<bool> {
+        // The guard cannot examine a connection once it is closed. Its refusal concerns later calls.
+        drop(TargetGuard::check(run));
         Ok(target(run).connections.drop_handle(handle))
     }
 

@@ -122,12 +122,14 @@ impl ArangoTarget {
         has_other_login || current.database() != self.first_database
     }
 
-    /// Makes the server of a new target the current one, without contacting it.
+    /// Makes the server of a new target the current one, without contacting it. The handles of earlier connections
+    /// expire, since code that returns to a saved one would return to the former cluster.
     ///
     /// # Errors
     /// The options are invalid.
     pub fn replace(&self, options: ConnectionOptions) -> Result<()> {
         self.select(options)?;
+        self.connections.drop_other_handles();
         self.replacements.fetch_add(1, Ordering::Relaxed);
         Ok(())
     }

@@ -1,7 +1,7 @@
-//! Refuses the target of a REPL session while `arango` is connected to another cluster.
+//! Refuses the target of a run while `arango` is connected to another cluster.
 //!
-//! After a reconnect, the prompt names the new server, but `agency`, `cluster` and the commands still lead to the
-//! target. A script has no prompt that could mislead, and may work on both.
+//! After a reconnect, `db` and the prompt have moved on, but `agency`, `cluster` and the commands would still lead to
+//! the target. Handles from before the reconnect stay usable, so that a script can work on both clusters.
 
 use std::sync::{Arc, Mutex, Weak};
 
@@ -10,7 +10,7 @@ use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, membership};
 
-/// Has no effect until a session enables it.
+/// Has no effect until the command line or a session enables it.
 #[derive(Default)]
 pub struct TargetGuard(Mutex<Option<GuardState>>);
 
@@ -18,21 +18,31 @@ pub struct TargetGuard(Mutex<Option<GuardState>>);
 struct GuardState {
     /// Ends the message of the error.
     remedy: &'static str,
-    /// The connection from before, which a paused script may have chosen.
-    inherited: Weak<Connection>,
-    /// The connection that was last examined, and whether it leads to the target.
-    examined: Option<(Weak<Connection>, bool)>,
+    /// The connection that was last examined.
+    examined: Weak<Connection>,
+    /// Its URL, unless it leads to the target.
+    foreign_url: Option<String>,
 }
 
 impl TargetGuard {
-    /// Guards the present target from the next reconnect on. `remedy` tells the user how to go on.
-    pub fn enable(run: &Run, remedy: &'static str) {
+    /// Guards the target from the next reconnect on. `remedy` tells the user how to go on.
+    ///
+    /// Returns false and changes nothing if it is guarded already.
+    pub fn enable(run: &Run, remedy: &'static str) -> bool {
+        let guard = run.extension::<Self>();
+        let mut state = lock(&guard.0);
+        if state.is_some() {
+            return false;
+        }
+
+        // A paused script may have chosen the present connection.
         let current = run.extension::<ArangoTarget>().existing();
-        *lock(&run.extension::<Self>().0) = Some(GuardState {
+        *state = Some(GuardState {
             remedy,
-            inherited: current.as_ref().map(Arc::downgrade).unwrap_or_default(),
-            examined: None,
+            examined: current.as_ref().map(Arc::downgrade).unwrap_or_default(),
+            foreign_url: None,
         });
+        true
     }
 
     /// Ends the effect of [`Self::enable`].
@@ -48,27 +58,23 @@ impl TargetGuard {
         let guard = run.extension::<Self>();
         let target = run.extension::<ArangoTarget>();
         let state = lock(&guard.0).clone();
-        let (Some(mut state), Some(current)) = (state, target.existing()) else {
+        let Some(mut state) = state.filter(|_| target.has_reconnected()) else {
             return Ok(());
         };
-        let weak = Arc::downgrade(&current);
-        if !target.has_reconnected() || state.inherited.ptr_eq(&weak) {
-            return Ok(());
+
+        // Closing a connection is no return to the target, so the last verdict stands without a current one.
+        if let Some(current) = target.existing()
+            && !state.examined.ptr_eq(&Arc::downgrade(&current))
+        {
+            let is_foreign = !membership::leads_to_target(run, &current)?;
+            state.examined = Arc::downgrade(&current);
+            state.foreign_url = is_foreign.then(|| current.endpoint().url());
+            *lock(&guard.0) = Some(state.clone());
         }
 
-        let is_in_target = match &state.examined {
-            Some((examined, is_in_target)) if examined.ptr_eq(&weak) => *is_in_target,
-            _ => membership::leads_to_target(run, &current)?,
-        };
+        let Some(url) = state.foreign_url else { return Ok(()) };
         let remedy = state.remedy;
-        state.examined = Some((weak, is_in_target));
-        *lock(&guard.0) = Some(state);
-        if is_in_target {
-            return Ok(());
-        }
-
-        let url = current.endpoint().url();
-        let message = format!("arango is connected to {url}, which is not known to belong to the target; {remedy}");
+        let message = format!("arango has moved to {url}, which is not known to belong to the target; {remedy}");
         Err(NativeError::plain("usage.target", message))
     }
 }
