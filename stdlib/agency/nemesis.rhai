@@ -40,7 +40,7 @@ const FAULTS = #{
 const DEFAULT_FAULTS = ["kill", "suspend", "restart", "election", "move_shard"];
 const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
 
-// The clusters for which schedules have been drawn with the option `cluster`.
+// For each schedule that was drawn with the option `cluster`: that `cluster`, and the running `test`.
 const OWNERS = cell::create([]);
 
 /// Generates a fault schedule from the run's seed. It changes nothing.
@@ -91,8 +91,9 @@ fn schedule(options) {
     }
 
     let owners = global::OWNERS;
-    if options.cluster != () && cluster !in owners.get() {
-        owners.modify(|| this.push(cluster));
+    let owner = #{ cluster: cluster, test: test::name() };
+    if options.cluster != () && owner !in owners.get() {
+        owners.modify(|| this.push(owner));
     }
     draw_steps(cluster, faults, names, options)
 }
@@ -173,7 +174,8 @@ fn run(steps) { run(steps, (), #{}) }
 /// Throws if any schedule was drawn for another cluster. Steps have only names, and scripts edit and combine them.
 private fn check_owners(cluster) {
     let message = "a schedule was drawn for another cluster; pass the option 'cluster' to say which one is meant";
-    require(global::OWNERS.get().all(|owner| owner == cluster), message);
+    let owners = global::OWNERS.get().filter(|owner| owner.test == () || owner.test == test::name());
+    require(owners.all(|owner| owner.cluster == cluster), message);
 }
 
 /// Returns a number below `limit` that depends only on `key`. The workload can therefore use `random` freely.

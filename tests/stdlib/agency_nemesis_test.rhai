@@ -120,3 +120,7 @@ fn test_a_schedule_for_another_cluster_needs_that_option() {
     assert::contains(assert::throws(|| nemesis::run(steps), "argument.invalid").message, "another cluster");
     nemesis::run(steps, #{ cluster: other });
 }
+
+fn test_a_schedule_of_another_test_needs_no_option() {
+    nemesis::run([]);
+}
