@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use agencysh_control::{Backoff, RunControl, RunLock, Waits};
 use agencysh_natives::ChildShell;
+use agencysh_natives::cluster::arango::TargetGuard;
 use agencysh_natives::system::env::HostOptions;
 use agencysh_natives::system::fs::TempDirectory;
 use agencysh_natives::system::log::{LogFunction, LogLevels, LogRecord, LogSink};
@@ -80,6 +81,8 @@ pub struct HostBuilder {
     pub(crate) keeps_objects: bool,
     /// Whether the host runs a test file for a script that has assigned an instance manager of its own.
     pub(crate) withholds_manager: bool,
+    /// Whether a reconnect to another cluster blocks the target.
+    pub(crate) guards_target: bool,
     /// Scripts that are JavaScript whatever their names are.
     pub(crate) javascript_files: Vec<PathBuf>,
     /// Takes effect with [`Host::enable_pauses`].
@@ -386,6 +389,12 @@ impl HostBuilder {
         parts::connect(&builder, &interpreter);
 
         agencysh_natives::cluster::Clusters::observe_requests(&context);
+        if builder.guards_target {
+            TargetGuard::enable(
+                &context,
+                "to use agency, cluster and the managers, reconnect to the target",
+            );
+        }
         let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {
             servers: Arc::new(super::OwnedServers(context.extension())),
@@ -474,6 +483,7 @@ impl HostBuilder {
             target: Target::None,
             leaks_data: false,
             keeps_objects: false,
+            guards_target: false,
             #[cfg(feature = "cli")]
             debugging: None,
             ..self.clone()

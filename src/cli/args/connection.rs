@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, Routing, TlsOptions};
 use agencysh_client::{ConnectionSettings, ConnectionSettingsError, CredentialFile};
+use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
 use agencysh_logging::secrets::mask_endpoint;
@@ -366,6 +367,22 @@ impl ConnectionArgs {
             || self
                 .choose(RunKind::Command, &[])
                 .is_ok_and(|choice| choice.setting.is_some())
+    }
+
+    /// Returns whether a script that reconnects to another cluster has to be kept from the target.
+    ///
+    /// The servers of a test framework are exempt, like those that the run starts. Its suites for replication rely on
+    /// `instanceManager` while they are connected to a second instance.
+    pub(crate) fn needs_guard(&self) -> CommandResult<bool> {
+        Ok(match self.named_servers() {
+            Servers::Endpoints(endpoints) => {
+                let of_framework = std::env::var(INSTANCE_INFO_VARIABLE).unwrap_or_default();
+                !endpoints.iter().any(|url| of_framework.contains(&format!("\"{url}\"")))
+            }
+            Servers::Topology(_) => true,
+            Servers::Shared => parent::target(self.inherit_target.as_deref())?.is_guarded,
+            Servers::Started(_) | Servers::None | Servers::Missing(_) => false,
+        })
     }
 
     /// The variable that selects the servers, as `NAME=VALUE`.

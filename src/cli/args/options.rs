@@ -194,7 +194,9 @@ impl GlobalOptions {
 
     /// The builder of [`Self::script_host`].
     pub(crate) fn script_builder(&self) -> CommandResult<HostBuilder> {
-        Ok(self.announcing_builder()?.seed(self.connection.script_seed()))
+        let mut builder = self.announcing_builder()?.seed(self.connection.script_seed());
+        builder.guards_target = self.connection.needs_guard()?;
+        Ok(builder)
     }
 
     /// Like [`Self::target_builder`], but says on stderr if no option has selected the servers. Under cron, the

@@ -11,12 +11,11 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 
 use agencysh_client::AgencyClient;
-use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard};
+use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_natives::{open_source, source_error};
 use agencysh_runtime::script::file_kind::follow_forwarder;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
@@ -101,7 +100,8 @@ pub(crate) fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResul
 
     let builder = options.script_builder()?;
     let project = ProjectSettings::of_script(file, &builder)?;
-    let builder = project.modules.apply(builder);
+    let mut builder = project.modules.apply(builder);
+    builder.guards_target &= !is_suite;
 
     let is_for_arangosh = is_suite || options.is_javascript(file);
     let choice = options.connection.choose(RunKind::Script, &[])?;
@@ -198,7 +198,6 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
         }
 
         let host = options::build(builder)?;
-        guard_target(options, &host);
         interrupt::on_ctrl_c(host.interrupt_handle());
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
@@ -278,7 +277,6 @@ pub(crate) fn read_and_run(
     let text = read();
     interrupt::reset();
 
-    guard_target(options, host);
     let result = text.and_then(|text| interrupt::run_script(options, host, || run(&text)));
     let result = after_run(options, host, result);
     if let Err(error) = &result
@@ -287,19 +285,6 @@ pub(crate) fn read_and_run(
         host.pause_at(error);
     }
     result
-}
-
-/// Makes a reconnect to another cluster block a target of running servers.
-///
-/// The servers of a test framework are exempt, like those that the run starts. Its suites for replication rely on
-/// `instanceManager` while they are connected to a second instance.
-fn guard_target(options: &GlobalOptions, host: &Host) {
-    let servers = options.connection.named_servers();
-    let is_running = matches!(servers, Servers::Endpoints(_) | Servers::Topology(_) | Servers::Shared);
-    if is_running && std::env::var_os(INSTANCE_INFO_VARIABLE).is_none_or(|servers| servers.is_empty()) {
-        let remedy = "to use agency, cluster and the managers, reconnect to the target, or take a handle beforehand";
-        TargetGuard::enable(&host.context, remedy);
-    }
 }
 
 /// Returns the final result of a run, which a crashed server fails. Records the use of the seed, and a switch of the
@@ -402,7 +387,6 @@ pub(crate) fn print_result(
 
 fn run_code(options: &GlobalOptions, script: Script) -> CommandResult<RunResult> {
     let host = options.script_host()?;
-    guard_target(options, &host);
     let result = interrupt::run_script(options, &host, || host.run(script));
     Ok(after_run(options, &host, result))
 }

@@ -367,16 +367,42 @@ fn a_script_that_has_reconnected_elsewhere_needs_a_handle_for_its_target() {
 }
 
 #[test]
+fn a_server_of_the_target_that_is_down_blocks_nothing() {
+    let cluster = embedded(1, 1, 2);
+    let [target, stopped] = ["agent1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
+    cluster.kill("coordinator2").unwrap();
+
+    let code =
+        format!("try {{ arango::reconnect(`{stopped}`, #{{ force: true }}); }} catch {{}} agency::exists(`Plan`)");
+    assert_prints(
+        &output_of(program().args(["--endpoint", &target, "eval", &code])),
+        "true\n",
+    );
+}
+
+#[test]
 fn a_second_client_cannot_be_given_another_target() {
     let folder = Folder::new();
-    folder.file("child.rhai", "");
-    for (setup, options) in [
-        ("env::set(`AGENCYSH_ENDPOINT`, `http://127.0.0.1:1`);", "#{}"),
-        ("", "#{ env: #{ AGENCYSH_TOPOLOGY: `other.json` } }"),
-        ("", "#{ args: [`--endpoint`, `http://127.0.0.1:1`] }"),
-        ("", "#{ args: [`a`, `--topology=other.json`] }"),
-    ] {
-        let code = format!("{setup} process::start_script(`child.rhai`, {options})");
-        assert_exit(&agencysh_in(&folder, &["eval", &code]), 1, "has the target of this run");
-    }
+    folder.file("child.rhai", "print(env::args())");
+    let start = |setup: &str, options: &str| {
+        let code = format!("{setup} process::wait_for_script(process::start_script(`child.rhai`, {options}).pid);");
+        agencysh_in(&folder, &["--embedded=1", "eval", &code])
+    };
+
+    let refusal = "has the target of this run";
+    assert_exit(
+        &start("env::set(`AGENCYSH_ENDPOINT`, `127.0.0.1:1`);", "#{}"),
+        1,
+        refusal,
+    );
+    assert_exit(&start("", "#{ env: #{ AGENCYSH_TOPOLOGY: `a.json` } }"), 1, refusal);
+    assert_exit(
+        &start("", "#{ args: [`a`, `--topology=a.json`] }"),
+        1,
+        "--topology after the script",
+    );
+    assert_contains(
+        &start("", "#{ args: [`--`, `--topology`] }").stdout,
+        r#"[ "--topology" ]"#,
+    );
 }

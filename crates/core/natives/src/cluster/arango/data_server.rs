@@ -86,7 +86,7 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
         NativeError::arango("arango.no_coordinator", ErrorCode::SimpleClientCouldNotConnect, message)
     };
 
-    if !membership::leads_to_target(run, connection)? {
+    if membership::leads_to_target(run, connection)? != Some(true) {
         return Err(refuse("that is not known to belong to the target of the run"));
     }
 

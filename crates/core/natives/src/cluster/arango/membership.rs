@@ -19,8 +19,8 @@ use crate::cluster::handles::restricted;
 use crate::cluster::target::{TargetAccess, TargetSettings};
 use crate::cluster_error;
 
-/// An agent has no other database.
-const STATUS_PATH: &str = "/_db/_system/_admin/status";
+/// An agent has only `_system`, and a user may have only the current database.
+const STATUS_PATHS: [&str; 2] = ["/_db/_system/_admin/status", "/_admin/status"];
 
 /// The longest wait for an id, or for a list of servers. While an agent hangs, a coordinator needs 5 s for the list.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -37,9 +37,14 @@ pub(super) fn server_id(run: &Run, connection: &Connection) -> Option<String> {
         timeout: settings.timeout.min(PROBE_TIMEOUT),
         ..settings
     };
-    let response = connection.send(ServerRequest::new("GET", STATUS_PATH), settings, &run.control);
-    let status = response.ok()?.parsed?;
-    status["serverInfo"]["persistedId"].as_str().map(str::to_owned)
+    for path in STATUS_PATHS {
+        let response = connection.send(ServerRequest::new("GET", path), settings, &run.control);
+        let status = response.ok()?.parsed.unwrap_or_default();
+        if let Some(id) = status["serverInfo"]["persistedId"].as_str() {
+            return Some(id.to_owned());
+        }
+    }
+    None
 }
 
 /// Returns whether a connection was made to a server of the run's target, under an address that the target has.
@@ -61,23 +66,24 @@ pub(super) fn is_made_for_target(run: &Run, connection: &Connection) -> bool {
 }
 
 /// Returns whether a connection leads to a server of the run's target. Its address may be spelled in any way.
+/// `None` means that the server or the target does not tell.
 ///
 /// # Errors
 /// The run has to end.
-pub(super) fn leads_to_target(run: &Run, connection: &Connection) -> Result<bool> {
+pub(super) fn leads_to_target(run: &Run, connection: &Connection) -> Result<Option<bool>> {
     if is_made_for_target(run, connection) {
-        return Ok(true);
+        return Ok(Some(true));
     }
     // Asking an unused cluster for its servers would start them.
     let clusters = run.extension::<Clusters>();
     if clusters.current().is_ok_and(|own| !own.backend().is_started()) {
-        return Ok(false);
+        return Ok(Some(false));
     }
 
     let Ok(Some(target)) = run.extension::<AgencyTarget>().client(&run.control) else {
-        return Ok(false);
+        return Ok(None);
     };
-    let is_member = server_id(run, connection).is_some_and(|id| lists(&target, &id));
+    let is_member = server_id(run, connection).and_then(|id| lists(&target, &id));
     run.control.check()?;
     Ok(is_member)
 }
@@ -98,7 +104,9 @@ pub(super) fn is_same_cluster(
     }
 
     let is_same = match (earlier_id.or_else(|| server_id(run, earlier)), server_id(run, later)) {
-        (Some(earlier_id), Some(later_id)) => earlier_id == later_id || lists(&client_of(run, later)?, &earlier_id),
+        (Some(earlier_id), Some(later_id)) => {
+            earlier_id == later_id || lists(&client_of(run, later)?, &earlier_id) == Some(true)
+        }
         _ => false,
     };
     run.control.check()?;
@@ -113,7 +121,7 @@ pub(super) fn cluster_of(run: &Run, connection: &Connection) -> Result<Cluster> 
     if let Some(cluster) = started_cluster(run, connection) {
         return Ok(cluster);
     }
-    if leads_to_target(run, connection)? {
+    if leads_to_target(run, connection)? == Some(true) {
         return Clusters::of_target(run);
     }
 
@@ -137,14 +145,13 @@ fn launched_cluster(run: &Run, connection: &Connection) -> Option<Cluster> {
     started_cluster(run, connection).filter(|cluster| cluster.backend().kind() != BackendKind::Attached)
 }
 
-/// Returns whether the cluster of a client has a server with this id. The copy of a dump only names its original's.
-fn lists(client: &AgencyClient, id: &str) -> bool {
-    let Ok(list) = client.clone().with_timeout(PROBE_TIMEOUT).servers() else {
-        return false;
-    };
+/// Returns whether the cluster of a client has a server with this id; `None` if it does not respond. The copy of a dump
+/// only names its original's.
+fn lists(client: &AgencyClient, id: &str) -> Option<bool> {
+    let list = client.clone().with_timeout(PROBE_TIMEOUT).servers().ok()?;
     let member = list.members.iter().find(|member| member.id == id);
     let is_member = member.is_some_and(|member| !member.endpoint.as_deref().is_some_and(copy::is_moved));
-    is_member || list.agents.iter().any(|agent| agent.id == id)
+    Some(is_member || list.agents.iter().any(|agent| agent.id == id))
 }
 
 /// Creates an agency client with the address and the credentials of a connection.

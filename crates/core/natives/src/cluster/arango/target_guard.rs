@@ -9,6 +9,7 @@ use agencysh_client::connection::Connection;
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, membership};
+use crate::cluster::target::TargetAccess;
 
 /// Has no effect until the command line or a session enables it.
 #[derive(Default)]
@@ -18,9 +19,9 @@ pub struct TargetGuard(Mutex<Option<GuardState>>);
 struct GuardState {
     /// Ends the message of the error.
     remedy: &'static str,
-    /// The connection that was last examined.
+    /// The connection that needs no further examination.
     examined: Weak<Connection>,
-    /// Its URL, unless it leads to the target.
+    /// The URL of the one that was last examined, unless it leads to the target.
     foreign_url: Option<String>,
 }
 
@@ -45,6 +46,10 @@ impl TargetGuard {
         true
     }
 
+    pub(crate) fn is_enabled(run: &Run) -> bool {
+        lock(&run.extension::<Self>().0).is_some()
+    }
+
     /// Ends the effect of [`Self::enable`].
     pub fn disable(run: &Run) {
         *lock(&run.extension::<Self>().0) = None;
@@ -66,9 +71,13 @@ impl TargetGuard {
         if let Some(current) = target.existing()
             && !state.examined.ptr_eq(&Arc::downgrade(&current))
         {
-            let is_foreign = !membership::leads_to_target(run, &current)?;
-            state.examined = Arc::downgrade(&current);
-            state.foreign_url = is_foreign.then(|| current.endpoint().url());
+            // A server that is down shows no id, so its address has to do. An outage of the target may pass.
+            let verdict = match membership::leads_to_target(run, &current)? {
+                None if TargetAccess::lists(run, current.endpoint())? => Some(true),
+                verdict => verdict,
+            };
+            state.examined = verdict.map_or(Weak::new(), |_| Arc::downgrade(&current));
+            state.foreign_url = (verdict != Some(true)).then(|| current.endpoint().url());
             *lock(&guard.0) = Some(state.clone());
         }
 

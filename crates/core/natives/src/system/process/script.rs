@@ -40,6 +40,8 @@ pub struct ParentTarget {
     pub topology: Option<PathBuf>,
     /// The current connection of `arango`, which may lead to another server.
     pub connection: ConnectionOptions,
+    /// Whether a reconnect to another cluster blocks the target.
+    pub is_guarded: bool,
 }
 
 impl ParentTarget {
@@ -79,6 +81,7 @@ impl ParentTarget {
             // The child may have another working directory.
             topology: topology.map(|path| std::path::absolute(&path).unwrap_or(path)),
             connection,
+            is_guarded: TargetGuard::is_enabled(run),
         })
     }
 }
@@ -152,21 +155,15 @@ pub(super) fn program(run: &Run) -> Result<String> {
     Ok(program.to_string_lossy().into_owned())
 }
 
-/// Fails if the `variables` or `arguments` for a child name a target, which it would not use.
-pub(super) fn refuse_other_target(run: &Run, variables: Option<&Dynamic>, arguments: &[String]) -> Result<()> {
+/// Fails if the `variables` for a child name a target, which it would not use.
+pub(super) fn refuse_other_target(run: &Run, variables: Option<&Dynamic>) -> Result<()> {
     let variables = variables.and_then(|variables| variables.read_lock::<Map>());
-    let is_set = |name: &&str| {
-        let value = variables.as_ref().and_then(|variables| variables.get(*name));
-        value.is_some_and(|value| !value.is_unit()) || run.extension::<EnvironmentVariables>().has_new_value(name)
-    };
-    let variable = ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"].into_iter().find(is_set);
-
-    let own = arguments.iter().take_while(|word| *word != "--");
-    let mut options = own.filter_map(|word| word.split('=').next());
-    let option = options.find(|name| ["--endpoint", "--server.endpoint", "--topology"].contains(name));
-
-    if let Some(name) = variable.or(option) {
-        bail!("a second client has the target of this run; for {name}, use process::start");
+    for name in ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"] {
+        let value = variables.as_ref().and_then(|variables| variables.get(name));
+        ensure!(
+            value.is_none_or(Dynamic::is_unit) && !run.extension::<EnvironmentVariables>().has_new_value(name),
+            "a second client has the target of this run; for {name}, use process::start"
+        );
     }
     Ok(())
 }
@@ -214,7 +211,9 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
     for folder in &run.extension::<ChildShell>().module_folders {
         arguments.push(format!("--module-path={}", folder.display()));
     }
-    arguments.extend(["run", "--", file].map(str::to_owned));
+    // Without `--` before the file, the child refuses an option such as `--endpoint` among the script's arguments.
+    let prefix = if file.starts_with('-') { "./" } else { "" };
+    arguments.extend(["run".to_owned(), format!("{prefix}{file}")]);
     Ok(inherited)
 }
 

@@ -375,8 +375,8 @@ pub(crate) mod natives {
     /// A script that a test has started ends with that test, and any other with the test file. If it has failed, so
     /// does the test or the file, unless that has killed it or has caught the error of `process::wait_for_script`.
     /// Options of `start`.
-    /// Option `args: array`: the script's `env::args()`. An option such as `--endpoint` would not change the target,
-    ///   and is refused unless `--` precedes it.
+    /// Option `args: array`: the script's `env::args()`. As on the command line, an option such as `--endpoint` makes
+    ///   the child fail unless `--` precedes it.
     /// Errors: `process.not_found` (14) if the working directory has no such file;
     /// `process.simulated` (9) for simulated servers; `arango.no_connection`; those of `process::start`.
     /// arangosh equivalent: `launchInShellBG` of `@arangodb/testutils/client-tools`.
@@ -390,16 +390,13 @@ pub(crate) mod natives {
     fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.control.check()?;
-        let arguments = options
-            .value("args")?
-            .map(argument_strings)
-            .transpose()?
-            .unwrap_or_default();
-        script::refuse_other_target(run, options.value("env")?, &arguments)?;
+        script::refuse_other_target(run, options.value("env")?)?;
 
         let mut request = spawn_request(run, &script::program(run)?, Vec::new(), &options)?;
         let target = script::configure(run, &mut request, file)?;
-        request.arguments.extend(arguments);
+        if let Some(args) = options.value("args")? {
+            request.arguments.extend(argument_strings(args)?);
+        }
 
         let pid = start_in_background(run, request, &options)?;
         script::register(run, pid, file, &target);
