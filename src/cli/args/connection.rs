@@ -237,15 +237,20 @@ impl ConnectionArgs {
         }
     }
 
-    /// The options that name what configuration files have chosen of the target, without credentials. A later command
-    /// needs them, because a placeholder in such a file may have another value by then.
+    /// The options that name what variables and configuration files have chosen of the target, without credentials. A
+    /// later command needs them, because a variable or a placeholder may have another value by then.
     pub(crate) fn configured_target(&self, kind: RunKind, further: &[TargetSetting]) -> Vec<String> {
         let mut words = Vec::new();
         let setting = self.choose(kind, further).ok().and_then(|choice| choice.setting);
-        if setting.is_some_and(|chosen| chosen.origin == SettingOrigin::ArangoshFile || is_from_default_file(&chosen)) {
-            for endpoint in &self.endpoint {
-                words.extend(["--endpoint".to_owned(), without_credentials(endpoint, true)]);
+        let setting = setting.filter(|chosen| chosen.origin > SettingOrigin::Argument);
+        match setting.map(|chosen| chosen.servers) {
+            Some(Servers::Endpoints(endpoints)) => {
+                for endpoint in endpoints {
+                    words.extend(["--endpoint".to_owned(), without_credentials(endpoint.trim(), true)]);
+                }
             }
+            Some(Servers::Topology(file)) => words.extend(["--topology".to_owned(), file.display().to_string()]),
+            _ => {}
         }
         if let Some(name) = &self.configured_database {
             words.extend(["--database".to_owned(), name.clone()]);

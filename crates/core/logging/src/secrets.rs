@@ -234,6 +234,14 @@ pub fn mask_endpoint(text: &str) -> String {
     let Some((before, host)) = text.rsplit_once('@') else {
         return text.to_owned();
     };
+    // This is the placeholder `@NAME@` of a variable that is not set.
+    let is_name = |name: &str| {
+        name.bytes()
+            .all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'_')
+    };
+    if host.is_empty() && before.strip_prefix('@').is_some_and(is_name) {
+        return text.to_owned();
+    }
     match before.split_once("://") {
         Some((scheme, _)) if scheme.ends_with("file") || scheme.ends_with("unix") => text.to_owned(),
         Some((scheme, _)) => format!("{scheme}://{MASK}@{host}"),
