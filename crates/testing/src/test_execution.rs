@@ -139,7 +139,7 @@ impl FileHost<'_> {
         let suite = self.suite_of(name);
         let mut failures = Vec::new();
         let mut skipped = None;
-        sequence::run_test(|step| {
+        sequence::run_test(host.context(), |step| {
             let failure;
             match step {
                 TestStep::SetUp => (failure, result.set_up) = self.call_hook(suite, Phase::SetUp, Some(name)),

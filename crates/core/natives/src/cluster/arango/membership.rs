@@ -88,6 +88,17 @@ pub(super) fn leads_to_target(run: &Run, connection: &Connection) -> Result<Opti
     Ok(is_member)
 }
 
+/// As [`leads_to_target`], but a server that shows no id, because it is down, counts by its address.
+///
+/// # Errors
+/// The run has to end.
+pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<bool>> {
+    Ok(match leads_to_target(run, connection)? {
+        None if TargetAccess::lists(run, connection.endpoint())? => Some(true),
+        verdict => verdict,
+    })
+}
+
 /// Returns whether two connections lead to one cluster. The server of `earlier` may be down if its id is known.
 ///
 /// # Errors
@@ -141,7 +152,7 @@ fn started_cluster(run: &Run, connection: &Connection) -> Option<Cluster> {
 }
 
 /// As [`started_cluster`], without the servers of a topology file.
-fn launched_cluster(run: &Run, connection: &Connection) -> Option<Cluster> {
+pub(super) fn launched_cluster(run: &Run, connection: &Connection) -> Option<Cluster> {
     started_cluster(run, connection).filter(|cluster| cluster.backend().kind() != BackendKind::Attached)
 }
 

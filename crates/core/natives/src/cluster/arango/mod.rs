@@ -6,6 +6,7 @@
 pub mod connections;
 pub(crate) mod data_server;
 mod error;
+pub(crate) mod excursion;
 mod membership;
 pub(crate) mod origin;
 pub mod requests;

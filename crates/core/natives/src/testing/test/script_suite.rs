@@ -91,7 +91,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             fatal: None,
         };
 
-        sequence::run_suite(&mut this, suite.tests.len());
+        sequence::run_suite(run, &mut this, suite.tests.len());
         if let Some(error) = this.fatal {
             return Err(error);
         }
@@ -287,6 +287,7 @@ impl Suite for ScriptSuite<'_, '_> {
 
     fn run_test(&mut self, index: usize) -> ControlFlow<()> {
         let suite = self.suite;
+        let run = self.run;
         let (name, function) = &suite.tests[index];
         let mut failures = Vec::new();
         let mut durations = TestDurations::default();
@@ -306,7 +307,7 @@ impl Suite for ScriptSuite<'_, '_> {
             failures.extend(failure);
             has_passed
         };
-        let recorded_failures = record.collect_during(|| sequence::run_test(&mut run_step));
+        let recorded_failures = record.collect_during(|| sequence::run_test(run, &mut run_step));
 
         // Failures that were recorded without ending their step also fail the test.
         for recorded in recorded_failures {
