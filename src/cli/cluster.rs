@@ -136,6 +136,7 @@ fn process_failure(error: ProcessClusterError) -> CommandFailure {
         | ProcessClusterError::NoTopology { .. }
         | ProcessClusterError::TopologyOutput { .. }
         | ProcessClusterError::NoFolder { .. }
+        | ProcessClusterError::CopyOfRunning { .. }
         | ProcessClusterError::AgentsMismatch { .. }
         | ProcessClusterError::TlsMismatch { .. }
         | ProcessClusterError::JwtSecret(_) => ExitCode::USAGE,

@@ -325,7 +325,7 @@ fn a_second_client_does_not_get_a_topology_file_that_has_been_replaced() {
 }
 
 #[test]
-fn db_does_not_follow_a_copied_tree_to_the_original_cluster() {
+fn no_request_follows_a_copied_tree_to_the_original_cluster() {
     let [original, copy] = [embedded(1, 1, 1), embedded(1, 0, 0)];
     let [original, copy] = [&original, &copy].map(|cluster| cluster.find("agent1").unwrap().url);
     let run = |url: &str, code: &str| output_of(program().args(["--endpoint", url, "eval", code]));
@@ -336,6 +336,13 @@ fn db_does_not_follow_a_copied_tree_to_the_original_cluster() {
         db::create(`orders`);"
     );
     assert_contains(&run(&copy, &code).stderr, "works with another agency");
+    for code in [
+        "cluster::find(`coordinator1`).request(`POST`, `/_api/collection`, #{ json: #{ name: `orders` } })",
+        "arango::reconnect(cluster::find(`coordinator1`).endpoint); db::create(`orders`)",
+        "cluster::find(`dbserver1`).request(`GET`, `/_api/version`)",
+    ] {
+        assert_contains(&run(&copy, code).stderr, "works with another agency");
+    }
     assert_contains(&run(&original, "`orders` in db::collections()").stdout, "false");
 }
 
@@ -405,4 +412,60 @@ fn a_second_client_cannot_be_given_another_target() {
         &start("", "#{ args: [`--`, `--topology`] }").stdout,
         r#"[ "--topology" ]"#,
     );
+}
+
+#[test]
+fn a_visit_to_another_cluster_ends_with_its_test() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let in_rhai = format!(
+        "fn test_look() {{ arango::reconnect(`{elsewhere}`); }}
+        fn test_write() {{ db::create(`orders`); }}
+        fn unchecked() {{ [`collections`] }}
+        fn tear_down(name) {{ db::create(`after_${{name}}`); }}"
+    );
+    let in_javascript = format!(
+        "require('jsunity').run(() => ({{
+            testLook() {{ arango.reconnect('{elsewhere}', '_system'); }},
+            testWrite() {{ db._create('items'); }},
+        }}));
+        return require('jsunity').done();"
+    );
+
+    for (command, name, code) in [("test", "a_test.rhai", in_rhai), ("run", "a.js", in_javascript)] {
+        folder.file(name, code);
+        assert_exit(&agencysh_in(&folder, &["--endpoint", &target, command, name]), 0, "");
+    }
+    let count = |url: &str| {
+        output_of(program().args([
+            "--endpoint",
+            url,
+            "eval",
+            "db::collections().filter(|name| !`${name}`.starts_with(`_`)).len()",
+        ]))
+        .stdout
+    };
+    assert_eq!([count(&target), count(&elsewhere)], ["4\n", "0\n"]);
+}
+
+#[test]
+fn the_copy_of_a_running_cluster_does_not_start() {
+    let code = "let launch = |root| cluster::launch(#{ agents: 1, dbservers: 1, root: root });
+        let original = launch.call(`original`);
+        fs::create_dir(`copy`);
+        process::run(`cp`, [`-r`, `original/agent1`, `copy`]);
+        for attempt in 0..2 { assert::contains(assert::throws(|| launch.call(`copy`)).message, `is a copy of`); }";
+    assert_exit(&agencysh_in(&Folder::new(), &["--endpoint=none", "eval", code]), 0, "");
+}
+
+#[test]
+fn the_command_that_repeats_a_run_has_the_target_of_a_variable() {
+    let folder = Folder::new();
+    let script = folder.file("a.rhai", "throw random::int32();");
+    let result = output_of(program().env("AGENCYSH_ENDPOINT", "tcp://127.0.0.1:1").arg(&script));
+    assert_contains(&result.stderr, "--endpoint tcp://127.0.0.1:1");
+
+    let result = output_of(program().args(["--server.endpoint", "@NOT_SET@", "eval", "1"]));
+    assert_contains(&result.stderr, "'@NOT_SET@'");
 }

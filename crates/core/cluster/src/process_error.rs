@@ -41,6 +41,12 @@ pub enum ProcessClusterError {
     /// The data directory belongs to a running cluster.
     #[error("'{}' is used by a running cluster: stop it, or use another directory", .data.display())]
     InUse { data: PathBuf },
+    /// The agency in the data directory lists servers that work with another agency.
+    #[error(
+        "'{}' is a copy of a running cluster, and would use its servers: start from a dump of it instead",
+        .data.display()
+    )]
+    CopyOfRunning { data: PathBuf },
     /// The persisted agents have other ports, or their number differs.
     #[error(
         "the {} agents in '{}' have persisted the ports {ports:?}: start all of them without a port base, \
@@ -134,6 +140,7 @@ impl ProcessClusterError {
             Self::NoFolder { .. } => "cluster.no_folder",
             Self::TopologyInUse { .. } => "cluster.topology_in_use",
             Self::InUse { .. } => "cluster.in_use",
+            Self::CopyOfRunning { .. } => "cluster.copy_of_running",
             Self::AgentsMismatch { .. } => "cluster.other_agents",
             Self::TlsMismatch { .. } => "cluster.other_tls",
             Self::Interrupted => "cluster.interrupted",

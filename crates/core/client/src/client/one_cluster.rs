@@ -11,7 +11,7 @@ use super::members::{REPORT_PATH, ServerList, reported_servers};
 use super::retry::ApiCall;
 use super::{AgencyClient, ClientAuth, ClientError, ClientOptions, Result, finish};
 use crate::agent_config::{CONFIG_PATH, has_complete_pool, parse_agents};
-use crate::http::{Endpoint, HttpError};
+use crate::http::{Endpoint, HttpError, Request};
 
 /// How long an endpoint gets to show its cluster. Several are given so that a run outlasts one that hangs.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -88,6 +88,29 @@ impl AgencyClient {
         // It may know the agents under other names. Its report is slower, but has the addresses of their pool.
         let reported = self.servers_shown_at(coordinator).unwrap_or_default().agents;
         !reported.is_empty() && !reported.iter().any(|agent| is_own(&agent.endpoint))
+    }
+
+    /// Fails if this agency is a copy whose original is running: a server that it lists works with another agency.
+    ///
+    /// # Errors
+    /// [`HttpError::WrongServer`]. Servers that do not respond are passed over.
+    pub fn check_not_a_copy(&self) -> Result<()> {
+        let members = self.servers().map(|list| list.members).unwrap_or_default();
+        let endpoints = members
+            .iter()
+            .filter_map(|member| Endpoint::parse(member.endpoint.as_ref()?).ok());
+        for endpoint in endpoints.filter(|endpoint| self.may_use(endpoint)) {
+            let request = Request::new("GET", endpoint.url() + "/_api/version").timeout(PROBE_TIMEOUT);
+            if let Err(
+                error @ HttpError::WrongServer {
+                    has_other_agency: true, ..
+                },
+            ) = self.http().send(request, self.control())
+            {
+                return Err(ClientError::Http(error));
+            }
+        }
+        Ok(())
     }
 
     /// Sends a request from which this client learns nothing.

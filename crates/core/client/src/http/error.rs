@@ -66,6 +66,8 @@ pub enum HttpError {
         endpoint: String,
         expected: String,
         found: String,
+        /// It has the expected id, so the agency that lists it is a copy.
+        has_other_agency: bool,
     },
     /// A server was asked for its id, and has not reported one; the request was not sent.
     #[error("the server at '{endpoint}' has not identified itself as {expected}: {}", refusal(.answer.status))]

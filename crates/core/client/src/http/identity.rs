@@ -8,6 +8,9 @@
 //!
 //! An agency is recognized by its *pool*, the list of members that each agent reports. Members can be replaced, so two
 //! pools count as the same agency if they share at least one id.
+//!
+//! A copy of an agency's tree lists the servers of the original, with their true ids. So a server at a learnt address
+//! also has to name one of the pool's agents as its own.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex};
@@ -77,6 +80,8 @@ pub(super) struct ShownIdentity {
     pool: Vec<Agent>,
     /// Whether it is an agent that has not joined an agency, for example because it has lost its data.
     has_incomplete_pool: bool,
+    /// The endpoints of the agents that it works with, if it is a DB-server or coordinator.
+    used_agents: Vec<String>,
 }
 
 impl ShownIdentity {
@@ -88,6 +93,7 @@ impl ShownIdentity {
             id: None,
             pool: Vec::new(),
             has_incomplete_pool: false,
+            used_agents: Vec::new(),
         };
         if answer.status != 200 {
             return shown;
@@ -96,6 +102,7 @@ impl ShownIdentity {
         let body = decode(&answer.body).unwrap_or_default();
         if let Identity::Server(_) = recipient.identity {
             shown.id = body["serverInfo"]["persistedId"].as_str().map(str::to_owned);
+            shown.used_agents = Vec::deserialize(&body["agency"]["agencyComm"]["endpoints"]).unwrap_or_default();
             return shown;
         }
 
@@ -294,9 +301,27 @@ impl KnownServers {
         }
         match &recipient.identity {
             Identity::Agent(id) => shown.id.as_ref() == Some(id),
-            Identity::Server(ids) => shown.id.as_ref().is_some_and(|id| ids.contains(id)),
+            Identity::Server(ids) => {
+                shown.id.as_ref().is_some_and(|id| ids.contains(id)) && !self.has_other_agency(recipient, shown)
+            }
             Identity::AnyAgent => self.admits_as_agent(recipient, shown, request),
         }
+    }
+
+    /// Returns whether a server that the agency has listed works with none of its agents. Only their ports are
+    /// compared, since it may know their hosts under other names.
+    fn has_other_agency(&self, recipient: &Recipient, shown: &ShownIdentity) -> bool {
+        let known = lock(&self.0);
+        if known.given.contains(&recipient.endpoint) || known.pool.is_empty() || shown.used_agents.is_empty() {
+            return false;
+        }
+
+        let port_of = |address: &str| match Endpoint::parse(address) {
+            Ok(Endpoint::Tcp { port, .. }) => Some(port),
+            _ => None,
+        };
+        let is_in_pool = |used: &String| known.pool.iter().any(|agent| port_of(&agent.endpoint) == port_of(used));
+        !shown.used_agents.iter().any(is_in_pool)
     }
 
     /// Returns whether a server may get a request that is meant for any member of the agency.
@@ -346,11 +371,20 @@ impl KnownServers {
         }
 
         let expected = recipient.identity.to_string();
+        let has_expected_id =
+            matches!((&recipient.identity, &shown.id), (Identity::Server(ids), Some(id)) if ids.contains(id));
         Err(match &shown.id {
+            Some(_) if has_expected_id => HttpError::WrongServer {
+                endpoint,
+                expected: "with the one that lists it".to_owned(),
+                found: "a server that works with another agency".to_owned(),
+                has_other_agency: true,
+            },
             Some(id) => HttpError::WrongServer {
                 endpoint,
                 expected,
                 found: crate::truncated(id, MAX_QUOTED_ID_CHARS),
+                has_other_agency: false,
             },
             None => HttpError::Unidentified {
                 endpoint,

@@ -122,13 +122,14 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
     Connection::new(coordinator).map_err(|error| to_script_error(error, "db", None))
 }
 
-/// Fails if the run's agency is the copy of a dump. The advice to connect to a coordinator would lead to the original.
+/// Fails if the run's agency is a copy. The advice to connect to a coordinator would lead to the original.
 fn reject_copy(run: &Run) -> Result<()> {
-    let members = current_client(run)?.servers().map(|list| list.members);
+    let client = current_client(run)?;
+    let members = client.servers().map(|list| list.members);
     let mut endpoints = members.into_iter().flatten().filter_map(|member| member.endpoint);
     match endpoints.rfind(|endpoint| copy::is_moved(endpoint)) {
         Some(endpoint) => Err(ClientError::Http(HttpError::CopiedServer { endpoint }).into()),
-        None => Ok(()),
+        None => Ok(client.check_not_a_copy()?),
     }
 }
 
