@@ -71,25 +71,6 @@ impl AgencyClient {
         self.with_agents(self.options().endpoints.clone()).ok()
     }
 
-    /// Returns whether a coordinator that this agency lists works with another one. A copy of an agency's tree or of
-    /// its data lists the servers of the original, with their true ids. If that cannot be told, the result is `false`.
-    pub fn is_foreign_coordinator(&self, coordinator: &Endpoint) -> bool {
-        let Ok(own) = self.agents() else { return false };
-        let is_own = |endpoint: &str| own.iter().any(|agent| agent.endpoint == endpoint);
-
-        let status = self.peek_at(coordinator, "/_admin/status").unwrap_or_default();
-        let Some(used) = status["agency"]["agencyComm"]["endpoints"].as_array() else {
-            return false;
-        };
-        if used.iter().filter_map(Value::as_str).any(is_own) {
-            return false;
-        }
-
-        // It may know the agents under other names. Its report is slower, but has the addresses of their pool.
-        let reported = self.servers_shown_at(coordinator).unwrap_or_default().agents;
-        !reported.is_empty() && !reported.iter().any(|agent| is_own(&agent.endpoint))
-    }
-
     /// Fails if this agency is a copy whose original is running: a server that it lists works with another agency.
     ///
     /// # Errors

@@ -61,7 +61,7 @@ pub enum HttpError {
         reason: String,
     },
     /// Another server listens at a learnt address; the request was not sent.
-    #[error("the server at '{endpoint}' is {found}, and not {expected}")]
+    #[error("the server at '{endpoint}' {}", describe_wrong_server(found, expected, *has_other_agency))]
     WrongServer {
         endpoint: String,
         expected: String,
@@ -158,6 +158,14 @@ fn refusal(status: u16) -> String {
     }
 }
 
+fn describe_wrong_server(found: &str, expected: &str, has_other_agency: bool) -> String {
+    if has_other_agency {
+        "works with another agency, so the one that lists it seems to be a copy".to_owned()
+    } else {
+        format!("is {found}, and not {expected}")
+    }
+}
+
 impl HttpError {
     /// The error kinds which mean that a server responds, but no secure connection to it can be established.
     pub const TLS_KINDS: [&str; 5] = [
@@ -174,7 +182,10 @@ impl HttpError {
             Self::BadUrl { .. } => "http.bad_url",
             Self::BadRequest { .. } => "http.bad_request",
             Self::HostNotAllowed { .. } => "http.host_refused",
-            Self::CopiedServer { .. } => "http.copied_server",
+            Self::CopiedServer { .. }
+            | Self::WrongServer {
+                has_other_agency: true, ..
+            } => "http.copied_server",
             Self::PlaintextAuth { .. } => "http.plaintext_auth",
             Self::OutsideSimulation { .. } => "simulation.unsupported",
             Self::Resolve { .. } => "http.resolve",

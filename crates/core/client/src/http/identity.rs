@@ -308,19 +308,18 @@ impl KnownServers {
         }
     }
 
-    /// Returns whether a server that the agency has listed works with none of its agents. Only their ports are
-    /// compared, since it may know their hosts under other names.
+    /// Returns whether a server that the agency has listed works with none of its agents. A server adopts the
+    /// addresses of the pool as soon as it has reached its agency, under whatever name.
     fn has_other_agency(&self, recipient: &Recipient, shown: &ShownIdentity) -> bool {
         let known = lock(&self.0);
         if known.given.contains(&recipient.endpoint) || known.pool.is_empty() || shown.used_agents.is_empty() {
             return false;
         }
 
-        let port_of = |address: &str| match Endpoint::parse(address) {
-            Ok(Endpoint::Tcp { port, .. }) => Some(port),
-            _ => None,
+        let is_in_pool = |used: &String| {
+            let used = Endpoint::parse(used);
+            known.pool.iter().any(|agent| Endpoint::parse(&agent.endpoint) == used)
         };
-        let is_in_pool = |used: &String| known.pool.iter().any(|agent| port_of(&agent.endpoint) == port_of(used));
         !shown.used_agents.iter().any(is_in_pool)
     }
 
@@ -371,20 +370,12 @@ impl KnownServers {
         }
 
         let expected = recipient.identity.to_string();
-        let has_expected_id =
-            matches!((&recipient.identity, &shown.id), (Identity::Server(ids), Some(id)) if ids.contains(id));
         Err(match &shown.id {
-            Some(_) if has_expected_id => HttpError::WrongServer {
-                endpoint,
-                expected: "with the one that lists it".to_owned(),
-                found: "a server that works with another agency".to_owned(),
-                has_other_agency: true,
-            },
             Some(id) => HttpError::WrongServer {
                 endpoint,
                 expected,
                 found: crate::truncated(id, MAX_QUOTED_ID_CHARS),
-                has_other_agency: false,
+                has_other_agency: matches!(&recipient.identity, Identity::Server(ids) if ids.contains(id)),
             },
             None => HttpError::Unidentified {
                 endpoint,

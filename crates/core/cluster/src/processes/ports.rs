@@ -50,12 +50,6 @@ pub(super) fn save(data: &Path, ports: &[u16]) -> Result<()> {
         .map_err(file_error(&path))
 }
 
-/// Undoes [`save`].
-pub(super) fn forget(data: &Path) -> Result<()> {
-    let path = ports_file(data);
-    std::fs::remove_file(&path).map_err(file_error(&path))
-}
-
 /// `count` consecutive ports from `base + offset` on.
 pub(super) fn consecutive_ports(base: u16, offset: usize, count: usize) -> Vec<u16> {
     (offset..offset + count)

@@ -143,12 +143,10 @@ impl ProcessCluster {
         // A dump, or the data of an earlier run, may list members that are not started now.
         let may_miss_members = has_contents || self.agent_has_data(1);
 
-        // With the saved ports, a copy cannot start beside its original.
-        let may_be_copy = self.agent_has_data(1) && !ports::are_saved(&self.options.data);
+        let may_be_copy = self.agent_has_data(1);
 
         self.start_agents(run)?;
         if may_be_copy && self.client(IMPORT_TIMEOUT)?.check_not_a_copy().is_err() {
-            ports::forget(&self.options.data)?;
             let data = self.options.data.clone();
             return Err(ProcessClusterError::CopyOfRunning { data });
         }

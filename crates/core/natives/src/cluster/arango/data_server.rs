@@ -35,7 +35,7 @@ struct LastChoice(Mutex<Option<(Arc<Connection>, Arc<Connection>)>>);
 /// # Errors
 /// `arango.no_coordinator`. Also fails if the current server does not respond, since it may be an agent.
 pub(crate) fn connection(run: &Run) -> Result<Arc<Connection>> {
-    choose(run, run.extension::<ArangoTarget>().current(&run.control)?)
+    choose(run, run.extension::<ArangoTarget>().current_for_request(&run.control)?)
 }
 
 /// As [`connection`], for a connection of `arango` that is or was `current`.
@@ -108,10 +108,6 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
         .current()
         .map(|own| own.backend().known_urls());
     let is_own = agent.access.known.is_given(&endpoint) || own_urls.is_ok_and(|urls| urls.contains(&endpoint.url()));
-    if !is_own && current_client(run)?.is_foreign_coordinator(&endpoint) {
-        let listed = endpoint.url();
-        return Err(refuse(&format!("{listed}, which it lists, works with another agency")));
-    }
 
     let coordinator = ConnectionOptions {
         database: agent.database,
