@@ -415,14 +415,13 @@ fn a_second_client_cannot_be_given_another_target() {
 }
 
 #[test]
-fn a_visit_to_another_cluster_ends_with_its_test() {
+fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
     let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
     let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
     let folder = Folder::new();
     let in_rhai = format!(
         "fn test_look() {{ arango::reconnect(`{elsewhere}`); }}
         fn test_write() {{ db::create(`orders`); }}
-        fn unchecked() {{ [`collections`] }}
         fn tear_down(name) {{ db::create(`after_${{name}}`); }}"
     );
     let in_javascript = format!(
@@ -435,7 +434,8 @@ fn a_visit_to_another_cluster_ends_with_its_test() {
 
     for (command, name, code) in [("test", "a_test.rhai", in_rhai), ("run", "a.js", in_javascript)] {
         folder.file(name, code);
-        assert_exit(&agencysh_in(&folder, &["--endpoint", &target, command, name]), 0, "");
+        let result = agencysh_in(&folder, &["--endpoint", &target, command, name]);
+        assert_contains(&[result.stdout, result.stderr].concat(), "a test has left arango at");
     }
     let count = |url: &str| {
         output_of(program().args([
@@ -446,7 +446,21 @@ fn a_visit_to_another_cluster_ends_with_its_test() {
         ]))
         .stdout
     };
-    assert_eq!([count(&target), count(&elsewhere)], ["4\n", "0\n"]);
+    assert_eq!([count(&target), count(&elsewhere)], ["0\n", "0\n"]);
+
+    let code = format!(
+        "fn set_up() {{ arango::reconnect(`{target}`); }}
+        fn test_look() {{ arango::reconnect(`{elsewhere}`); }}
+        fn test_stay() {{ arango::reconnect(`{}`); }}
+        fn tear_down(name) {{ if name == `test_stay` {{ db::collections(); }} }}",
+        target.replace("127.0.0.1", "localhost")
+    );
+    folder.file("a_test.rhai", code);
+    assert_exit(
+        &agencysh_in(&folder, &["--endpoint", &target, "test", "a_test.rhai"]),
+        0,
+        "",
+    );
 }
 
 #[test]

@@ -69,11 +69,6 @@ impl Connections {
         state.current = Some(handle);
     }
 
-    /// Leaves no connection current. All keep their handles.
-    pub fn unset_current(&self) {
-        lock(&self.state).current = None;
-    }
-
     /// Checks a connection and makes it current. It replaces an earlier one with the same handle, whose token
     /// would still be accepted after the password has changed.
     ///

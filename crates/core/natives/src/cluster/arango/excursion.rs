@@ -1,41 +1,42 @@
-//! Ends a test's visit to another cluster, so that the hooks and tests after it do not change that cluster.
+//! Refuses the connection of a test that has ended on another cluster than it began on.
+//!
+//! Its `tear_down` and the later tests may mean either cluster, so neither staying nor returning would be safe.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use agencysh_client::connection::Connection;
+use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, membership};
 
-/// Runs `step`. If that leaves `arango` at a server of another cluster, the earlier connection becomes current again.
-///
-/// A reconnect within the target, or to servers that the run has started, lasts as it does in arangosh.
-pub(crate) fn undo_excursion<T>(run: &Run, step: impl FnOnce() -> T) -> T {
+/// Runs a test. A reconnect within a cluster, or to servers that the run has started, lasts as it does in arangosh.
+pub(crate) fn watch_test<T>(run: &Run, test: impl FnOnce() -> T) -> T {
     let target = run.extension::<ArangoTarget>();
-    let connector = lock(&target.first).clone();
     let earlier = target.existing();
-    let had_reconnected = target.has_reconnected();
 
-    let result = step();
+    let result = test();
 
-    let Some(current) = target.existing().filter(|_| target.has_reconnected()) else {
-        return result;
-    };
-    let has_moved = !earlier.as_ref().is_some_and(|earlier| Arc::ptr_eq(earlier, &current));
-    if !has_moved || membership::launched_cluster(run, &current).is_some() {
-        return result;
+    if let Some(current) = target.existing().filter(|_| target.has_reconnected())
+        && membership::has_left_cluster(run, earlier.as_deref(), &current)
+    {
+        target.is_abandoned.store(true, Ordering::Relaxed);
     }
-    // After a timeout nothing can be asked, and the earlier connection is the safe choice.
-    if membership::is_in_target(run, &current).is_ok_and(|verdict| verdict == Some(true)) {
-        return result;
-    }
-
-    match earlier {
-        Some(earlier) => target.connections.set_current(earlier),
-        None => target.connections.unset_current(),
-    }
-    *lock(&target.first) = connector;
-    target.has_reconnected.store(had_reconnected, Ordering::Relaxed);
-    target.record_selection();
     result
+}
+
+impl ArangoTarget {
+    /// As [`Self::current`], but fails with `usage.target` if a test has left the connection behind.
+    pub(super) fn current_for_request(&self, control: &RunControl) -> Result<Arc<Connection>> {
+        let current = self.current(control)?;
+        if !self.is_abandoned.load(Ordering::Relaxed) {
+            return Ok(current);
+        }
+
+        let url = current.endpoint().url();
+        let message =
+            format!("a test has left arango at {url}, in another cluster; reconnect to the one that is meant");
+        Err(NativeError::plain("usage.target", message))
+    }
 }

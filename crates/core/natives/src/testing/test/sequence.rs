@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 
 use agencysh_runtime::NativeContext;
 
-use crate::cluster::arango::excursion::undo_excursion;
+use crate::cluster::arango::excursion::watch_test;
 
 /// A function that runs for one test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,12 +22,10 @@ pub enum TestStep {
 
 /// Runs a test unless its `set_up` fails, and `tear_down` in any case. `call` returns whether the step has passed.
 pub fn run_test(run: &NativeContext, mut call: impl FnMut(TestStep) -> bool) {
-    undo_excursion(run, || {
-        if call(TestStep::SetUp) {
-            undo_excursion(run, || call(TestStep::Test));
-        }
-        call(TestStep::TearDown);
-    });
+    if call(TestStep::SetUp) {
+        watch_test(run, || call(TestStep::Test));
+    }
+    call(TestStep::TearDown);
 }
 
 /// Tests with the same hooks. The implementation calls them and records their results.
@@ -49,19 +47,17 @@ pub trait Suite {
 }
 
 /// Runs `count` tests unless `set_up_all` fails, and `tear_down_all` in any case. Returns how many tests have ended.
-pub fn run_suite(run: &NativeContext, suite: &mut impl Suite, count: usize) -> usize {
-    undo_excursion(run, || {
-        let ended = match suite.set_up_all() {
-            Some(failure) => {
-                suite.end_all(failure);
-                count
-            }
-            None => run_tests(suite, count),
-        };
+pub fn run_suite(suite: &mut impl Suite, count: usize) -> usize {
+    let ended = match suite.set_up_all() {
+        Some(failure) => {
+            suite.end_all(failure);
+            count
+        }
+        None => run_tests(suite, count),
+    };
 
-        suite.tear_down_all();
-        ended
-    })
+    suite.tear_down_all();
+    ended
 }
 
 /// Runs the tests in order until one returns `Break`. Returns how many have run, including that one.
