@@ -317,6 +317,8 @@ private fn checked_step(cluster, step) {
             require(is_amount(value) && value <= 1, "'probability' must be a number from 0 to 1");
         } else {
             require(value != (), `the fault '${step.fault}' needs the name of a server in '${field}'`);
+            // A copy of a cluster has the same ids.
+            require(type_of(value) != "Server" || value.cluster == cluster, `${value} belongs to another cluster`);
             step[field] = cluster.find(value).name;
         }
     }
