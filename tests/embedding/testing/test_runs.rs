@@ -1,7 +1,8 @@
 //! Script tests run by a host.
 
 use std::path::{Path, PathBuf};
-use std::sync::mpsc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use agencysh::{Cluster, Host, LaunchOptions, RunningServers, Target, TestOptions, TestRun, Verdict};
@@ -250,7 +251,7 @@ fn a_run_on_a_served_dump_neither_cleans_up_nor_watches_the_original_servers() {
     });
     let script = r#"
         fn test_a() {
-            assert::equal(cluster::current().find("dbserver2").state(), "running");
+            assert::throws(|| cluster::find("dbserver2").request("GET", "/_api/version"), "http.copied_server");
             harness::use_original();
         }
     "#;
@@ -267,16 +268,34 @@ fn a_run_on_a_served_dump_neither_cleans_up_nor_watches_the_original_servers() {
 
 #[test]
 fn servers_are_watched_from_their_first_heartbeat_on() {
-    let servers = Cluster::launch(LaunchOptions::embedded(1, 1, 0)).unwrap();
+    let has_crashed = Arc::new(AtomicBool::new(false));
+    let is_replaced = Arc::clone(&has_crashed);
+    let server = MockServer::start(move |_| {
+        let id = if is_replaced.load(Ordering::SeqCst) {
+            "PRMR-y"
+        } else {
+            "PRMR-x"
+        };
+        respond(
+            200,
+            &[],
+            &serde_json::json!({"serverInfo": {"persistedId": id}}).to_string(),
+        )
+    });
+
     let silent = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
-    let tree = servers.agency().unwrap().get("/arango").unwrap().unwrap();
-    silent.agency().unwrap().set("/arango", tree).unwrap();
+    let agency = silent.agency().unwrap();
+    agency.set("Plan/DBServers/PRMR-x", serde_json::json!("none")).unwrap();
+    agency
+        .set(
+            "Current/ServersRegistered/PRMR-x/endpoint",
+            serde_json::json!(server.url),
+        )
+        .unwrap();
 
     let mut harness = agencysh::rhai::Module::new();
     harness.set_native_fn("crash", move || {
-        let builder = Host::builder().permissions(agencysh::Permissions::all());
-        let host = builder.target(servers.clone()).build().unwrap();
-        host.eval(r#"cluster::current().find("dbserver1").kill()"#).unwrap();
+        has_crashed.store(true, Ordering::SeqCst);
         Ok(())
     });
     let script = r#"
