@@ -421,7 +421,10 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
     let folder = Folder::new();
     let in_rhai = format!(
         "fn test_look() {{ arango::reconnect(`{elsewhere}`); }}
+        fn test_look_again() {{ arango::reconnect(`{elsewhere}`); }}
         fn test_write() {{ db::create(`orders`); }}
+        fn test_return() {{ arango::use_handle(arango::handle()); db::create(`orders`); }}
+        fn test_path() {{ http::post(`/_api/collection`, #{{ json: #{{ name: `orders` }} }}); }}
         fn tear_down(name) {{ db::create(`after_${{name}}`); }}"
     );
     let in_javascript = format!(
@@ -432,7 +435,17 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
         return require('jsunity').done();"
     );
 
-    for (command, name, code) in [("test", "a_test.rhai", in_rhai), ("run", "a.js", in_javascript)] {
+    let with_suite = format!(
+        "fn set_up_all() {{ arango::reconnect(`{elsewhere}`); }}
+        fn test_look() {{}}
+        if test::is_loading() {{ test::add_suite(`more`, [[`test_write`, || db::create(`orders`)]], #{{}}); }}"
+    );
+
+    for (command, name, code) in [
+        ("test", "a_test.rhai", in_rhai),
+        ("test", "b_test.rhai", with_suite),
+        ("run", "a.js", in_javascript),
+    ] {
         folder.file(name, code);
         let result = agencysh_in(&folder, &["--endpoint", &target, command, name]);
         assert_contains(&[result.stdout, result.stderr].concat(), "a test has left arango at");
@@ -450,8 +463,8 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
 
     let code = format!(
         "fn set_up() {{ arango::reconnect(`{target}`); }}
-        fn test_look() {{ arango::reconnect(`{elsewhere}`); }}
         fn test_stay() {{ arango::reconnect(`{}`); }}
+        fn test_look() {{ arango::reconnect(`{elsewhere}`); }}
         fn tear_down(name) {{ if name == `test_stay` {{ db::collections(); }} }}",
         target.replace("127.0.0.1", "localhost")
     );

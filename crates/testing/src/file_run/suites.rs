@@ -64,7 +64,9 @@ impl<'a> FileRun<'a> {
             tests,
             unsupported,
         };
-        with_named_stream(&context, &stream, || sequence::run_suite(&mut suite, tests.len()))
+        with_named_stream(&context, &stream, || {
+            sequence::run_suite(&context, &mut suite, tests.len())
+        })
     }
 
     /// Runs those of `tests` that are in the suite for which the file's statements are waiting, and removes the ones

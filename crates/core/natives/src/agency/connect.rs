@@ -103,6 +103,11 @@ impl AgencyTarget {
         }
     }
 
+    /// Returns whether the run has an agency, without starting or contacting it.
+    pub(crate) fn is_configured(&self) -> bool {
+        self.connector.is_some() || lock(&self.client).is_some()
+    }
+
     /// Switches to another agency. Clients that scripts already hold stay connected to the old one.
     pub fn replace(&self, client: AgencyClient) {
         *lock(&self.client) = Some(client);

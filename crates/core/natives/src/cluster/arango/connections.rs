@@ -130,7 +130,8 @@ pub mod natives {
     /// print(`connected to ${arango::endpoint()}`);
     /// ```
     fn endpoint(run: &Run) -> Result<String> {
-        Ok(connection(run)?.configured_address().to_owned())
+        run.control.check()?;
+        Ok(target(run).usable(&run.control)?.configured_address().to_owned())
     }
 
     /// Returns the name of the current database.
@@ -464,7 +465,7 @@ pub mod natives {
     /// ```
     fn handle(run: &Run) -> Result<String> {
         let target = target(run);
-        let connection = target.current(&run.control)?;
+        let connection = target.usable(&run.control)?;
         Ok(format!(
             "{}/{}",
             target.connections.handle_of(&connection),

@@ -35,7 +35,7 @@ struct LastChoice(Mutex<Option<(Arc<Connection>, Arc<Connection>)>>);
 /// # Errors
 /// `arango.no_coordinator`. Also fails if the current server does not respond, since it may be an agent.
 pub(crate) fn connection(run: &Run) -> Result<Arc<Connection>> {
-    choose(run, run.extension::<ArangoTarget>().current_for_request(&run.control)?)
+    choose(run, run.extension::<ArangoTarget>().usable(&run.control)?)
 }
 
 /// As [`connection`], for a connection of `arango` that is or was `current`.

@@ -1,9 +1,8 @@
-//! Refuses the connection of a test that has ended on another cluster than it began on.
+//! Refuses the connection of a test or suite that has ended on another cluster than it began on.
 //!
-//! Its `tear_down` and the later tests may mean either cluster, so neither staying nor returning would be safe.
+//! The hooks and tests after it may mean either cluster, so neither staying nor returning would be safe.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use agencysh_client::connection::Connection;
 use agencysh_control::RunControl;
@@ -11,32 +10,44 @@ use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, membership};
 
-/// Runs a test. A reconnect within a cluster, or to servers that the run has started, lasts as it does in arangosh.
-pub(crate) fn watch_test<T>(run: &Run, test: impl FnOnce() -> T) -> T {
+/// A move to another cluster that has outlasted its test or suite. The next selection of a connection ends it.
+#[derive(Clone)]
+pub(super) struct Excursion {
+    /// The connection from before; `None` if the run had not used its first one.
+    origin: Option<Arc<Connection>>,
+}
+
+/// Runs a test or suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
+pub(crate) fn watch<T>(run: &Run, tests: impl FnOnce() -> T) -> T {
     let target = run.extension::<ArangoTarget>();
-    let earlier = target.existing();
+    // A connection that is refused is no place to return to.
+    let unfinished = lock(&target.excursion).clone();
+    let origin = unfinished.map_or_else(|| target.existing(), |excursion| excursion.origin);
 
-    let result = test();
+    let result = tests();
 
-    if let Some(current) = target.existing().filter(|_| target.has_reconnected())
-        && membership::has_left_cluster(run, earlier.as_deref(), &current)
+    let is_refused = lock(&target.excursion).is_some();
+    if let Some(current) = target.existing().filter(|_| target.has_reconnected() && !is_refused)
+        && !membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false)
     {
-        target.is_abandoned.store(true, Ordering::Relaxed);
+        *lock(&target.excursion) = Some(Excursion { origin });
     }
     result
 }
 
 impl ArangoTarget {
-    /// As [`Self::current`], but fails with `usage.target` if a test has left the connection behind.
-    pub(super) fn current_for_request(&self, control: &RunControl) -> Result<Arc<Connection>> {
+    /// As [`Self::current`], for whatever sends to the server or passes its address on.
+    ///
+    /// # Errors
+    /// Also `usage.target` after an [`Excursion`].
+    pub(crate) fn usable(&self, control: &RunControl) -> Result<Arc<Connection>> {
         let current = self.current(control)?;
-        if !self.is_abandoned.load(Ordering::Relaxed) {
+        if lock(&self.excursion).is_none() {
             return Ok(current);
         }
 
         let url = current.endpoint().url();
-        let message =
-            format!("a test has left arango at {url}, in another cluster; reconnect to the one that is meant");
+        let message = format!("a test has left arango at {url}, outside of its cluster; reconnect to the one you mean");
         Err(NativeError::plain("usage.target", message))
     }
 }

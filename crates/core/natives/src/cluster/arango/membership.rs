@@ -88,20 +88,34 @@ pub(super) fn leads_to_target(run: &Run, connection: &Connection) -> Result<Opti
     Ok(is_member)
 }
 
-/// Returns whether `later` is known to lead to other running servers than `earlier`, which is the target by default.
-pub(super) fn has_left_cluster(run: &Run, earlier: Option<&Connection>, later: &Connection) -> bool {
-    let is_same_address = earlier.is_some_and(|earlier| earlier.endpoint() == later.endpoint());
-    let is_in_target = earlier.is_none_or(|earlier| is_made_for_target(run, earlier)) && is_made_for_target(run, later);
-    if is_same_address || is_in_target || launched_cluster(run, later).is_some() {
-        return false;
-    }
+/// As [`leads_to_target`], but a server that shows no id, because it is down, counts by its address.
+///
+/// # Errors
+/// The run has to end.
+pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<bool>> {
+    Ok(match leads_to_target(run, connection)? {
+        None if TargetAccess::lists(run, connection.endpoint())? => Some(true),
+        verdict => verdict,
+    })
+}
 
-    let is_same = match earlier {
-        Some(earlier) => server_id(run, earlier).and_then(|id| lists(&client_of(run, later).ok()?, &id)),
-        None => leads_to_target(run, later).ok().flatten(),
+/// Returns whether `later` leads to servers that the run has started, or to the cluster of `earlier`, which is the
+/// target by default.
+///
+/// # Errors
+/// The run has to end.
+pub(super) fn has_stayed(run: &Run, earlier: Option<&Connection>, later: &Connection) -> Result<bool> {
+    if launched_cluster(run, later).is_some() {
+        return Ok(true);
+    }
+    let Some(earlier) = earlier else {
+        let has_target = run.extension::<AgencyTarget>().is_configured();
+        return Ok(!has_target || is_in_target(run, later)? == Some(true));
     };
-    // After a timeout nothing can be asked.
-    is_same == Some(false) || run.control.check().is_err()
+
+    // The earlier server may be down by now, and then only the target knows it.
+    Ok(is_same_cluster(run, earlier, None, later)?
+        || (is_in_target(run, earlier)? == Some(true) && is_in_target(run, later)? == Some(true)))
 }
 
 /// Returns whether two connections lead to one cluster. The server of `earlier` may be down if its id is known.

@@ -42,8 +42,7 @@ pub struct ArangoTarget {
     first_login: OnceLock<(String, String)>,
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
-    /// Set from the end of a test that has moved to another cluster until the next selection.
-    is_abandoned: AtomicBool,
+    excursion: Mutex<Option<excursion::Excursion>>,
     /// How often the target has been replaced.
     replacements: AtomicU32,
     /// The connections that have been selected since the first one. The latest is last.
@@ -76,7 +75,7 @@ impl ArangoTarget {
             first_database: SYSTEM_DATABASE.to_owned(),
             first_login: OnceLock::new(),
             has_reconnected: AtomicBool::new(false),
-            is_abandoned: AtomicBool::new(false),
+            excursion: Mutex::default(),
             replacements: AtomicU32::new(0),
             selected: Mutex::default(),
             no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
@@ -196,7 +195,7 @@ impl ArangoTarget {
     }
 
     fn record_selection(&self) {
-        self.is_abandoned.store(false, Ordering::Relaxed);
+        *lock(&self.excursion) = None;
         let Some(current) = self.existing() else { return };
         let current = Arc::downgrade(&current);
 

@@ -88,7 +88,7 @@ impl Origin {
     /// Returns the origin of a new handle.
     fn current(run: &Run) -> Result<Self> {
         let target = run.extension::<ArangoTarget>();
-        let current = target.current_for_request(&run.control)?;
+        let current = target.usable(&run.control)?;
         let is_current = |origin: &Self| Arc::ptr_eq(&lock(&origin.binding).followed, &current);
 
         let origins = run.extension::<Origins>();

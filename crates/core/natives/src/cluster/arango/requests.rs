@@ -79,7 +79,7 @@ fn send(run: &Run, request: ServerRequest, recipient: &Recipient) -> Result<Serv
     run.control.check()?;
     let target = run.extension::<ArangoTarget>();
     let connection = match recipient {
-        Recipient::Current => target.current_for_request(&run.control)?,
+        Recipient::Current => target.usable(&run.control)?,
         Recipient::DataServer => data_server::connection(run)?,
         Recipient::Of(origin) => origin.connection(run)?,
     };

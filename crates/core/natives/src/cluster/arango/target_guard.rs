@@ -9,7 +9,6 @@ use agencysh_client::connection::Connection;
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, membership};
-use crate::cluster::target::TargetAccess;
 
 /// Has no effect until the command line or a session enables it.
 #[derive(Default)]
@@ -71,11 +70,7 @@ impl TargetGuard {
         if let Some(current) = target.existing()
             && !state.examined.ptr_eq(&Arc::downgrade(&current))
         {
-            // A server that is down shows no id, so its address has to do.
-            let verdict = match membership::leads_to_target(run, &current)? {
-                None if TargetAccess::lists(run, current.endpoint())? => Some(true),
-                verdict => verdict,
-            };
+            let verdict = membership::is_in_target(run, &current)?;
             // Without a verdict, the next use asks again, since an outage of the target may pass.
             state.examined = verdict.map_or(Weak::new(), |_| Arc::downgrade(&current));
             state.foreign_url = (verdict != Some(true)).then(|| current.endpoint().url());

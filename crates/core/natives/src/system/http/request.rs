@@ -283,7 +283,7 @@ fn bad_url(url: &str, reason: &str) -> NativeError {
 /// Validates a URL and splits off its credentials. A path such as `/_api/version` refers to the current server.
 fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
     if url.starts_with('/') {
-        let current = run.extension::<ArangoTarget>().current(&run.control)?;
+        let current = run.extension::<ArangoTarget>().usable(&run.control)?;
         return Ok((format!("{}{url}", current.endpoint().url()), None));
     }
 

@@ -185,7 +185,7 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
 
     TargetGuard::check(run)?;
     let target = run.extension::<ArangoTarget>();
-    let connection = target.current(&run.control)?;
+    let connection = target.usable(&run.control)?;
     if run.control.environment().simulation().is_some() {
         let entry = "a shell in the background without the backend `embedded`";
         agencysh_client::unsupported::add(&run.control, entry.to_owned());

@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 
 use agencysh_runtime::NativeContext;
 
-use crate::cluster::arango::excursion::watch_test;
+use crate::cluster::arango::excursion;
 
 /// A function that runs for one test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub enum TestStep {
 /// Runs a test unless its `set_up` fails, and `tear_down` in any case. `call` returns whether the step has passed.
 pub fn run_test(run: &NativeContext, mut call: impl FnMut(TestStep) -> bool) {
     if call(TestStep::SetUp) {
-        watch_test(run, || call(TestStep::Test));
+        excursion::watch(run, || call(TestStep::Test));
     }
     call(TestStep::TearDown);
 }
@@ -47,17 +47,19 @@ pub trait Suite {
 }
 
 /// Runs `count` tests unless `set_up_all` fails, and `tear_down_all` in any case. Returns how many tests have ended.
-pub fn run_suite(suite: &mut impl Suite, count: usize) -> usize {
-    let ended = match suite.set_up_all() {
-        Some(failure) => {
-            suite.end_all(failure);
-            count
-        }
-        None => run_tests(suite, count),
-    };
+pub fn run_suite(run: &NativeContext, suite: &mut impl Suite, count: usize) -> usize {
+    excursion::watch(run, || {
+        let ended = match suite.set_up_all() {
+            Some(failure) => {
+                suite.end_all(failure);
+                count
+            }
+            None => run_tests(suite, count),
+        };
 
-    suite.tear_down_all();
-    ended
+        suite.tear_down_all();
+        ended
+    })
 }
 
 /// Runs the tests in order until one returns `Break`. Returns how many have run, including that one.
