@@ -496,3 +496,38 @@ fn the_command_that_repeats_a_run_has_the_target_of_a_variable() {
     let result = output_of(program().args(["--server.endpoint", "@NOT_SET@", "eval", "1"]));
     assert_contains(&result.stderr, "'@NOT_SET@'");
 }
+
+#[test]
+fn a_failover_and_the_return_from_a_launched_cluster_outlast_their_tests() {
+    let cluster = embedded(1, 1, 2);
+    let [first, second] = ["coordinator1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
+    let folder = Folder::new();
+    let in_rhai = format!(
+        "fn test_leave() {{ arango::reconnect(cluster::launch(#{{ backend: `embedded`, agents: 1 }}).leader().url); }}
+        fn test_return() {{ arango::reconnect(`{first}`); }}
+        fn test_use() {{ db::collections(); }}"
+    );
+    folder.file("a_test.rhai", in_rhai);
+    assert_exit(
+        &agencysh_in(&folder, &["--endpoint", &first, "test", "a_test.rhai"]),
+        0,
+        "",
+    );
+
+    // Nobody responds at the target any more.
+    cluster.kill("coordinator1").unwrap();
+    let in_javascript = format!(
+        "try {{ arango.reconnect('{first}', '_system'); }} catch (error) {{}}
+        require('jsunity').run(() => ({{
+            testFailover() {{ arango.reconnect('{second}', '_system'); }},
+            testUse() {{ db._collections(); }},
+        }}));
+        return require('jsunity').done();"
+    );
+    folder.file("a.js", in_javascript);
+    assert_exit(
+        &agencysh_in(&folder, &["--endpoint", &first, "--timeout=1", "run", "a.js"]),
+        0,
+        "",
+    );
+}

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use agencysh_client::connection::Connection;
+use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
@@ -19,6 +20,11 @@ pub(super) struct Excursion {
 
 /// Runs a test or suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
 pub(crate) fn watch<T>(run: &Run, tests: impl FnOnce() -> T) -> T {
+    // ArangoDB's framework starts all servers that its suites move between.
+    if run.is_arangosh && std::env::var_os(INSTANCE_INFO_VARIABLE).is_some_and(|servers| !servers.is_empty()) {
+        return tests();
+    }
+
     let target = run.extension::<ArangoTarget>();
     // A connection that is refused is no place to return to.
     let unfinished = lock(&target.excursion).clone();
@@ -47,7 +53,7 @@ impl ArangoTarget {
         }
 
         let url = current.endpoint().url();
-        let message = format!("a test has left arango at {url}, outside of its cluster; reconnect to the one you mean");
+        let message = format!("a test has left arango at {url}, which may be another cluster; reconnect first");
         Err(NativeError::plain("usage.target", message))
     }
 }

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSettings};
+use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_cluster::{BackendKind, Cluster};
 use agencysh_model::copy;
@@ -100,7 +101,7 @@ pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<
 }
 
 /// Returns whether `later` leads to servers that the run has started, or to the cluster of `earlier`, which is the
-/// target by default.
+/// target unless it leads to servers that were running already.
 ///
 /// # Errors
 /// The run has to end.
@@ -108,14 +109,21 @@ pub(super) fn has_stayed(run: &Run, earlier: Option<&Connection>, later: &Connec
     if launched_cluster(run, later).is_some() {
         return Ok(true);
     }
-    let Some(earlier) = earlier else {
+    let Some(earlier) = earlier.filter(|earlier| launched_cluster(run, earlier).is_none()) else {
         let has_target = run.extension::<AgencyTarget>().is_configured();
         return Ok(!has_target || is_in_target(run, later)? == Some(true));
     };
 
-    // The earlier server may be down by now, and then only the target knows it.
+    // The earlier server may be down by now, and then only its address is known.
     Ok(is_same_cluster(run, earlier, None, later)?
-        || (is_in_target(run, earlier)? == Some(true) && is_in_target(run, later)? == Some(true)))
+        || (is_in_target(run, earlier)? == Some(true) && is_in_target(run, later)? == Some(true))
+        || lists_address(&client_of(run, later)?, earlier.endpoint()))
+}
+
+fn lists_address(client: &AgencyClient, address: &Endpoint) -> bool {
+    let list = client.clone().with_timeout(PROBE_TIMEOUT).servers().unwrap_or_default();
+    let mut listed = list.members.iter().filter_map(|member| member.endpoint.as_deref());
+    listed.any(|listed| Endpoint::parse(listed).is_ok_and(|listed| listed == *address))
 }
 
 /// Returns whether two connections lead to one cluster. The server of `earlier` may be down if its id is known.
