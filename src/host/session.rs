@@ -259,7 +259,8 @@ impl ReplSession {
     /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
     ///
     /// If one fails, later inputs do not try it again until it changes, since its statements may have effects.
-    pub(crate) fn reload_changed_modules(&self) -> ReloadedModules {
+    /// For the same reason, none is loaded once the session `has_moved` to another cluster.
+    pub(crate) fn reload_changed_modules(&self, has_moved: bool) -> ReloadedModules {
         let resolver = &self.host.interpreter.resolver;
         resolver.drop_changed_modules();
         let dropped = resolver.take_dropped_modules();
@@ -275,7 +276,10 @@ impl ReplSession {
             // The alias may now lead to the other version of its module, such as a new port.
             let stem = |source: &ModuleSource| Path::new(&source.id).with_extension("");
             let is_dropped = source.is_ok_and(|source| dropped.iter().any(|other| stem(other) == stem(&source)));
-            if is_dropped && let Err(error) = self.load_module(module.clone()) {
+            if is_dropped
+                && !has_moved
+                && let Err(error) = self.load_module(module.clone())
+            {
                 result.error.get_or_insert(error);
             }
         }

@@ -308,3 +308,18 @@ fn handles_of_connections_do_not_lead_back_unnoticed() {
     assert!(!has_mark(&first));
     repl.leave();
 }
+
+#[test]
+fn an_edited_module_does_not_run_again_on_another_cluster() {
+    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
+    let folder = Folder::new();
+    let module = folder.file("mark.rhai", "agency::set(`Mark`, 1);");
+    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
+    repl.run(&format!("import {module:?} as mark;"));
+    repl.run(&format!(":target {}", url(&second, "agent1")));
+
+    folder.file("mark.rhai", "agency::set(`Mark`, 1); // edited");
+    assert_contains(&repl.run("1 + 1"), "the next `require` or `import` reloads");
+    assert_eq!([has_mark(&first), has_mark(&second)], [true, false]);
+    repl.leave();
+}
