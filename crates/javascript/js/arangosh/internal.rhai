@@ -681,13 +681,7 @@ private fn colors() {
 
 /// These functions name no server, so a script that has left the run's cluster may well mean the other one.
 private fn inject_fault(name, arguments) {
-    let is_elsewhere = false;
-    // A connection whose cluster cannot be found, such as one to a server that is down, is no evidence of another.
-    try { is_elsewhere = arango::cluster_of(arango::origin()) != cluster::current(); } catch {}
-    if is_elsewhere {
-        let problem = `internal.${name} acts on the run's cluster, but arango is connected to another one`;
-        throw errors::of_kind("usage.target", `${problem}; make that the target, or call instanceManager.${name}`);
-    }
+    servers::require_own_cluster(`internal.${name}`);
     call_instance_manager(name, arguments)
 }
 

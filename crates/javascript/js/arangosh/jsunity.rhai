@@ -10,6 +10,7 @@
 //! ```
 
 import "<stdlib>/arangosh/support/results" as results;
+import "<stdlib>/arangosh/support/servers" as servers;
 
 export const jsUnity = js::require("<stdlib>/arangosh/js_unity");
 
@@ -214,6 +215,8 @@ private fn run_rhai_file(path) {
 
 /// Gives a file to our own test runner, in which it shares only the servers with the harness.
 private fn run_isolated(path) {
+    servers::require_own_cluster("runRhai");
+
     let patterns = js::plain(results::current().filters);
     for pattern in patterns {
         if js::regex(`[\[{,]`).test(pattern) {

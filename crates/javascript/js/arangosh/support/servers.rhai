@@ -322,3 +322,16 @@ fn metric(instance, name) {
 
 /// Returns whether a server might respond to a request.
 fn may_respond(instance) { instance.state() in ["running", "unknown"] }
+
+/// Throws `usage.target` if `arango` has left the run's cluster, on which the function `name` acts.
+///
+/// `servers::require_own_cluster(name: string) -> ()`
+fn require_own_cluster(name) {
+    let is_elsewhere = false;
+    // A connection whose cluster cannot be found, such as one to a server that is down, is no evidence of another.
+    try { is_elsewhere = arango::cluster_of(arango::origin()) != cluster::current(); } catch {}
+    if is_elsewhere {
+        let problem = `${name} acts on the run's cluster, but arango is connected to another one`;
+        throw errors::of_kind("usage.target", `${problem}; make that the target, or reconnect`);
+    }
+}
