@@ -441,7 +441,14 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
         if test::is_loading() {{ test::add_suite(`more`, [[`test_write`, || db::create(`orders`)]], #{{}}); }}"
     );
 
+    let with_failed_hook = format!(
+        "fn set_up_all() {{ arango::reconnect(`{elsewhere}`); throw `no fixtures`; }}
+        fn test_look() {{}}
+        fn tear_down_all() {{ db::create(`orders`); }}"
+    );
+
     for (command, name, code) in [
+        ("test", "c_test.rhai", with_failed_hook),
         ("test", "a_test.rhai", in_rhai),
         ("test", "b_test.rhai", with_suite),
         ("run", "a.js", in_javascript),
@@ -530,4 +537,30 @@ fn a_failover_and_the_return_from_a_launched_cluster_outlast_their_tests() {
         0,
         "",
     );
+}
+
+#[test]
+fn a_clone_with_the_same_ids_is_another_cluster() {
+    let code = "let launch = |root| cluster::launch(#{ agents: 1, dbservers: 1, coordinators: 1, root: root });
+        let original = launch.call(`original`);
+        arango::reconnect(original.find(`coordinator1`).url);
+        db::create(`orders`).insert(#{});
+        original.shutdown();
+        process::run(`cp`, [`-r`, `original`, `clone`]);
+        fs::remove_file(`clone/ports.json`);
+
+        let urls = [`clone`, `original`].map(|root| launch.call(root).find(`coordinator1`).url);
+        urls = urls.map(|url| `http://localhost:${url.split(`:`)[2]}`);
+        arango::reconnect(urls[0]);
+        let of_clone = db::collection(`orders`);
+        arango::reconnect(urls[1]);
+        of_clone.truncate();
+        db::collection(`orders`).count()";
+    assert_prints(&agencysh_in(&Folder::new(), &["--endpoint=none", "eval", code]), "1\n");
+}
+
+#[test]
+fn a_missing_password_does_not_swallow_the_target() {
+    let result = output_of(program().args(["--server.password", "--endpoint=none", "eval", "1"]));
+    assert_exit(&result, 2, "the password is missing");
 }

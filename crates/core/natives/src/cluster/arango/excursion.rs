@@ -20,6 +20,11 @@ pub(super) struct Excursion {
 
 /// Runs a test or suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
 pub(crate) fn watch<T>(run: &Run, tests: impl FnOnce() -> T) -> T {
+    watch_unless(run, tests, |_| false)
+}
+
+/// As [`watch`], for a hook. If it `has_passed`, it has chosen the cluster for its tests.
+pub(crate) fn watch_unless<T>(run: &Run, tests: impl FnOnce() -> T, has_passed: impl FnOnce(&T) -> bool) -> T {
     // ArangoDB's framework starts all servers that its suites move between.
     if run.is_arangosh && std::env::var_os(INSTANCE_INFO_VARIABLE).is_some_and(|servers| !servers.is_empty()) {
         return tests();
@@ -34,6 +39,7 @@ pub(crate) fn watch<T>(run: &Run, tests: impl FnOnce() -> T) -> T {
 
     let is_refused = lock(&target.excursion).is_some();
     if let Some(current) = target.existing().filter(|_| target.has_reconnected() && !is_refused)
+        && !has_passed(&result)
         && !membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false)
     {
         *lock(&target.excursion) = Some(Excursion { origin });

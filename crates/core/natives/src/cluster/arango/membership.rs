@@ -26,11 +26,34 @@ const STATUS_PATHS: [&str; 2] = ["/_db/_system/_admin/status", "/_admin/status"]
 /// The longest wait for an id, or for a list of servers. While an agent hangs, a coordinator needs 5 s for the list.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Identifies a server. The copy of a data directory has the same ids, but its agents are at other addresses.
+#[derive(Clone)]
+pub(super) struct ServerId {
+    id: String,
+    /// The agents that it works with; none if it does not name them.
+    agents: Vec<Endpoint>,
+}
+
+impl ServerId {
+    fn may_work_with(&self, agents: &[Endpoint]) -> bool {
+        self.agents.is_empty() || agents.is_empty() || self.agents.iter().any(|own| agents.contains(own))
+    }
+
+    fn is_same_as(&self, other: &Self) -> bool {
+        self.id == other.id && self.may_work_with(&other.agents)
+    }
+}
+
+fn endpoints<'a>(addresses: impl Iterator<Item = &'a str>) -> Vec<Endpoint> {
+    addresses.filter_map(|address| Endpoint::parse(address).ok()).collect()
+}
+
 /// Returns the id of a server; `None` if it does not show one.
-pub(super) fn server_id(run: &Run, connection: &Connection) -> Option<String> {
+pub(super) fn server_id(run: &Run, connection: &Connection) -> Option<ServerId> {
     // The run knows the ids of its own servers even while they are down.
     if let Some(cluster) = launched_cluster(run, connection) {
-        return cluster.find(&connection.endpoint().url()).ok()?.id;
+        let id = cluster.find(&connection.endpoint().url()).ok()?.id?;
+        return Some(ServerId { id, agents: Vec::new() });
     }
 
     let settings = run.extension::<ArangoTarget>().connections.settings();
@@ -42,7 +65,15 @@ pub(super) fn server_id(run: &Run, connection: &Connection) -> Option<String> {
         let response = connection.send(ServerRequest::new("GET", path), settings, &run.control);
         let status = response.ok()?.parsed.unwrap_or_default();
         if let Some(id) = status["serverInfo"]["persistedId"].as_str() {
-            return Some(id.to_owned());
+            let used = status["agency"]["agencyComm"]["endpoints"]
+                .as_array()
+                .into_iter()
+                .flatten();
+            let agents = endpoints(used.filter_map(|agent| agent.as_str()));
+            return Some(ServerId {
+                id: id.to_owned(),
+                agents,
+            });
         }
     }
     None
@@ -122,8 +153,7 @@ pub(super) fn has_stayed(run: &Run, earlier: Option<&Connection>, later: &Connec
 
 fn lists_address(client: &AgencyClient, address: &Endpoint) -> bool {
     let list = client.clone().with_timeout(PROBE_TIMEOUT).servers().unwrap_or_default();
-    let mut listed = list.members.iter().filter_map(|member| member.endpoint.as_deref());
-    listed.any(|listed| Endpoint::parse(listed).is_ok_and(|listed| listed == *address))
+    endpoints(list.members.iter().filter_map(|member| member.endpoint.as_deref())).contains(address)
 }
 
 /// Returns whether two connections lead to one cluster. The server of `earlier` may be down if its id is known.
@@ -133,7 +163,7 @@ fn lists_address(client: &AgencyClient, address: &Endpoint) -> bool {
 pub(super) fn is_same_cluster(
     run: &Run,
     earlier: &Connection,
-    earlier_id: Option<String>,
+    earlier_id: Option<ServerId>,
     later: &Connection,
 ) -> Result<bool> {
     let is_same_address = earlier.endpoint().url() == later.endpoint().url();
@@ -143,7 +173,7 @@ pub(super) fn is_same_cluster(
 
     let is_same = match (earlier_id.or_else(|| server_id(run, earlier)), server_id(run, later)) {
         (Some(earlier_id), Some(later_id)) => {
-            earlier_id == later_id || lists(&client_of(run, later)?, &earlier_id) == Some(true)
+            earlier_id.is_same_as(&later_id) || lists(&client_of(run, later)?, &earlier_id) == Some(true)
         }
         _ => false,
     };
@@ -185,8 +215,13 @@ fn launched_cluster(run: &Run, connection: &Connection) -> Option<Cluster> {
 
 /// Returns whether the cluster of a client has a server with this id; `None` if it does not respond. The copy of a dump
 /// only names its original's.
-fn lists(client: &AgencyClient, id: &str) -> Option<bool> {
+fn lists(client: &AgencyClient, server: &ServerId) -> Option<bool> {
     let list = client.clone().with_timeout(PROBE_TIMEOUT).servers().ok()?;
+    if !server.may_work_with(&endpoints(list.agents.iter().map(|agent| agent.endpoint.as_str()))) {
+        return Some(false);
+    }
+
+    let id = server.id.as_str();
     let member = list.members.iter().find(|member| member.id == id);
     let is_member = member.is_some_and(|member| !member.endpoint.as_deref().is_some_and(copy::is_moved));
     Some(is_member || list.agents.iter().any(|agent| agent.id == id))

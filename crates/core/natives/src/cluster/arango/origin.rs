@@ -28,7 +28,7 @@ struct Binding {
     /// The one that [`data_server`] has chosen for it.
     chosen: Arc<Connection>,
     /// The id of a server of the cluster. It is requested in advance, since a reconnect often follows the loss of one.
-    server_id: Option<String>,
+    server_id: Option<membership::ServerId>,
     /// The later connections that lead elsewhere.
     foreign: Vec<Weak<Connection>>,
 }
