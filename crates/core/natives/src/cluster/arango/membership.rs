@@ -9,7 +9,7 @@ use std::time::Duration;
 use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSettings};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientOptions};
-use agencysh_cluster::{BackendKind, Cluster};
+use agencysh_cluster::{BackendKind, Cluster, Role};
 use agencysh_model::copy;
 use agencysh_runtime::prelude::*;
 
@@ -53,7 +53,9 @@ pub(super) fn server_id(run: &Run, connection: &Connection) -> Option<ServerId> 
     // The run knows the ids of its own servers even while they are down.
     if let Some(cluster) = launched_cluster(run, connection) {
         let id = cluster.find(&connection.endpoint().url()).ok()?.id?;
-        return Some(ServerId { id, agents: Vec::new() });
+        let agents = cluster.servers_with(Role::Agent).ok()?;
+        let agents = endpoints(agents.iter().map(|agent| agent.url.as_str()));
+        return Some(ServerId { id, agents });
     }
 
     let settings = run.extension::<ArangoTarget>().connections.settings();
@@ -65,11 +67,13 @@ pub(super) fn server_id(run: &Run, connection: &Connection) -> Option<ServerId> 
         let response = connection.send(ServerRequest::new("GET", path), settings, &run.control);
         let status = response.ok()?.parsed.unwrap_or_default();
         if let Some(id) = status["serverInfo"]["persistedId"].as_str() {
-            let used = status["agency"]["agencyComm"]["endpoints"]
-                .as_array()
-                .into_iter()
-                .flatten();
-            let agents = endpoints(used.filter_map(|agent| agent.as_str()));
+            let agents = if status["serverInfo"]["role"] == "AGENT" {
+                let pool = client_of(run, connection).ok()?.with_timeout(PROBE_TIMEOUT).agents();
+                endpoints(pool.iter().flatten().map(|agent| agent.endpoint.as_str()))
+            } else {
+                let used = status["agency"]["agencyComm"]["endpoints"].as_array();
+                endpoints(used.into_iter().flatten().filter_map(|agent| agent.as_str()))
+            };
             return Some(ServerId {
                 id: id.to_owned(),
                 agents,
