@@ -22,10 +22,14 @@ pub enum TestStep {
 
 /// Runs a test unless its `set_up` fails, and `tear_down` in any case. `call` returns whether the step has passed.
 pub fn run_test(run: &NativeContext, mut call: impl FnMut(TestStep) -> bool) {
-    if excursion::watch_unless(run, || call(TestStep::SetUp), |has_passed| *has_passed) {
-        excursion::watch(run, || call(TestStep::Test));
-    }
-    excursion::watch_unless(run, || call(TestStep::TearDown), |has_passed| *has_passed);
+    let steps = || {
+        if excursion::watch_unless(run, || call(TestStep::SetUp), |has_passed| *has_passed) {
+            excursion::watch(run, || call(TestStep::Test));
+        }
+        call(TestStep::TearDown)
+    };
+    // A `tear_down` that fails may not have returned from where `set_up` went.
+    excursion::watch_unless(run, steps, |has_passed| *has_passed);
 }
 
 /// Tests with the same hooks. The implementation calls them and records their results.
