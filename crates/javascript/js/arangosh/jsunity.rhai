@@ -150,7 +150,8 @@ fn runTest(path, details, filter) {
 /// runs in this shell, and so shares its `instanceManager`. Any other file runs as with `test::run_file`, and sees the
 /// servers as `cluster::current()`; of the filter's special characters, it accepts only `*` and `?`. `agencysh test`
 /// skips the calling file, because it runs Rhai files itself. arangosh lacks this function.
-/// Errors: those of `test::run_file` and `cluster::adopt`; an `Error` if a test fails outside of `runTest`.
+/// Errors: those of `test::run_file` and `cluster::adopt`; `usage.target` after a reconnect to another cluster; an
+/// `Error` if a test fails outside of `runTest`.
 fn runRhai(path) {
     if test::is_loading() {
         test::skip(`this file runs '${path}' for another harness; give that file to the test runner`);
@@ -215,8 +216,6 @@ private fn run_rhai_file(path) {
 
 /// Gives a file to our own test runner, in which it shares only the servers with the harness.
 private fn run_isolated(path) {
-    servers::require_own_cluster("runRhai");
-
     let patterns = js::plain(results::current().filters);
     for pattern in patterns {
         if js::regex(`[\[{,]`).test(pattern) {
@@ -229,6 +228,8 @@ private fn run_isolated(path) {
     let manager = js::globals().instanceManager;
     if !js::is_nil(manager) && !js::identical(manager, js::require("arangosh/instance_manager")) {
         options.cluster = cluster::adopt(json::parse(js::stringify(js::apply_method(manager, "getStructure", []))));
+    } else {
+        servers::require_own_cluster("runRhai");
     }
 
     let file = test::run_file(path, options);
