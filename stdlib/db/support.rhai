@@ -145,6 +145,11 @@ fn first_batch(scope, text, bind_vars, given) {
     let sent = arango::parameters(given);
     let body = members(sent, ["batchSize", "cache", "count", "ttl"]);
     body += #{ query: text, bindVars: plain(take(bind_vars)) ?? #{}, options: sent };
+    for name in if type_of(body.bindVars) == "map" { body.bindVars.keys() } else { [] } {
+        if name.starts_with("@") {
+            check_collection(scope, body.bindVars[name]);
+        }
+    }
     if sent?.allowDirtyReads == true {
         scope.headers = #{ "x-arango-allow-dirty-read": true };
     }
@@ -206,6 +211,14 @@ fn without_status(body) { body.filter(|name, value| name !in ["code", "error"]) 
 /// `support::error(number: integer, message?: string) -> map`
 fn error(number) { error(number, errors::message_of(number)) }
 fn error(number, message) { errors::make(number, message) + #{ kind: "arango.error", code: 400 } }
+
+/// Only the name of a collection is sent, and the cluster of `scope` may have one of that name too.
+private fn check_collection(scope, value) {
+    if type_of(value) == "Collection" && arango::origins_differ(value._origin, scope?.origin ?? arango::origin()) {
+        let problem = `the collection ${value.name} belongs to another cluster than the query`;
+        throw errors::of_kind("usage.target", `${problem}; reconnect, or pass its name`);
+    }
+}
 
 /// Converts a name such as `wait_for_sync` to `waitForSync`, by passing it through `arango::parameters` as a key.
 ///

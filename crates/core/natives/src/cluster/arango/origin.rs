@@ -190,6 +190,19 @@ pub mod natives {
         Ok(Dynamic::from(Origin::current(run)?))
     }
 
+    /// Returns whether two results of `arango::origin` stand for different clusters.
+    ///
+    /// `arango::origins_differ(first: any, second: any) -> boolean`
+    ///
+    /// Internal: a query refuses the collection of another cluster.
+    ///
+    /// ```rhai
+    /// assert(!arango::origins_differ(arango::origin(), arango::origin()));
+    /// ```
+    fn origins_differ(first: Dynamic, second: Dynamic) -> Result<bool> {
+        Ok(Origin::from_argument(&first)?.differs_from(&Origin::from_argument(&second)?))
+    }
+
     /// Returns how often `:target` has replaced the target.
     ///
     /// `arango::target_number() -> integer`
