@@ -3,6 +3,7 @@
 //! Each input is compiled as a script of its own. All inputs share one scope for their variables. The functions of
 //! earlier inputs are merged into each new one, and their modules are linked to it.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -56,6 +57,8 @@ struct SessionImport {
     /// The name of the input that has imported it, such as `<input 3>`.
     importer: String,
     path: String,
+    /// How often the session had moved to another cluster by then.
+    moves: usize,
 }
 
 /// The result of [`ReplSession::reload_changed_modules`].
@@ -92,6 +95,8 @@ pub(crate) struct ReplSession {
     /// The imports of the script that has paused for this session.
     script_imports: Imports,
     input_count: usize,
+    /// How often the session has moved to another cluster.
+    moves: Cell<usize>,
     /// False if a paused script has a guard of its own.
     has_guarded_target: bool,
 }
@@ -121,6 +126,7 @@ impl ReplSession {
             script_imports: names.imports,
             modules: BTreeMap::new(),
             input_count: 0,
+            moves: Cell::new(0),
             has_guarded_target,
         }
     }
@@ -168,6 +174,7 @@ impl ReplSession {
     ///
     /// These are not loaded again unasked, because their statements may change the new cluster.
     pub(crate) fn leave_behind(&self, has_left_target: bool) -> LeftBehind {
+        self.moves.set(self.moves.get() + 1);
         self.host.start_run(None, self.host.timeout);
         let run = &self.host.context;
         let is_behind = |value: &Dynamic| match url_of_arangosh_server(value) {
@@ -259,8 +266,8 @@ impl ReplSession {
     /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
     ///
     /// If one fails, later inputs do not try it again until it changes, since its statements may have effects.
-    /// For the same reason, none is loaded once the session `has_moved` to another cluster.
-    pub(crate) fn reload_changed_modules(&self, has_moved: bool) -> ReloadedModules {
+    /// For the same reason, none is loaded that was imported before a move to another cluster.
+    pub(crate) fn reload_changed_modules(&self) -> ReloadedModules {
         let resolver = &self.host.interpreter.resolver;
         resolver.drop_changed_modules();
         let dropped = resolver.take_dropped_modules();
@@ -277,7 +284,7 @@ impl ReplSession {
             let stem = |source: &ModuleSource| Path::new(&source.id).with_extension("");
             let is_dropped = source.is_ok_and(|source| dropped.iter().any(|other| stem(other) == stem(&source)));
             if is_dropped
-                && !has_moved
+                && module.moves == self.moves.get()
                 && let Err(error) = self.load_module(module.clone())
             {
                 result.error.get_or_insert(error);
@@ -294,7 +301,7 @@ impl ReplSession {
     }
 
     /// Loads the module of an alias unless it is loaded, and reports its new warnings.
-    fn load_module(&self, SessionImport { importer, path }: SessionImport) -> RunResult {
+    fn load_module(&self, SessionImport { importer, path, .. }: SessionImport) -> RunResult {
         self.host.start_run(None, self.host.timeout);
         self.host
             .report_imported_warnings(&importer, &format!("import {path:?} as reloaded;"))?;
@@ -429,9 +436,11 @@ impl ReplSession {
             whole.set_source(source_name);
 
             let Interpreter { engine, resolver, .. } = interpreter;
-            let inherited = modules.iter().filter_map(|(alias, SessionImport { importer, path })| {
-                Some((alias.into(), resolver.loaded_module(importer, path)?))
-            });
+            let inherited = modules
+                .iter()
+                .filter_map(|(alias, SessionImport { importer, path, .. })| {
+                    Some((alias.into(), resolver.loaded_module(importer, path)?))
+                });
             let inherited = script_imports.into_iter().chain(inherited);
             let linked = resolver.linker.link_input(&whole, inherited.collect());
             let result = linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));
@@ -453,7 +462,8 @@ impl ReplSession {
             if resolver.loaded_module(importer, &path).is_some() {
                 resolver.parser.declare_module(&alias);
                 let importer = importer.to_owned();
-                self.modules.insert(alias, SessionImport { importer, path });
+                let moves = self.moves.get();
+                self.modules.insert(alias, SessionImport { importer, path, moves });
             }
         }
     }
@@ -511,7 +521,7 @@ impl ReplSession {
         });
         let mut all: Vec<FunctionSignature> = entered.collect();
 
-        for (alias, SessionImport { importer, path }) in &self.modules {
+        for (alias, SessionImport { importer, path, .. }) in &self.modules {
             let Some(module) = self.host.interpreter.resolver.loaded_module(importer, path) else {
                 continue;
             };

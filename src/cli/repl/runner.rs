@@ -640,7 +640,7 @@ impl<'o> EntryRunner<'o> {
 
     /// Reloads the modules that have been edited, and names them. Returns false if one has failed.
     fn reload_changed_modules(&mut self) -> bool {
-        let reloaded = self.session.borrow().reload_changed_modules(self.has_moved.get());
+        let reloaded = self.session.borrow().reload_changed_modules();
         if !reloaded.loaded.is_empty() {
             output::note(&format!("note: reloaded {}", reloaded.loaded.join(", ")));
         }

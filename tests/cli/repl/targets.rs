@@ -125,12 +125,18 @@ fn objects_of_arangosh_do_not_follow_to_a_new_target() {
     repl.run(":language javascript");
     repl.run("var former = db._create('orders'), index = former.ensureIndex({ type: 'persistent', fields: ['a'] });");
 
+    repl.run("var statement = db._createStatement('FOR order IN orders REMOVE order IN orders');");
     repl.run("arango.reconnect(arango.getEndpoint(), '_system');");
     assert_contains(&repl.run("former.count() + 3000 + 1"), "3001");
 
     repl.run(&format!(":target {}", url(&second, "coordinator1")));
     repl.run("db._create('orders').insert({});");
-    for entry in ["former.truncate()", "former.drop()", "former.dropIndex(index)"] {
+    for entry in [
+        "former.truncate()",
+        "former.drop()",
+        "former.dropIndex(index)",
+        "statement.execute()",
+    ] {
         assert_contains(&repl.run(entry), "belongs to a former target");
     }
     assert_contains(&repl.run("db.orders.count() + 1000"), "1001");
@@ -321,5 +327,10 @@ fn an_edited_module_does_not_run_again_on_another_cluster() {
     folder.file("mark.rhai", "agency::set(`Mark`, 1); // edited");
     assert_contains(&repl.run("1 + 1"), "the next `require` or `import` reloads");
     assert_eq!([has_mark(&first), has_mark(&second)], [true, false]);
+
+    // What is imported for the new cluster is reloaded as usual.
+    repl.run(&format!("import {module:?} as mark;"));
+    folder.file("mark.rhai", "agency::set(`Mark`, 1); // edited again");
+    assert_contains(&repl.run("1 + 1"), "note: reloaded");
     repl.leave();
 }
