@@ -103,7 +103,7 @@ pub(crate) struct ConnectionArgs {
     password_file: Option<CredentialFile>,
     /// The user's password; visible in the process list
     #[arg(long = "server.password", value_name = "PASSWORD", hide = true)]
-    #[arg(allow_hyphen_values = true, value_parser = parse_password)]
+    #[arg(allow_hyphen_values = true)]
     password: Option<String>,
     /// The password that was read from the terminal
     #[arg(skip)]
@@ -792,17 +792,6 @@ pub(crate) struct TargetSummary {
 
 fn credential_file() -> impl TypedValueParser<Value = CredentialFile> {
     PathBufValueParser::new().map(CredentialFile::from)
-}
-
-/// After an empty shell variable, the option would swallow the next one, and the run would get another target.
-fn parse_password(word: &str) -> Result<String, &'static str> {
-    if ["--server.", "--endpoint", "--topology"]
-        .iter()
-        .any(|option| word.starts_with(option))
-    {
-        return Err("the password is missing; write \"\" for an empty one");
-    }
-    Ok(word.to_owned())
 }
 
 /// Returns whether this is the endpoint of a configuration file that no option has named.

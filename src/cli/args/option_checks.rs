@@ -1,11 +1,12 @@
 //! Refuses a command line that clap accepts, but in which an option would not do what the user relies on.
 //!
-//! There are three such cases:
+//! These are the cases:
 //!
 //! * The command would break a restriction, as `fmt` breaks `--fs-root` by writing files. Clap refuses such an option
 //!   if it is typed, but it can also come from an environment variable or a configuration file.
 //! * An option that restricts the run or selects its servers follows the script. In `agencysh fix.rhai --read-only`,
 //!   it would only be an argument of the script. Such options are called *protective*.
+//! * `--server.password` takes the next option as its value, because a shell variable was empty.
 //! * A secret is given for servers that start without authentication.
 //!
 //! An option is *typed* if it comes from the command line itself. Variables and configuration files serve many
@@ -60,6 +61,7 @@ impl ParsedCommandLine<'_> {
     /// # Errors
     /// One of the cases in the comment of this module applies.
     pub(crate) fn check(&self) -> CommandResult<()> {
+        self.check_password()?;
         self.check_restrictions()?;
         self.check_script_arguments()?;
         self.check_secret()
@@ -68,6 +70,27 @@ impl ParsedCommandLine<'_> {
     /// Returns the long name of the typed option that selects servers, such as `endpoint` or `embedded`.
     pub(crate) fn typed_target_option(&self) -> Option<&'static str> {
         self.first_typed(&[RUNNING_SERVERS, OWN_SERVERS, &["arangod"]].concat())
+    }
+
+    /// Refuses an option in place of the password. The message does not repeat it, since it may be the password.
+    fn check_password(&self) -> CommandResult<()> {
+        let words = words(self.tokens);
+        let own = words.split(|word| word == "--").next().unwrap_or_default();
+        let is_option = |word: &OsString| {
+            let token = ArgToken::new(word);
+            token.option.starts_with("--server.") || token.declared_in(self.program).is_some()
+        };
+        if own
+            .windows(2)
+            .any(|pair| pair[0] == "--server.password" && is_option(&pair[1]))
+        {
+            return Err(UsageError::Other(
+                "an option follows --server.password, so the password is missing; write \"\" for an empty one, or \
+                 --server.password=PASSWORD"
+                    .to_owned(),
+            ));
+        }
+        Ok(())
     }
 
     /// Refuses a restriction that the command would break.
