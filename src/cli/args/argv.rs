@@ -791,6 +791,9 @@ fn configured_options(
         }
     }
 
+    // A file that includes the settings of another cluster means its own endpoint.
+    result.keep_last_endpoint();
+
     // Only after the translation can a setting be compared with options that were typed in our own spelling.
     result.args.extend(result.translated_settings()?);
     result.args.retain(|token| match token.option.as_str() {

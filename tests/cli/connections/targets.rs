@@ -447,7 +447,15 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
         fn tear_down_all() {{ db::create(`orders`); }}"
     );
 
+    let with_failed_tear_down = format!(
+        "fn set_up() {{ arango::reconnect(`{elsewhere}`); }}
+        fn test_look() {{}}
+        fn tear_down() {{ throw `no way back`; }}
+        fn tear_down_all() {{ db::create(`orders`); }}"
+    );
+
     for (command, name, code) in [
+        ("test", "d_test.rhai", with_failed_tear_down),
         ("test", "c_test.rhai", with_failed_hook),
         ("test", "a_test.rhai", in_rhai),
         ("test", "b_test.rhai", with_suite),
@@ -561,6 +569,45 @@ fn a_clone_with_the_same_ids_is_another_cluster() {
 
 #[test]
 fn a_missing_password_does_not_swallow_the_target() {
-    let result = output_of(program().args(["--server.password", "--endpoint=none", "eval", "1"]));
-    assert_exit(&result, 2, "the password is missing");
+    for option in ["--endpoint=none", "--read-only", "--server.endpoint=none"] {
+        let result = output_of(program().args(["--server.password", option, "eval", "1"]));
+        assert_exit(&result, 2, "the password is missing");
+    }
+    let result = output_of(program().args(["--server.password", "--s3cret", "--endpoint=none", "eval", "1"]));
+    assert_prints(&result, "1\n");
+}
+
+#[test]
+fn the_endpoint_of_a_file_replaces_the_one_that_it_includes() {
+    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
+    let [included, own] = [&first, &second].map(|cluster| cluster.find("agent1").unwrap().url);
+    let folder = Folder::new();
+    folder.file("base.conf", format!("[server]\nendpoint = {included}\n"));
+    folder.file("own.conf", format!("@include base.conf\n[server]\nendpoint = {own}\n"));
+
+    assert_prints(
+        &agencysh_in(
+            &folder,
+            &["-c", "own.conf", "eval", "let index = agency::set(`Mark`, 1);"],
+        ),
+        "",
+    );
+    let marks = [first, second].map(|cluster| cluster.agency().unwrap().get("Mark").unwrap().is_some());
+    assert_eq!(marks, [false, true]);
+}
+
+#[test]
+fn a_query_refuses_the_collection_of_another_cluster() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let code = format!(
+        "let count = |collection| db::query(`FOR order IN @@c RETURN 1`, #{{ \"@c\": collection }}).len();
+        let former = db::create(`orders`);
+        assert::equal(count.call(former), 0);
+        arango::reconnect(`{elsewhere}`);
+        assert::equal(count.call(db::create(`orders`)), 0);
+        count.call(former)"
+    );
+    let result = output_of(program().args(["--endpoint", &target, "eval", &code]));
+    assert_exit(&result, 2, "the collection orders belongs to another cluster");
 }
