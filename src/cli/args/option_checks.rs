@@ -74,16 +74,12 @@ impl ParsedCommandLine<'_> {
 
     /// Refuses an option in place of the password. The message does not repeat it, since it may be the password.
     fn check_password(&self) -> CommandResult<()> {
-        let words = words(self.tokens);
-        let own = words.split(|word| word == "--").next().unwrap_or_default();
-        let is_option = |word: &OsString| {
-            let token = ArgToken::new(word);
-            token.option.starts_with("--server.") || token.declared_in(self.program).is_some()
+        let is_option = |word: &str| match word.strip_prefix('-') {
+            Some(name) => name.starts_with('-') || name.len() == 1 || attached_config_file(word).is_some(),
+            None => false,
         };
-        if own
-            .windows(2)
-            .any(|pair| pair[0] == "--server.password" && is_option(&pair[1]))
-        {
+        let mut separate = self.tokens.iter().filter(|token| token.words.len() == 2);
+        if separate.any(|token| token.option == "--server.password" && token.value.as_deref().is_some_and(is_option)) {
             return Err(UsageError::Other(
                 "an option follows --server.password, so the password is missing; write \"\" for an empty one, or \
                  --server.password=PASSWORD"
@@ -125,9 +121,9 @@ impl ParsedCommandLine<'_> {
         let first_argument = words.len().saturating_sub(call.argument_count);
         let before_separator = words.iter().take_while(|word| *word != "--");
         for (index, word) in before_separator.enumerate().skip(first_argument) {
-            let token = match word.to_str().and_then(|word| word.strip_prefix("-c")) {
-                Some(file) if Path::new(file).is_file() => ArgToken::new(format!("-c={file}")),
-                _ => ArgToken::new(word),
+            let token = match word.to_str().and_then(attached_config_file) {
+                Some(file) => ArgToken::new(format!("-c={file}")),
+                None => ArgToken::new(word),
             };
             let name = token.option;
             let value = token.value.map(PathBuf::from);
@@ -288,6 +284,12 @@ impl ParsedCommandLine<'_> {
         let value = self.matches.try_get_one::<bool>(option.get_id().as_str());
         matches!(value, Ok(Some(false)))
     }
+}
+
+/// Returns the file of a word `-cFILE` or `-c=FILE`, if it exists.
+fn attached_config_file(word: &str) -> Option<&str> {
+    let file = word.strip_prefix("-c")?.trim_start_matches('=');
+    Path::new(file).is_file().then_some(file)
 }
 
 /// Returns whether a path leads to a configuration file of arangosh that names a server.
