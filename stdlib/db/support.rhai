@@ -142,14 +142,15 @@ fn scope_of(transaction) {
 ///
 /// `support::first_batch(scope: map, text: string, bind_vars: map, given: map) -> map`
 fn first_batch(scope, text, bind_vars, given) {
+    for name in if type_of(bind_vars) in ["map", "Object"] { bind_vars.keys() } else { [] } {
+        if name.starts_with("@") && type_of(bind_vars[name]) == "Collection" {
+            check_collection(scope, bind_vars[name]);
+        }
+    }
+
     let sent = arango::parameters(given);
     let body = members(sent, ["batchSize", "cache", "count", "ttl"]);
     body += #{ query: text, bindVars: plain(take(bind_vars)) ?? #{}, options: sent };
-    for name in if type_of(body.bindVars) == "map" { body.bindVars.keys() } else { [] } {
-        if name.starts_with("@") {
-            check_collection(scope, body.bindVars[name]);
-        }
-    }
     if sent?.allowDirtyReads == true {
         scope.headers = #{ "x-arango-allow-dirty-read": true };
     }
@@ -212,11 +213,12 @@ fn without_status(body) { body.filter(|name, value| name !in ["code", "error"]) 
 fn error(number) { error(number, errors::message_of(number)) }
 fn error(number, message) { errors::make(number, message) + #{ kind: "arango.error", code: 400 } }
 
-/// Only the name of a collection is sent, and the cluster of `scope` may have one of that name too.
-private fn check_collection(scope, value) {
-    if type_of(value) == "Collection" && arango::origins_differ(value._origin, scope?.origin ?? arango::origin()) {
-        let problem = `the collection ${value.name} belongs to another cluster than the query`;
-        throw errors::of_kind("usage.target", `${problem}; reconnect, or pass its name`);
+/// Only the name of a collection is sent, and the database of `scope` may have one of that name too.
+private fn check_collection(scope, collection) {
+    let is_other_database = collection.database != (scope?.database ?? arango::database());
+    if is_other_database || arango::origins_differ(collection._origin, scope?.origin ?? arango::origin()) {
+        let problem = `the collection ${collection.name} belongs to another cluster or database than the query`;
+        throw errors::of_kind("usage.target", `${problem}; switch to that one, or pass the name`);
     }
 }
 

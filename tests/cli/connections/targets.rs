@@ -569,11 +569,16 @@ fn a_clone_with_the_same_ids_is_another_cluster() {
 
 #[test]
 fn a_missing_password_does_not_swallow_the_target() {
-    for option in ["--endpoint=none", "--read-only", "--server.endpoint=none"] {
+    for option in [
+        "--endpoint=none",
+        "--read-only",
+        "--configuration=none",
+        "-c=Cargo.toml",
+    ] {
         let result = output_of(program().args(["--server.password", option, "eval", "1"]));
         assert_exit(&result, 2, "the password is missing");
     }
-    let result = output_of(program().args(["--server.password", "--s3cret", "--endpoint=none", "eval", "1"]));
+    let result = output_of(program().args(["--server.password", "-open", "--endpoint=none", "eval", "1"]));
     assert_prints(&result, "1\n");
 }
 
@@ -610,4 +615,16 @@ fn a_query_refuses_the_collection_of_another_cluster() {
     );
     let result = output_of(program().args(["--endpoint", &target, "eval", &code]));
     assert_exit(&result, 2, "the collection orders belongs to another cluster");
+
+    let code = "let former = db::create(`items`);
+        db::create_database(`shop`);
+        db::use_database(`shop`);
+        db::create(`items`);
+        db::query(`FOR item IN @@c REMOVE item IN @@c`, js::object(#{ \"@c\": former }))";
+    let result = output_of(program().args(["--endpoint", &target, "eval", code]));
+    assert_exit(
+        &result,
+        2,
+        "the collection items belongs to another cluster or database",
+    );
 }

@@ -136,6 +136,7 @@ fn objects_of_arangosh_do_not_follow_to_a_new_target() {
         "former.drop()",
         "former.dropIndex(index)",
         "statement.execute()",
+        "db._query(aql`FOR d IN ${former} REMOVE d IN ${former}`)",
     ] {
         assert_contains(&repl.run(entry), "belongs to a former target");
     }

@@ -7,6 +7,8 @@
 //! assert::equal(built.bindVars.value0, 7);
 //! ```
 
+import "<stdlib>/arangosh/support/api" as api;
+
 /// Returns `query` and `bindVars` for the strings of a template and the values between them.
 ///
 /// `aql::aql(strings: List, rest: List) -> Object`
@@ -70,6 +72,9 @@ private fn append_value(built, names, value) {
         built.query += js::text(value.toAQL());
     } else if !js::is_undefined(value) {
         let is_source = is_object && (value.isArangoCollection == true || value.isArangoView == true);
+        if is_source {
+            api::check_target(value);
+        }
         if !names.has(value) {
             let name = `${if is_source { "@" } else { "" }}value${names.size}`;
             names.set(value, name);
