@@ -3,7 +3,6 @@
 //! Each input is compiled as a script of its own. All inputs share one scope for their variables. The functions of
 //! earlier inputs are merged into each new one, and their modules are linked to it.
 
-use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -57,8 +56,8 @@ struct SessionImport {
     /// The name of the input that has imported it, such as `<input 3>`.
     importer: String,
     path: String,
-    /// How often the session had moved to another cluster by then.
-    moves: usize,
+    /// The [`ArangoTarget::selection_number`] when that input began.
+    selection: u32,
 }
 
 /// The result of [`ReplSession::reload_changed_modules`].
@@ -95,8 +94,6 @@ pub(crate) struct ReplSession {
     /// The imports of the script that has paused for this session.
     script_imports: Imports,
     input_count: usize,
-    /// How often the session has moved to another cluster.
-    moves: Cell<usize>,
     /// False if a paused script has a guard of its own.
     has_guarded_target: bool,
 }
@@ -126,7 +123,6 @@ impl ReplSession {
             script_imports: names.imports,
             modules: BTreeMap::new(),
             input_count: 0,
-            moves: Cell::new(0),
             has_guarded_target,
         }
     }
@@ -174,7 +170,6 @@ impl ReplSession {
     ///
     /// These are not loaded again unasked, because their statements may change the new cluster.
     pub(crate) fn leave_behind(&self, has_left_target: bool) -> LeftBehind {
-        self.moves.set(self.moves.get() + 1);
         self.host.start_run(None, self.host.timeout);
         let run = &self.host.context;
         let is_behind = |value: &Dynamic| match url_of_arangosh_server(value) {
@@ -266,7 +261,7 @@ impl ReplSession {
     /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
     ///
     /// If one fails, later inputs do not try it again until it changes, since its statements may have effects.
-    /// For the same reason, none is loaded that was imported before a move to another cluster.
+    /// For the same reason, none is loaded that was imported before a reconnect.
     pub(crate) fn reload_changed_modules(&self) -> ReloadedModules {
         let resolver = &self.host.interpreter.resolver;
         resolver.drop_changed_modules();
@@ -284,7 +279,7 @@ impl ReplSession {
             let stem = |source: &ModuleSource| Path::new(&source.id).with_extension("");
             let is_dropped = source.is_ok_and(|source| dropped.iter().any(|other| stem(other) == stem(&source)));
             if is_dropped
-                && module.moves == self.moves.get()
+                && module.selection == self.selection_number()
                 && let Err(error) = self.load_module(module.clone())
             {
                 result.error.get_or_insert(error);
@@ -410,6 +405,7 @@ impl ReplSession {
     fn run(&mut self, name: &str, text: &str, file: Option<&Path>) -> RunResult {
         self.host.start_run(file, self.host.timeout);
 
+        let selection = self.selection_number();
         let scope = Arc::clone(&self.scope);
         let functions = self.functions.clone();
         let modules = self.modules.clone();
@@ -450,20 +446,30 @@ impl ReplSession {
         let outcome = self.host.to_outcome(name, result);
         if let Some((functions, imports)) = kept {
             self.functions = functions;
-            self.keep_modules(name, imports);
+            self.keep_modules(name, selection, imports);
         }
         outcome
     }
 
+    fn selection_number(&self) -> u32 {
+        self.host.context.extension::<ArangoTarget>().selection_number()
+    }
+
     /// Makes imported modules available to later inputs.
-    fn keep_modules(&mut self, importer: &str, imports: Vec<ImportStatement>) {
+    fn keep_modules(&mut self, importer: &str, selection: u32, imports: Vec<ImportStatement>) {
         let resolver = &self.host.interpreter.resolver;
         for ImportStatement { path, alias } in imports {
             if resolver.loaded_module(importer, &path).is_some() {
                 resolver.parser.declare_module(&alias);
                 let importer = importer.to_owned();
-                let moves = self.moves.get();
-                self.modules.insert(alias, SessionImport { importer, path, moves });
+                self.modules.insert(
+                    alias,
+                    SessionImport {
+                        importer,
+                        path,
+                        selection,
+                    },
+                );
             }
         }
     }

@@ -45,6 +45,8 @@ pub struct ArangoTarget {
     excursion: Mutex<Option<excursion::Excursion>>,
     /// How often the target has been replaced.
     replacements: AtomicU32,
+    /// How often a connection has been selected.
+    selections: AtomicU32,
     /// The connections that have been selected since the first one. The latest is last.
     selected: Mutex<Vec<Weak<Connection>>>,
     /// The message of the error for a use without a server.
@@ -77,6 +79,7 @@ impl ArangoTarget {
             has_reconnected: AtomicBool::new(false),
             excursion: Mutex::default(),
             replacements: AtomicU32::new(0),
+            selections: AtomicU32::new(0),
             selected: Mutex::default(),
             no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
                 .to_owned(),
@@ -116,6 +119,11 @@ impl ArangoTarget {
     /// Returns whether a script has selected a server itself, which need not belong to the run's target.
     pub fn has_reconnected(&self) -> bool {
         self.has_reconnected.load(Ordering::Relaxed)
+    }
+
+    /// Returns a number that changes with each reconnect, and with each new target.
+    pub fn selection_number(&self) -> u32 {
+        self.selections.load(Ordering::Relaxed)
     }
 
     /// Returns whether the current server, user or database may differ from those with which the run has begun.
@@ -195,6 +203,7 @@ impl ArangoTarget {
     }
 
     fn record_selection(&self) {
+        self.selections.fetch_add(1, Ordering::Relaxed);
         *lock(&self.excursion) = None;
         let Some(current) = self.existing() else { return };
         let current = Arc::downgrade(&current);
