@@ -418,6 +418,7 @@ pub mod natives {
         run.control.check()?;
 
         let target = target(run);
+        *lock(&target.pending_reconnect) = Some(endpoint.to_owned());
         let mut server = connection_options(run, endpoint, &options)?;
         server.hosts = hosts;
 

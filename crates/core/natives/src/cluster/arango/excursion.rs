@@ -1,33 +1,78 @@
-//! Refuses the connection of a test or suite that has ended on another cluster than it began on.
+//! Refuses the connection after a test or hook that has turned to another cluster than it began on.
 //!
-//! The hooks and tests after it may mean either cluster, so neither staying nor returning would be safe.
+//! The hooks and tests after it may mean either cluster, so neither staying nor returning would be safe. Nor may they
+//! rely on a hook to leave running servers: a filter, a skip or a failure would let them run there.
 
 use std::sync::Arc;
 
 use agencysh_client::connection::Connection;
+use agencysh_client::http::Endpoint;
 use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, membership};
+use crate::cluster::target::TargetAccess;
 
-/// A move to another cluster that has outlasted its test or suite. The next selection of a connection ends it.
+/// A move to another cluster that has outlasted its test or hook. The next selection of a connection ends it.
 #[derive(Clone)]
 pub(super) struct Excursion {
     /// The connection from before; `None` if the run had not used its first one.
     origin: Option<Arc<Connection>>,
+    /// The endpoint to which it has led, or was meant to.
+    destination: String,
 }
 
 /// Runs a test or suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
 pub(crate) fn watch<T>(run: &Run, tests: impl FnOnce() -> T) -> T {
-    watch_unless(run, tests, |_| false)
+    watch_step(run, tests, |_, _| moved_to_current(run))
 }
 
-/// As [`watch`], for a hook. If it `has_passed`, it has chosen the cluster for its tests.
-pub(crate) fn watch_unless<T>(run: &Run, tests: impl FnOnce() -> T, has_passed: impl FnOnce(&T) -> bool) -> T {
+/// As [`watch`], for a hook. One that `has_passed` may choose the cluster for its tests, unless it leaves running
+/// servers. If one fails to leave those, they are refused too.
+pub(crate) fn watch_hook<T>(run: &Run, hook: impl FnOnce() -> T, has_passed: impl FnOnce(&T) -> bool) -> T {
+    let target = run.extension::<ArangoTarget>();
+    lock(&target.pending_reconnect).take();
+
+    watch_step(run, hook, |result, origin| {
+        match (has_passed(result), membership::is_running(run, origin)) {
+            (true, false) => None,
+            (false, true) => failed_move(run, origin).or_else(|| moved_to_current(run)),
+            _ => moved_to_current(run),
+        }
+    })
+}
+
+/// Where a step has taken the connection.
+enum Move {
+    To(Arc<Connection>),
+    /// A reconnect to this endpoint has failed.
+    Failed(String),
+}
+
+fn moved_to_current(run: &Run) -> Option<Move> {
+    let target = run.extension::<ArangoTarget>();
+    target.existing().filter(|_| target.has_reconnected()).map(Move::To)
+}
+
+fn failed_move(run: &Run, origin: Option<&Connection>) -> Option<Move> {
+    let endpoint = lock(&run.extension::<ArangoTarget>().pending_reconnect).take()?;
+    let is_known = Endpoint::parse(&endpoint).is_ok_and(|address| {
+        origin.is_some_and(|origin| origin.endpoint().url() == address.url())
+            || TargetAccess::lists(run, &address).unwrap_or(false)
+    });
+    (!is_known).then_some(Move::Failed(endpoint))
+}
+
+/// `find_move` gets the result of the step, and the connection on which it began.
+fn watch_step<T>(
+    run: &Run,
+    step: impl FnOnce() -> T,
+    find_move: impl FnOnce(&T, Option<&Connection>) -> Option<Move>,
+) -> T {
     // ArangoDB's framework starts all servers that its suites move between.
     if run.is_arangosh && std::env::var_os(INSTANCE_INFO_VARIABLE).is_some_and(|servers| !servers.is_empty()) {
-        return tests();
+        return step();
     }
 
     let target = run.extension::<ArangoTarget>();
@@ -35,15 +80,19 @@ pub(crate) fn watch_unless<T>(run: &Run, tests: impl FnOnce() -> T, has_passed: 
     let unfinished = lock(&target.excursion).clone();
     let origin = unfinished.map_or_else(|| target.existing(), |excursion| excursion.origin);
 
-    let result = tests();
-
-    let is_refused = lock(&target.excursion).is_some();
-    if let Some(current) = target.existing().filter(|_| target.has_reconnected() && !is_refused)
-        && !has_passed(&result)
-        && !membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false)
-    {
-        *lock(&target.excursion) = Some(Excursion { origin });
+    let result = step();
+    if lock(&target.excursion).is_some() {
+        return result;
     }
+
+    let destination = match find_move(&result, origin.as_deref()) {
+        Some(Move::To(current)) if !membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false) => {
+            current.endpoint().url()
+        }
+        Some(Move::Failed(endpoint)) => endpoint,
+        _ => return result,
+    };
+    *lock(&target.excursion) = Some(Excursion { origin, destination });
     result
 }
 
@@ -53,13 +102,13 @@ impl ArangoTarget {
     /// # Errors
     /// Also `usage.target` after an [`Excursion`].
     pub(crate) fn usable(&self, control: &RunControl) -> Result<Arc<Connection>> {
-        let current = self.current(control)?;
-        if lock(&self.excursion).is_none() {
-            return Ok(current);
-        }
-
-        let url = current.endpoint().url();
-        let message = format!("a test has left arango at {url}, which may be another cluster; reconnect first");
+        let Some(Excursion { destination, .. }) = lock(&self.excursion).clone() else {
+            return self.current(control);
+        };
+        let message = format!(
+            "an earlier test or hook has turned to '{destination}', which may be another cluster; reconnect first, or \
+             make that the target"
+        );
         Err(NativeError::plain("usage.target", message))
     }
 }

@@ -135,6 +135,17 @@ pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<
     })
 }
 
+/// Returns whether a connection, or else the target, leads to servers that the run has not started.
+pub(super) fn is_running(run: &Run, connection: Option<&Connection>) -> bool {
+    if let Some(connection) = connection {
+        return launched_cluster(run, connection).is_none();
+    }
+    match run.extension::<Clusters>().current() {
+        Ok(own) => own.backend().kind() == BackendKind::Attached,
+        Err(_) => run.extension::<AgencyTarget>().is_configured(),
+    }
+}
+
 /// Returns whether `later` leads to servers that the run has started, or to the cluster of `earlier`, which is the
 /// target unless it leads to servers that were running already.
 ///

@@ -43,6 +43,8 @@ pub struct ArangoTarget {
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
     excursion: Mutex<Option<excursion::Excursion>>,
+    /// The endpoint of a reconnect that has begun since the last selection of a connection.
+    pending_reconnect: Mutex<Option<String>>,
     /// How often the target has been replaced.
     replacements: AtomicU32,
     /// How often a connection has been selected.
@@ -78,6 +80,7 @@ impl ArangoTarget {
             first_login: OnceLock::new(),
             has_reconnected: AtomicBool::new(false),
             excursion: Mutex::default(),
+            pending_reconnect: Mutex::default(),
             replacements: AtomicU32::new(0),
             selections: AtomicU32::new(0),
             selected: Mutex::default(),
@@ -205,6 +208,7 @@ impl ArangoTarget {
     fn record_selection(&self) {
         self.selections.fetch_add(1, Ordering::Relaxed);
         *lock(&self.excursion) = None;
+        *lock(&self.pending_reconnect) = None;
         let Some(current) = self.existing() else { return };
         let current = Arc::downgrade(&current);
 

@@ -23,13 +23,13 @@ pub enum TestStep {
 /// Runs a test unless its `set_up` fails, and `tear_down` in any case. `call` returns whether the step has passed.
 pub fn run_test(run: &NativeContext, mut call: impl FnMut(TestStep) -> bool) {
     let steps = || {
-        if excursion::watch_unless(run, || call(TestStep::SetUp), |has_passed| *has_passed) {
+        if excursion::watch_hook(run, || call(TestStep::SetUp), |has_passed| *has_passed) {
             excursion::watch(run, || call(TestStep::Test));
         }
         call(TestStep::TearDown)
     };
     // A `tear_down` that fails may not have returned from where `set_up` went.
-    excursion::watch_unless(run, steps, |has_passed| *has_passed);
+    excursion::watch_hook(run, steps, |has_passed| *has_passed);
 }
 
 /// Tests with the same hooks. The implementation calls them and records their results.
@@ -53,7 +53,7 @@ pub trait Suite {
 /// Runs `count` tests unless `set_up_all` fails, and `tear_down_all` in any case. Returns how many tests have ended.
 pub fn run_suite(run: &NativeContext, suite: &mut impl Suite, count: usize) -> usize {
     excursion::watch(run, || {
-        let ended = match excursion::watch_unless(run, || suite.set_up_all(), Option::is_none) {
+        let ended = match excursion::watch_hook(run, || suite.set_up_all(), Option::is_none) {
             Some(failure) => {
                 suite.end_all(failure);
                 count
