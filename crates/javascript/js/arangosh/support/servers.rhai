@@ -66,6 +66,15 @@ fn managed_cluster() {
     current
 }
 
+/// Throws `cluster.unknown_server` if `member` has been given a server of another cluster, and `other` no value.
+///
+/// `servers::check_unless_assigned(member: string, other: string) -> ()`
+fn check_unless_assigned(member, other) {
+    if member in global::ASSIGNED && other !in global::ASSIGNED {
+        check_member(cluster::current(), member, global::ASSIGNED[member]);
+    }
+}
+
 /// Throws unless the value of a member, a server or a list of them, belongs to a cluster.
 private fn check_member(current, member, value) {
     for server in js::list().concat(value) {
