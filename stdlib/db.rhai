@@ -140,6 +140,7 @@ fn collection(collection_name, options) {
     let options = errors::check_options(options, global::COLLECTION_OPTIONS);
 
     let database = options.database ?? name();
+    support::check_collection(#{ database: database }, collection_name);
     let parts = #{ database: database, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
     let collection_path = path("collection", collection_name);
     support::with_origin(options, |origin| {

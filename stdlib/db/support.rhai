@@ -143,7 +143,7 @@ fn scope_of(transaction) {
 /// `support::first_batch(scope: map, text: string, bind_vars: map, given: map) -> map`
 fn first_batch(scope, text, bind_vars, given) {
     for name in if type_of(bind_vars) in ["map", "Object"] { bind_vars.keys() } else { [] } {
-        if name.starts_with("@") && type_of(bind_vars[name]) == "Collection" {
+        if name.starts_with("@") {
             check_collection(scope, bind_vars[name]);
         }
     }
@@ -155,6 +155,20 @@ fn first_batch(scope, text, bind_vars, given) {
         scope.headers = #{ "x-arango-allow-dirty-read": true };
     }
     send("POST", "/_api/cursor", take(body), scope, given)
+}
+
+/// Throws `usage.target` for the handle of a collection outside of `scope`, which may have one of that name too.
+///
+/// `support::check_collection(scope: map, collection: any) -> ()`
+fn check_collection(scope, collection) {
+    if type_of(collection) != "Collection" {
+        return;
+    }
+    let is_other_database = collection.database != (scope?.database ?? arango::database());
+    if is_other_database || arango::origins_differ(collection._origin, scope?.origin ?? arango::origin()) {
+        let problem = `the collection ${collection.name} belongs to another cluster or database than this call`;
+        throw errors::of_kind("usage.target", `${problem}; switch to that one, or pass the name`);
+    }
 }
 
 /// Requests the next batch of a cursor.
@@ -212,15 +226,6 @@ fn without_status(body) { body.filter(|name, value| name !in ["code", "error"]) 
 /// `support::error(number: integer, message?: string) -> map`
 fn error(number) { error(number, errors::message_of(number)) }
 fn error(number, message) { errors::make(number, message) + #{ kind: "arango.error", code: 400 } }
-
-/// Only the name of a collection is sent, and the database of `scope` may have one of that name too.
-private fn check_collection(scope, collection) {
-    let is_other_database = collection.database != (scope?.database ?? arango::database());
-    if is_other_database || arango::origins_differ(collection._origin, scope?.origin ?? arango::origin()) {
-        let problem = `the collection ${collection.name} belongs to another cluster or database than the query`;
-        throw errors::of_kind("usage.target", `${problem}; switch to that one, or pass the name`);
-    }
-}
 
 /// Converts a name such as `wait_for_sync` to `waitForSync`, by passing it through `arango::parameters` as a key.
 ///
