@@ -130,9 +130,13 @@ impl ParsedCommandLine<'_> {
             let value = value.or_else(|| words.get(index + 1).map(PathBuf::from));
             if let Some(option) = self.usage_if_protective(&name, value.as_deref()) {
                 let script = &call.usage;
+                let applied = match name.as_str() {
+                    "--dump" => format!("eval {option} CODE"),
+                    _ => format!("{option} {script}"),
+                };
                 return Err(UsageError::Other(format!(
                     "{name} after the script would be passed to the script, and have no effect on the run; write \
-                     `agencysh {option} {script}` to apply it, or `agencysh {script} -- {option}` to pass it on"
+                     `agencysh {applied}` to apply it, or `agencysh {script} -- {option}` to pass it on"
                 )));
             }
         }
@@ -195,6 +199,10 @@ impl ParsedCommandLine<'_> {
     fn usage_if_protective(&self, name: &str, value: Option<&Path>) -> Option<String> {
         // A configuration file may set any protective option. Scripts often use the shorter names for their own files.
         if name == "--configuration" || (matches!(name, "-c" | "--config") && value.is_some_and(sets_endpoint)) {
+            return Some(format!("{name} FILE"));
+        }
+
+        if name == "--dump" && self.command.path == ["eval"] {
             return Some(format!("{name} FILE"));
         }
 

@@ -454,7 +454,23 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
         fn tear_down_all() {{ db::create(`orders`); }}"
     );
 
+    // A filter or a failure would let such tests run on the target.
+    let with_choosing_hook = format!(
+        "fn set_up() {{ arango::reconnect(`{elsewhere}`); }}
+        fn test_write() {{ db::create(`orders`); }}"
+    );
+    let with_failed_reconnect = "fn set_up() { arango::reconnect(`no such server`); }
+        fn test_look() {}
+        fn tear_down() { db::create(`orders`); }";
+    let in_mocha = format!(
+        "describe('login', () => {{ before(() => arango.reconnect('{elsewhere}', '_system')); it('works', () => {{}}); }});
+        describe('items', () => {{ it('creates', () => db._create('items')); }});"
+    );
+
     for (command, name, code) in [
+        ("test", "e_test.rhai", with_choosing_hook),
+        ("test", "f_test.rhai", with_failed_reconnect.to_owned()),
+        ("test", "a-spec.js", in_mocha),
         ("test", "d_test.rhai", with_failed_tear_down),
         ("test", "c_test.rhai", with_failed_hook),
         ("test", "a_test.rhai", in_rhai),
@@ -463,7 +479,10 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
     ] {
         folder.file(name, code);
         let result = agencysh_in(&folder, &["--endpoint", &target, command, name]);
-        assert_contains(&[result.stdout, result.stderr].concat(), "a test has left arango at");
+        assert_contains(
+            &[result.stdout, result.stderr].concat(),
+            "an earlier test or hook has turned to",
+        );
     }
     let count = |url: &str| {
         output_of(program().args([
@@ -626,5 +645,40 @@ fn a_query_refuses_the_collection_of_another_cluster() {
         &result,
         2,
         "the collection items belongs to another cluster or database",
+    );
+}
+
+#[test]
+fn a_hook_chooses_the_cluster_unless_it_leaves_running_servers() {
+    let cluster = embedded(1, 1, 1);
+    let url = cluster.find("coordinator1").unwrap().url;
+    let folder = Folder::new();
+    let code = format!("fn set_up_all() {{ arango::reconnect(`{url}`); }} fn test_look() {{ db::collections(); }}");
+    folder.file("a_test.rhai", code);
+    for target in ["--endpoint=none", "--embedded"] {
+        assert_exit(&agencysh_in(&folder, &[target, "test", "a_test.rhai"]), 0, "");
+    }
+}
+
+#[test]
+fn a_name_of_another_cluster_is_not_passed_over() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let run = |args: &[&str]| agencysh_in(&folder, &[&["--endpoint", &target], args].concat());
+
+    let code = format!("let former = db::create(`orders`); arango::reconnect(`{elsewhere}`); db::collection(former)");
+    assert_exit(&run(&["eval", &code]), 2, "belongs to another cluster");
+
+    folder.file(
+        "a.js",
+        format!("instanceManager.url = '{elsewhere}'; instanceManager.reconnect();"),
+    );
+    assert_contains(&run(&["a.js"]).stderr, "instanceManager.url names a server outside");
+
+    assert_exit(
+        &run(&["eval", "1", "word", "--dump", "d.zip"]),
+        2,
+        "`agencysh eval --dump FILE CODE`",
     );
 }
