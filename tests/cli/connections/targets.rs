@@ -459,7 +459,7 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
         "fn set_up() {{ arango::reconnect(`{elsewhere}`); }}
         fn test_write() {{ db::create(`orders`); }}"
     );
-    let with_failed_reconnect = "fn set_up() { arango::reconnect(`no such server`); }
+    let with_failed_reconnect = "fn set_up() { arango::reconnect(`srv://unsupported`); }
         fn test_look() {}
         fn tear_down() { db::create(`orders`); }";
     let in_mocha = format!(
@@ -470,6 +470,11 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
     for (command, name, code) in [
         ("test", "e_test.rhai", with_choosing_hook),
         ("test", "f_test.rhai", with_failed_reconnect.to_owned()),
+        (
+            "test",
+            "g_test.rhai",
+            with_failed_reconnect.replace("set_up", "test_visit"),
+        ),
         ("test", "a-spec.js", in_mocha),
         ("test", "d_test.rhai", with_failed_tear_down),
         ("test", "c_test.rhai", with_failed_hook),

@@ -23,23 +23,21 @@ pub(super) struct Excursion {
     destination: String,
 }
 
-/// Runs a test or suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
-pub(crate) fn watch<T>(run: &Run, tests: impl FnOnce() -> T) -> T {
-    watch_step(run, tests, |_, _| moved_to_current(run))
+/// Runs a suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
+pub(crate) fn watch_suite<T>(run: &Run, suite: impl FnOnce() -> T) -> T {
+    watch_step(run, suite, |_, _| moved_to_current(run))
 }
 
-/// As [`watch`], for a hook. One that `has_passed` may choose the cluster for its tests, unless it leaves running
-/// servers. If one fails to leave those, they are refused too.
-pub(crate) fn watch_hook<T>(run: &Run, hook: impl FnOnce() -> T, has_passed: impl FnOnce(&T) -> bool) -> T {
-    let target = run.extension::<ArangoTarget>();
-    lock(&target.pending_reconnect).take();
+/// As [`watch_suite`], for a test that returns whether it has passed.
+pub(crate) fn watch_test(run: &Run, test: impl FnOnce() -> bool) {
+    watch_step(run, test, |has_passed, origin| any_move(run, *has_passed, origin));
+}
 
-    watch_step(run, hook, |result, origin| {
-        match (has_passed(result), membership::is_running(run, origin)) {
-            (true, false) => None,
-            (false, true) => failed_move(run, origin).or_else(|| moved_to_current(run)),
-            _ => moved_to_current(run),
-        }
+/// As [`watch_test`]. A hook that `has_passed` may choose the cluster for its tests, unless it leaves running servers.
+pub(crate) fn watch_hook<T>(run: &Run, hook: impl FnOnce() -> T, has_passed: impl FnOnce(&T) -> bool) -> T {
+    watch_step(run, hook, |result, origin| match has_passed(result) {
+        true if !membership::is_running(run, origin) => None,
+        has_passed => any_move(run, has_passed, origin),
     })
 }
 
@@ -55,13 +53,22 @@ fn moved_to_current(run: &Run) -> Option<Move> {
     target.existing().filter(|_| target.has_reconnected()).map(Move::To)
 }
 
-fn failed_move(run: &Run, origin: Option<&Connection>) -> Option<Move> {
-    let endpoint = lock(&run.extension::<ArangoTarget>().pending_reconnect).take()?;
+/// A step that has failed to leave running servers counts as having left them, since its cleanup is not meant for those.
+fn any_move(run: &Run, has_passed: bool, origin: Option<&Connection>) -> Option<Move> {
+    let pending = lock(&run.extension::<ArangoTarget>().pending_reconnect).take();
+    let Some(endpoint) = pending.filter(|_| !has_passed && membership::is_running(run, origin)) else {
+        return moved_to_current(run);
+    };
+
     let is_known = Endpoint::parse(&endpoint).is_ok_and(|address| {
         origin.is_some_and(|origin| origin.endpoint().url() == address.url())
             || TargetAccess::lists(run, &address).unwrap_or(false)
     });
-    (!is_known).then_some(Move::Failed(endpoint))
+    if is_known {
+        moved_to_current(run)
+    } else {
+        Some(Move::Failed(endpoint))
+    }
 }
 
 /// `find_move` gets the result of the step, and the connection on which it began.
@@ -80,6 +87,7 @@ fn watch_step<T>(
     let unfinished = lock(&target.excursion).clone();
     let origin = unfinished.map_or_else(|| target.existing(), |excursion| excursion.origin);
 
+    *lock(&target.pending_reconnect) = None;
     let result = step();
     if lock(&target.excursion).is_some() {
         return result;

@@ -24,7 +24,7 @@ pub enum TestStep {
 pub fn run_test(run: &NativeContext, mut call: impl FnMut(TestStep) -> bool) {
     let steps = || {
         if excursion::watch_hook(run, || call(TestStep::SetUp), |has_passed| *has_passed) {
-            excursion::watch(run, || call(TestStep::Test));
+            excursion::watch_test(run, || call(TestStep::Test));
         }
         call(TestStep::TearDown)
     };
@@ -52,7 +52,7 @@ pub trait Suite {
 
 /// Runs `count` tests unless `set_up_all` fails, and `tear_down_all` in any case. Returns how many tests have ended.
 pub fn run_suite(run: &NativeContext, suite: &mut impl Suite, count: usize) -> usize {
-    excursion::watch(run, || {
+    excursion::watch_suite(run, || {
         let ended = match excursion::watch_hook(run, || suite.set_up_all(), Option::is_none) {
             Some(failure) => {
                 suite.end_all(failure);
