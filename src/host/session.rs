@@ -261,7 +261,7 @@ impl ReplSession {
     /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
     ///
     /// If one fails, later inputs do not try it again until it changes, since its statements may have effects.
-    /// For the same reason, none is loaded that was imported before a reconnect.
+    /// For the same reason, none is loaded that was imported before a move to another server.
     pub(crate) fn reload_changed_modules(&self) -> ReloadedModules {
         let resolver = &self.host.interpreter.resolver;
         resolver.drop_changed_modules();

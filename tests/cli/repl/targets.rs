@@ -331,6 +331,7 @@ fn an_edited_module_does_not_run_again_on_another_cluster() {
 
     // What is imported for the new cluster is reloaded as usual.
     repl.run(&format!("import {module:?} as mark;"));
+    repl.run("arango::reconnect(arango::endpoint())");
     folder.file("mark.rhai", "agency::set(`Mark`, 1); // edited again");
     assert_contains(&repl.run("1 + 1"), "note: reloaded");
     repl.leave();

@@ -47,8 +47,8 @@ pub struct ArangoTarget {
     pending_reconnect: Mutex<Option<String>>,
     /// How often the target has been replaced.
     replacements: AtomicU32,
-    /// How often a connection has been selected.
-    selections: AtomicU32,
+    /// How often another server has been selected, and the URL of the last one.
+    moves: Mutex<(u32, Option<String>)>,
     /// The connections that have been selected since the first one. The latest is last.
     selected: Mutex<Vec<Weak<Connection>>>,
     /// The message of the error for a use without a server.
@@ -82,7 +82,7 @@ impl ArangoTarget {
             excursion: Mutex::default(),
             pending_reconnect: Mutex::default(),
             replacements: AtomicU32::new(0),
-            selections: AtomicU32::new(0),
+            moves: Mutex::default(),
             selected: Mutex::default(),
             no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
                 .to_owned(),
@@ -124,9 +124,9 @@ impl ArangoTarget {
         self.has_reconnected.load(Ordering::Relaxed)
     }
 
-    /// Returns a number that changes with each reconnect, and with each new target.
+    /// Returns a number that changes whenever a reconnect or a new target selects another server.
     pub fn selection_number(&self) -> u32 {
-        self.selections.load(Ordering::Relaxed)
+        lock(&self.moves).0
     }
 
     /// Returns whether the current server, user or database may differ from those with which the run has begun.
@@ -206,10 +206,17 @@ impl ArangoTarget {
     }
 
     fn record_selection(&self) {
-        self.selections.fetch_add(1, Ordering::Relaxed);
         *lock(&self.excursion) = None;
         *lock(&self.pending_reconnect) = None;
         let Some(current) = self.existing() else { return };
+
+        let url = current.endpoint().url();
+        let (count, last) = &mut *lock(&self.moves);
+        if last.as_ref().or(self.first_login.get().map(|(first, _)| first)) != Some(&url) {
+            *count += 1;
+        }
+        *last = Some(url);
+
         let current = Arc::downgrade(&current);
 
         let mut selected = lock(&self.selected);
