@@ -100,8 +100,7 @@ pub(crate) fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResul
 
     let builder = options.script_builder()?;
     let project = ProjectSettings::of_script(file, &builder)?;
-    let mut builder = project.modules.apply(builder);
-    builder.guards_target &= !is_suite;
+    let builder = project.modules.apply(builder);
 
     let is_for_arangosh = is_suite || options.is_javascript(file);
     let choice = options.connection.choose(RunKind::Script, &[])?;

@@ -687,3 +687,43 @@ fn a_name_of_another_cluster_is_not_passed_over() {
         "`agencysh eval --dump FILE CODE`",
     );
 }
+
+#[test]
+fn no_kind_of_file_reaches_the_target_after_a_reconnect() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let write = format!("arango.reconnect('{elsewhere}', '_system'); instanceManager.agencyMgr.set('Mark', 1);");
+    folder.file("deploy-spec.js", &write);
+    folder.file(
+        "fix.js",
+        format!("if (ARGUMENTS[0]) require('jsunity').run(() => ({{ testA() {{}} }})); {write}"),
+    );
+    let in_rhai = format!("fn test_write() {{ arango::reconnect(`{elsewhere}`); agency::set(`Mark`, 1); }}");
+    folder.file("a_test.rhai", in_rhai);
+
+    for arguments in [
+        &["deploy-spec.js"][..],
+        &["fix.js"],
+        &["test", "fix.js"],
+        &["--javascript.unit-tests", "fix.js"],
+        &["test", "a_test.rhai"],
+    ] {
+        let result = agencysh_in(&folder, &[&["--endpoint", &target], arguments].concat());
+        assert_contains(
+            &[result.stdout, result.stderr].concat(),
+            "is not known to belong to the target",
+        );
+    }
+    assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
+
+    // The runner itself still finds the target.
+    let code =
+        format!("arango::reconnect(`{elsewhere}`); fn test_look() {{ db::collections(); }} fn test_again() {{}}");
+    folder.file("b_test.rhai", code);
+    assert_exit(
+        &agencysh_in(&folder, &["--endpoint", &target, "test", "b_test.rhai"]),
+        0,
+        "",
+    );
+}

@@ -166,9 +166,7 @@ fn run_unit_tests(options: &GlobalOptions, files: &[&str], filters: &[String], a
     let files = serde_json::json!(files);
     let filters = serde_json::json!(filters);
     let code = format!("require('arangosh/unit_tests').run({files}, {filters}).status ? 0 : 1");
-    let mut builder = options.script_builder()?.leak_data();
-    builder.guards_target = false;
-    let host = options::build(builder)?;
+    let host = options.script_host()?;
     let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
     let result = read_and_run(options, &host, || Ok(code), run);
     drop(host);

@@ -14,18 +14,18 @@ use crate::cluster::connection_settings;
 /// no such agency.
 ///
 /// # Errors
-/// The agency does not start, or `arango` has left its cluster.
+/// The agency does not start.
 pub fn target_client(run: &Run) -> Result<Option<AgencyClient>> {
-    TargetGuard::check(run)?;
     let client = run.extension::<AgencyTarget>().client(&run.control)?;
     Ok(client.map(|client| with_permissions(run, client)))
 }
 
-/// As [`target_client`], for callers that need an agency.
+/// As [`target_client`], for the functions of scripts, which need an agency.
 ///
 /// # Errors
-/// `agency.no_target` if the run has no agency. Also fails if the agency does not start.
+/// `agency.no_target` if the run has no agency. Also fails if it does not start, or `arango` has left it.
 pub fn current_client(run: &Run) -> Result<AgencyClient> {
+    TargetGuard::check(run)?;
     target_client(run)?.ok_or_else(|| {
         let message = "this run has no agency: give it a target, or use agency::connect(#{ endpoints: [...] })";
         NativeError::arango("agency.no_target", ErrorCode::SimpleClientCouldNotConnect, message)

@@ -98,11 +98,12 @@ fn run_files(
     options: &GlobalOptions,
     args: &TestArgs,
     paths: &TestPaths,
-    builder: HostBuilder,
+    mut builder: HostBuilder,
     servers: TestTarget,
     files: &[PathBuf],
     selection: &Selection,
 ) -> CommandResult {
+    builder.guards_target = matches!(servers, TestTarget::Existing(_)) && options.connection.needs_guard()?;
     let restrictions = &builder.restrictions();
     let settings = args.settings(options);
     let ends_at = settings.ends_at;
