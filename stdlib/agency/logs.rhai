@@ -161,7 +161,7 @@ fn of_shard(shard, options) {
 /// servers, so that `log.bump_term` for one after the other would time out before it reaches the cause.
 /// Option `wait: boolean = true`.
 /// Option `timeout: seconds = 120`.
-/// Option `cluster: Cluster`: that of the names; the current one by default.
+/// Option `cluster: Cluster`: that of the logs; for names, the current one by default.
 /// Errors: `log.not_found` and `argument.invalid`, before anything is written; those of `log.bump_term`.
 fn bump_terms(logs) { bump_terms(logs, #{}) }
 fn bump_terms(logs, options) {
@@ -179,8 +179,8 @@ fn bump_terms(logs, options) {
 
     terms::start("the logs", options, || {
         let handles = logs.map(|log| if type_of(log) == "Log" { log } else { named_log(log, options) });
-        if handles.some(|log| log.cluster != handles[0].cluster) {
-            throw errors::of_kind("argument.invalid", "the logs must be those of one cluster");
+        if handles.some(|log| log.cluster != (options.cluster ?? handles[0].cluster)) {
+            throw errors::of_kind("argument.invalid", "the logs and the option cluster must agree on one cluster");
         }
         #{ logs: handles, related: [] }
     })
