@@ -352,9 +352,9 @@ impl<'o> EntryRunner<'o> {
             );
             return;
         }
-        if expand_path(url).is_file() {
+        if url.starts_with('-') || expand_path(url).is_file() {
             self.fail(
-                &format!("'{url}' is a file, but `:target` needs a URL"),
+                "`:target` needs a URL, and takes no file or option",
                 Some("for a topology file, start another session with --topology"),
             );
             return;

@@ -149,7 +149,7 @@ fn objects_of_arangosh_do_not_follow_to_a_new_target() {
             ":target {}",
             concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")
         )),
-        "is a file",
+        "needs a URL",
     );
     repl.leave();
 }
