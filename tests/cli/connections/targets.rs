@@ -379,12 +379,14 @@ fn a_server_of_the_target_that_is_down_blocks_nothing() {
     let [target, stopped] = ["agent1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
     cluster.kill("coordinator2").unwrap();
 
-    let code =
-        format!("try {{ arango::reconnect(`{stopped}`, #{{ force: true }}); }} catch {{}} agency::exists(`Plan`)");
-    assert_prints(
-        &output_of(program().args(["--endpoint", &target, "eval", &code])),
-        "true\n",
-    );
+    for url in [stopped.replace("127.0.0.1", "localhost"), stopped] {
+        let code =
+            format!("try {{ arango::reconnect(`{url}`, #{{ force: true }}); }} catch {{}} agency::exists(`Plan`)");
+        assert_prints(
+            &output_of(program().args(["--endpoint", &target, "eval", &code])),
+            "true\n",
+        );
+    }
 }
 
 #[test]

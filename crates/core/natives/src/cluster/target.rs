@@ -178,6 +178,15 @@ impl TargetAccess {
         Ok(target.contains(&urls) || (target.add_all_servers() && target.contains(&urls)))
     }
 
+    /// As [`Self::lists`], but `localhost` also counts for a listed loopback address. That decides on no credentials.
+    pub(crate) fn lists_alias(run: &Run, address: &Endpoint) -> Result<bool> {
+        let has_it = |target: &Self| {
+            target.contains(&[address.url()]) || target.servers.iter().any(|server| server.is_local_alias_of(address))
+        };
+        let mut target = Self::of(run)?;
+        Ok(has_it(&target) || (target.add_all_servers() && has_it(&target)))
+    }
+
     /// Returns whether a handshake with this server may succeed only if it belongs to the target.
     fn has_own_tls_for(&self, address: &Endpoint) -> bool {
         let own = &self.own.tls;

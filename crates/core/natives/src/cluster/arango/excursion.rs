@@ -62,7 +62,7 @@ fn any_move(run: &Run, has_passed: bool, origin: Option<&Connection>) -> Option<
 
     let is_known = Endpoint::parse(&endpoint).is_ok_and(|address| {
         origin.is_some_and(|origin| origin.endpoint().url() == address.url())
-            || TargetAccess::lists(run, &address).unwrap_or(false)
+            || TargetAccess::lists_alias(run, &address).unwrap_or(false)
     });
     if is_known {
         moved_to_current(run)

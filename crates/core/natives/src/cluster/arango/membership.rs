@@ -130,7 +130,7 @@ pub(super) fn leads_to_target(run: &Run, connection: &Connection) -> Result<Opti
 /// The run has to end.
 pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<bool>> {
     Ok(match leads_to_target(run, connection)? {
-        None if TargetAccess::lists(run, connection.endpoint())? => Some(true),
+        None if TargetAccess::lists_alias(run, connection.endpoint())? => Some(true),
         verdict => verdict,
     })
 }
