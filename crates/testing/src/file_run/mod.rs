@@ -72,6 +72,8 @@ pub(crate) struct FileRun<'a> {
     known_suites: Option<usize>,
     /// The messages about outdated translations that have been reported.
     outdated_translations: BTreeSet<String>,
+    /// The other cluster to which a test of the previous host has turned.
+    excursion: Option<String>,
 }
 
 impl<'a> FileRun<'a> {
@@ -93,6 +95,7 @@ impl<'a> FileRun<'a> {
             options_host: None,
             known_suites: Some(0),
             outdated_translations: BTreeSet::new(),
+            excursion: None,
         }
     }
 

@@ -25,6 +25,11 @@ pub(super) struct Excursion {
 
 /// Runs a suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
 pub(crate) fn watch_suite<T>(run: &Run, suite: impl FnOnce() -> T) -> T {
+    let target = run.extension::<ArangoTarget>();
+    if let Some(destination) = lock(&target.inherited_excursion).take() {
+        let origin = target.existing();
+        *lock(&target.excursion) = Some(Excursion { origin, destination });
+    }
     watch_step(run, suite, |_, _| moved_to_current(run))
 }
 
@@ -53,7 +58,7 @@ fn moved_to_current(run: &Run) -> Option<Move> {
     target.existing().filter(|_| target.has_reconnected()).map(Move::To)
 }
 
-/// A step that has failed to leave running servers counts as having left them, since its cleanup is not meant for those.
+/// A step that has failed to leave running servers counts as having left them, since its cleanup is not for those.
 fn any_move(run: &Run, has_passed: bool, origin: Option<&Connection>) -> Option<Move> {
     let pending = lock(&run.extension::<ArangoTarget>().pending_reconnect).take();
     let Some(endpoint) = pending.filter(|_| !has_passed && membership::is_running(run, origin)) else {
@@ -105,6 +110,16 @@ fn watch_step<T>(
 }
 
 impl ArangoTarget {
+    /// Returns the endpoint to which a test or hook has turned, if the connection is refused for that reason.
+    pub fn excursion(&self) -> Option<String> {
+        lock(&self.excursion).clone().map(|excursion| excursion.destination)
+    }
+
+    /// Takes over the [`Self::excursion`] of a host that this one replaces. It applies from the next suite on.
+    pub fn inherit_excursion(&self, destination: Option<String>) {
+        *lock(&self.inherited_excursion) = destination;
+    }
+
     /// As [`Self::current`], for whatever sends to the server or passes its address on.
     ///
     /// # Errors
