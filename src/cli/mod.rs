@@ -355,6 +355,7 @@ fn run_input(options: &GlobalOptions, args: &repl::ReplArgs) -> CommandResult {
     } else if options.connection.arangosh.decisive_option().is_some() {
         arangosh::run_javascript_from_stdin(options)
     } else {
+        repl::check_skipped_init_file(options, args)?;
         run::run_stdin(options, &[])
     }
 }

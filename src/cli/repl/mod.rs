@@ -474,6 +474,19 @@ fn has_input_within(timeout: Duration) -> bool {
     poll(&mut watched, timeout).is_ok_and(|ready| ready > 0)
 }
 
+/// Fails if the startup file chooses a server, since stdin is about to run as a script, and so without that file.
+pub(crate) fn check_skipped_init_file(options: &GlobalOptions, args: &ReplArgs) -> CommandResult<()> {
+    let name = options.profile.init_file();
+    let bytes = in_home(name).and_then(|file| std::fs::read(file).ok());
+    let text = agencysh_os::text::decode_lossy(bytes.as_deref().unwrap_or_default());
+    if args.no_init || !options.connection.needs_guard()? || !text.contains("reconnect(") {
+        return Ok(());
+    }
+    Err(UsageError::Other(format!(
+        "~/{name} reconnects, but runs only on a terminal; pass --no-init to run this input on the target"
+    )))
+}
+
 /// Returns the path of a file in the home directory; `None` if `HOME` is not set.
 fn in_home(name: &str) -> Option<PathBuf> {
     let home = std::env::var_os("HOME").filter(|home| !home.is_empty())?;

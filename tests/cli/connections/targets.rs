@@ -465,7 +465,10 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
         fn test_look() {}
         fn tear_down() { db::create(`orders`); }";
     let in_mocha = format!(
-        "describe('login', () => {{ before(() => arango.reconnect('{elsewhere}', '_system')); it('works', () => {{}}); }});
+        "describe('login', () => {{
+            before(() => arango.reconnect('{elsewhere}', '_system'));
+            it('works', () => {{}});
+        }});
         describe('items', () => {{ it('creates', () => db._create('items')); }});"
     );
 
@@ -728,4 +731,33 @@ fn no_kind_of_file_reaches_the_target_after_a_reconnect() {
         0,
         "",
     );
+}
+
+#[test]
+fn a_reconnect_is_not_lost_with_its_host() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let reconnect = format!("arango::reconnect(`{elsewhere}`);");
+    let run = |start: String| {
+        folder.file("a_test.rhai", start + "fn test_write() { db::create(`orders`); }");
+        agencysh_in(
+            &folder,
+            &["--endpoint", &target, "test", "--test-timeout=3", "a_test.rhai"],
+        )
+        .stdout
+    };
+
+    let shown = run(format!("fn test_hang() {{ {reconnect} sleep(600); }}"));
+    assert_contains(&shown, "an earlier test or hook has turned to");
+    let shown = run(format!("fn cluster() {{ {reconnect} #{{}} }}"));
+    assert_contains(&shown, "does not apply to the tests");
+
+    folder.file(".agencyshrc", reconnect);
+    let result = output_of(
+        program()
+            .env("HOME", folder.path())
+            .args(["--endpoint", &target, "repl"]),
+    );
+    assert_exit(&result, 2, "runs only on a terminal");
 }
