@@ -182,11 +182,15 @@ fn a_control_socket_is_not_used_for_the_servers_of_another_cluster() {
     let own: Value = serde_json::from_slice(&std::fs::read(cluster.file()).unwrap()).unwrap();
     let mut mixed = earlier_topology(&cluster);
     mixed["control"] = own["control"].clone();
-    let folder = Folder::new();
-    let file = folder.file("mixed.json", mixed.to_string());
+    let mut with_other_address = own;
+    with_other_address["dbservers"][0]["url"] = json!("http://127.0.0.1:1");
 
-    let result = agencysh(&["cluster", "kill", "dbserver1", "--topology", &file]);
-    assert_contains(&result.stderr, "does not belong");
+    let folder = Folder::new();
+    for topology in [mixed, with_other_address] {
+        let file = folder.file("mixed.json", topology.to_string());
+        let result = agencysh(&["cluster", "kill", "dbserver1", "--topology", &file]);
+        assert_contains(&result.stderr, "does not belong");
+    }
     assert!(!cluster.control(&["status"]).stdout.contains("stopped"));
 }
 

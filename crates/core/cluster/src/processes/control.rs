@@ -246,8 +246,12 @@ pub fn send_request(
     let statuses = exchange(topology, &known, &ControlRequest::Status, control)?;
 
     // A file that has been copied and edited may list the servers of one cluster, and the socket of another.
-    let is_owned = |id: &str| id.is_empty() || statuses.iter().any(|status| status.server.id == id);
-    if let Some(foreign) = known.servers().find(|server| !is_owned(&server.id)) {
+    let has_same_port = |first: &str, second: &str| first.rsplit(':').next() == second.rsplit(':').next();
+    let is_owned = |listed: &TopologyServer| {
+        let mut owned = statuses.iter().map(|status| &status.server);
+        listed.id.is_empty() || owned.any(|own| own.id == listed.id && has_same_port(&own.url, &listed.url))
+    };
+    if let Some(foreign) = known.servers().find(|server| !is_owned(server)) {
         let (path, name) = (topology.display(), &foreign.name);
         return Err(crate::ClusterError::NotOurs(format!(
             "'{path}' has the control socket of a cluster to which its {name} does not belong"
