@@ -216,9 +216,9 @@ impl<'a> FileRun<'a> {
                 "the file is loaded again, because it could not continue after a failed test: {}",
                 failure.error
             );
-            self.result.notes.push(note);
             self.known_suites = known_suites.map(|known| known.max(awaited));
             self.finish_host(&mut host);
+            self.result.notes.push(self.skip_reason().unwrap_or(note));
             return tests;
         }
 
@@ -341,6 +341,12 @@ impl<'a> FileRun<'a> {
     fn skip_reason(&self) -> Option<String> {
         if self.is_kept {
             return Some(CLUSTER_KEPT.to_owned());
+        }
+        // A new host would be back on the target.
+        if let Some(url) = &self.excursion {
+            return Some(format!(
+                "an earlier test or hook has turned to '{url}', which may be another cluster"
+            ));
         }
         self.runner.skip_reason()
     }

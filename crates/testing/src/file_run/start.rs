@@ -6,7 +6,6 @@
 use std::collections::HashSet;
 
 use agencysh_natives::cluster::activity::Activity;
-use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_natives::testing::test::{LoadPhase, SKIPPED_KIND};
 use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::ScriptError;
@@ -27,8 +26,6 @@ impl<'a> FileRun<'a> {
         let requirements = &self.options.requirements(script);
         let host = self.new_host(requirements)?;
         self.check_phases(script, &host)?;
-        let connections = host.context().extension::<ArangoTarget>();
-        connections.inherit_excursion(self.excursion.take());
 
         let settings = self.runner.settings;
         self.result.is_simulated = host.cluster().is_some_and(|cluster| cluster.seed().is_some());

@@ -25,11 +25,6 @@ pub(super) struct Excursion {
 
 /// Runs a suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
 pub(crate) fn watch_suite<T>(run: &Run, suite: impl FnOnce() -> T) -> T {
-    let target = run.extension::<ArangoTarget>();
-    if let Some(destination) = lock(&target.inherited_excursion).take() {
-        let origin = target.existing();
-        *lock(&target.excursion) = Some(Excursion { origin, destination });
-    }
     watch_step(run, suite, |_, _| moved_to_current(run))
 }
 
@@ -98,14 +93,15 @@ fn watch_step<T>(
         return result;
     }
 
-    let destination = match find_move(&result, origin.as_deref()) {
-        Some(Move::To(current)) if !membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false) => {
-            current.endpoint().url()
+    // The step may have used up its time.
+    let destination = run.control.clean_up(|| match find_move(&result, origin.as_deref())? {
+        Move::To(current) => {
+            let has_stayed = membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false);
+            (!has_stayed).then(|| current.endpoint().url())
         }
-        Some(Move::Failed(endpoint)) => endpoint,
-        _ => return result,
-    };
-    *lock(&target.excursion) = Some(Excursion { origin, destination });
+        Move::Failed(endpoint) => Some(endpoint),
+    });
+    *lock(&target.excursion) = destination.map(|destination| Excursion { origin, destination });
     result
 }
 
@@ -113,11 +109,6 @@ impl ArangoTarget {
     /// Returns the endpoint to which a test or hook has turned, if the connection is refused for that reason.
     pub fn excursion(&self) -> Option<String> {
         lock(&self.excursion).clone().map(|excursion| excursion.destination)
-    }
-
-    /// Takes over the [`Self::excursion`] of a host that this one replaces. It applies from the next suite on.
-    pub fn inherit_excursion(&self, destination: Option<String>) {
-        *lock(&self.inherited_excursion) = destination;
     }
 
     /// As [`Self::current`], for whatever sends to the server or passes its address on.

@@ -43,8 +43,6 @@ pub struct ArangoTarget {
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
     excursion: Mutex<Option<excursion::Excursion>>,
-    /// See [`Self::inherit_excursion`].
-    inherited_excursion: Mutex<Option<String>>,
     /// The endpoint of a reconnect that has begun since the last selection of a connection.
     pending_reconnect: Mutex<Option<String>>,
     /// How often the target has been replaced.
@@ -82,7 +80,6 @@ impl ArangoTarget {
             first_login: OnceLock::new(),
             has_reconnected: AtomicBool::new(false),
             excursion: Mutex::default(),
-            inherited_excursion: Mutex::default(),
             pending_reconnect: Mutex::default(),
             replacements: AtomicU32::new(0),
             moves: Mutex::default(),
