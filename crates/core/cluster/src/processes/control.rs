@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use agencysh_client::http::Endpoint;
 use agencysh_control::RunControl;
 use agencysh_os::detached::spawn_detached;
 use agencysh_os::{lock, temporary_folder};
@@ -246,10 +247,13 @@ pub fn send_request(
     let statuses = exchange(topology, &known, &ControlRequest::Status, control)?;
 
     // A file that has been copied and edited may list the servers of one cluster, and the socket of another.
-    let has_same_port = |first: &str, second: &str| first.rsplit(':').next() == second.rsplit(':').next();
+    let port = |url: &str| match Endpoint::parse(url) {
+        Ok(Endpoint::Tcp { port, .. }) => Some(port),
+        _ => None,
+    };
     let is_owned = |listed: &TopologyServer| {
         let mut owned = statuses.iter().map(|status| &status.server);
-        listed.id.is_empty() || owned.any(|own| own.id == listed.id && has_same_port(&own.url, &listed.url))
+        listed.id.is_empty() || owned.any(|own| own.id == listed.id && port(&own.url) == port(&listed.url))
     };
     if let Some(foreign) = known.servers().find(|server| !is_owned(server)) {
         let (path, name) = (topology.display(), &foreign.name);
