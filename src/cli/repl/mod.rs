@@ -42,8 +42,9 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
-use agencysh_os::text::TextReader;
+use agencysh_os::text::{TextReader, decode_lossy};
 use agencysh_runtime::script::MAX_SCRIPT_BYTES;
+use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
 use command::{ReplAction, ReplCommand};
 use helper::LineHelper;
@@ -478,8 +479,11 @@ fn has_input_within(timeout: Duration) -> bool {
 pub(crate) fn check_skipped_init_file(options: &GlobalOptions, args: &ReplArgs) -> CommandResult<()> {
     let name = options.profile.init_file();
     let bytes = in_home(name).and_then(|file| std::fs::read(file).ok());
-    let text = agencysh_os::text::decode_lossy(bytes.as_deref().unwrap_or_default());
-    if args.no_init || !options.connection.needs_guard()? || !text.contains("reconnect(") {
+    let index = ScriptIndex::new(decode_lossy(&bytes.unwrap_or_default()).into_owned());
+    let is_statement = |offset| !index.functions().any(|function| function.full_range.contains(&offset));
+    let mut tokens = index.code.iter();
+    let reconnects = tokens.any(|token| token.text(&index.text) == "reconnect" && is_statement(token.start));
+    if args.no_init || !reconnects || !options.connection.needs_guard()? {
         return Ok(());
     }
     Err(UsageError::Other(format!(

@@ -750,9 +750,21 @@ fn a_reconnect_is_not_lost_with_its_host() {
 
     let shown = run(format!("fn test_hang() {{ {reconnect} sleep(600); }}"));
     assert_contains(&shown, "an earlier test or hook has turned to");
+    let own = target.replace("127.0.0.1", "localhost");
+    let shown = run(format!("fn test_hang() {{ arango::reconnect(`{own}`); sleep(600); }}"));
+    assert_contains(&shown, "1 passed, 1 failed");
     let shown = run(format!("fn cluster() {{ {reconnect} #{{}} }}"));
     assert_contains(&shown, "does not apply to the tests");
 
+    folder.file(".agencyshrc", format!("fn elsewhere() {{ {reconnect} }}"));
+    assert_prints(
+        &output_of(
+            program()
+                .env("HOME", folder.path())
+                .args(["--endpoint", &target, "repl"]),
+        ),
+        "",
+    );
     folder.file(".agencyshrc", reconnect);
     let result = output_of(
         program()
