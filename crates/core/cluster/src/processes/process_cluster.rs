@@ -66,7 +66,8 @@ impl ProcessCluster {
     /// Returns whether the topology is in a file that this cluster may update and remove. A pipe gets it only once.
     fn owns_topology_file(&self) -> bool {
         let path = &self.options.topology;
-        !atomic_file::is_stream(path) && TOPOLOGY_FILE.check(path).is_ok()
+        let is_of_other = || Topology::read(path).is_ok_and(|file: Topology| file.control != self.topology().control);
+        !atomic_file::is_stream(path) && TOPOLOGY_FILE.check(path).is_ok() && !is_of_other()
     }
 
     /// Executes a control request and sends its response. Returns true if it has stopped the cluster.

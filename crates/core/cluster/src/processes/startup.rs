@@ -132,7 +132,7 @@ impl ProcessCluster {
                 Some(format!("{} does not respond", single.name()))
             })
         })?;
-        self.write_topology()
+        self.write_first_topology()
     }
 
     fn start_all(&mut self, run: &RunControl) -> Result<()> {
@@ -175,6 +175,12 @@ impl ProcessCluster {
         if self.options.launch.dbservers > 0 && self.options.launch.coordinators > 0 {
             self.wait_bootstrapped(run)?;
         }
+        self.write_first_topology()
+    }
+
+    /// Another cluster may have taken the file during the start.
+    fn write_first_topology(&self) -> Result<()> {
+        check_topology_path(&self.options.topology)?;
         self.write_topology()
     }
 
