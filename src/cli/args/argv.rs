@@ -404,7 +404,13 @@ impl RewrittenArgs {
             (_, Some(file)) if CONFIG_OPTIONS.contains(&token.option.as_str()) => {
                 config.add(config.expand(file).into())
             }
-            (_, Some(definition)) if token.option == DEFINE => config.define(definition),
+            (_, Some(definition)) if token.option == DEFINE => {
+                // After an empty shell variable, this is the next option.
+                if definition.starts_with('-') {
+                    return Err(UsageError::option(DEFINE, "expected NAME=VALUE"));
+                }
+                config.define(definition);
+            }
             (Some((name, _)), Some(value)) => {
                 self.record(name, &config.expand(value), &token.option)?;
             }
