@@ -387,6 +387,10 @@ impl HostBuilder {
 
         let interpreter = new_interpreter(&context, search, modules).into_shared();
         parts::connect(&builder, &interpreter);
+        interpreter
+            .resolver
+            .import_check
+            .get_or_init(|| super::kept_handles::check_import);
 
         agencysh_natives::cluster::Clusters::observe_requests(&context);
         if builder.guards_target {

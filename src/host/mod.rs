@@ -28,6 +28,7 @@ mod error;
 mod future;
 mod handles;
 pub(crate) mod interrupt;
+mod kept_handles;
 mod probe;
 pub(crate) mod run;
 mod script;

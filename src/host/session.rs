@@ -3,29 +3,29 @@
 //! Each input is compiled as a script of its own. All inputs share one scope for their variables. The functions of
 //! earlier inputs are merged into each new one, and their modules are linked to it.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard};
 use agencysh_natives::cluster::target::{TargetAccess, TargetSettings};
 use agencysh_natives::handle::is_left_behind;
 use agencysh_natives::system::env::EnvironmentVariables;
-use agencysh_natives::{NativeError, cell_content};
 use agencysh_os::lock;
-use agencysh_runtime::library::SOURCE_PREFIX;
-use agencysh_runtime::link::{File, Imports, VisibleNames};
+use agencysh_runtime::link::{Imports, VisibleNames};
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::ModuleSource;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
-use rhai::{AST, Array, Dynamic, Expr, FnPtr, LexError, Map, ParseError, ParseErrorType, Scope, Stmt};
+use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
+use super::kept_handles::{MAX_INSPECTED_VALUES, ValueSearch};
 use super::run::is_data;
 use super::target::first_connection;
 use super::target_choice::TARGET_VARIABLES;
@@ -78,9 +78,6 @@ pub(crate) struct LeftBehind {
     /// The names of the modules that have been dropped.
     pub(crate) modules: Vec<String>,
 }
-
-/// The maximum number of values that are inspected to find out what a variable contains.
-const MAX_INSPECTED_VALUES: usize = 100_000;
 
 /// A REPL session.
 pub(crate) struct ReplSession {
@@ -185,48 +182,20 @@ impl ReplSession {
             variables.extend(own_manager(run).map(|manager| ("instanceManager.agencyMgr".to_owned(), manager)));
         }
         variables.extend(self.shadowed_constants());
-        variables.retain(|(_, value)| self.reaches(vec![value.clone()], Vec::new(), is_behind));
 
         let resolver = &self.host.interpreter.resolver;
-        resolver.drop_modules(|file| self.reaches(Vec::new(), vec![file], is_behind));
+        let search = ValueSearch {
+            linker: &resolver.linker,
+            module_object: existing_module_object,
+            object_parts: inspection::parts,
+        };
+        variables.retain(|(_, value)| search.reaches(vec![value.clone()], Vec::new(), is_behind));
+        resolver.drop_modules(|file| search.reaches(Vec::new(), vec![file], is_behind));
         let modules = resolver.take_dropped_modules();
         LeftBehind {
             variables: variables.into_iter().map(|(name, _)| name).collect(),
             modules: modules.into_iter().map(|module| module.name).collect(),
         }
-    }
-
-    /// Returns whether values or files contain a wanted value. A function contains what its file keeps.
-    fn reaches(&self, values: Vec<Dynamic>, mut files: Vec<Arc<File>>, is_wanted: impl Fn(&Dynamic) -> bool) -> bool {
-        let linker = &self.host.interpreter.resolver.linker;
-        let mut pending = VecDeque::from(values);
-        let mut seen_files = BTreeSet::new();
-
-        // The limit also ends the search in objects that refer to each other.
-        for _ in 0..MAX_INSPECTED_VALUES {
-            while let Some(file) = files.pop() {
-                if !file.name().starts_with(SOURCE_PREFIX) && seen_files.insert(Arc::as_ptr(&file)) {
-                    pending.extend(file.kept_values());
-                    pending.extend(existing_module_object(&file));
-                    files.extend(linker.imports_of(&file));
-                }
-            }
-
-            let Some(value) = pending.pop_front().map(Dynamic::flatten) else {
-                break;
-            };
-            if is_wanted(&value) {
-                return true;
-            }
-            files.extend(
-                value
-                    .read_lock::<FnPtr>()
-                    .and_then(|function| linker.file_of(&function)),
-            );
-            pending.extend(parts_of(value));
-            pending.truncate(MAX_INSPECTED_VALUES);
-        }
-        false
     }
 
     /// The host that runs the inputs.
@@ -610,23 +579,6 @@ fn url_of_arangosh_server(value: &Dynamic) -> Option<String> {
         .into_iter()
         .find(|(name, _)| name == "url")?;
     url.into_string().ok()
-}
-
-/// Returns the values in an array, a map, a cell or an object of JavaScript, or those that a closure has captured.
-fn parts_of(value: Dynamic) -> Vec<Dynamic> {
-    if let Some(closure) = value.read_lock::<FnPtr>() {
-        return closure.curry().iter().map(Dynamic::flatten_clone).collect();
-    }
-
-    if value.is_array() {
-        value.cast::<Array>()
-    } else if value.is_map() {
-        value.cast::<Map>().into_values().collect()
-    } else if let Some(content) = cell_content(&value) {
-        vec![content]
-    } else {
-        inspection::parts(&value)
-    }
 }
 
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.

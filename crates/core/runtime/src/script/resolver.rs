@@ -10,7 +10,7 @@ mod reloading;
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
@@ -31,6 +31,9 @@ pub(crate) use lazy::add_library_functions;
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
+
+/// Called with a module of the user each time that it is imported. An error refuses the import.
+pub type ImportCheck = fn(&Resolver, Arc<File>) -> Result<(), NativeError>;
 
 /// The places where modules are found, besides the standard library and the directory of the importing script.
 #[derive(Default)]
@@ -100,6 +103,8 @@ pub struct Resolver {
     pub search: ModuleSearch,
     /// The context of the host's runs.
     pub context: Arc<NativeContext>,
+    /// Set by the host.
+    pub import_check: OnceLock<ImportCheck>,
     /// The modules that have run to their end, by `ModuleSource::id`.
     loaded: Mutex<HashMap<String, Shared<Module>>>,
     used: Mutex<reloading::UsedModules>,
@@ -125,6 +130,7 @@ impl Resolver {
             sources: context.extension(),
             search,
             context,
+            import_check: OnceLock::new(),
             loaded: Mutex::default(),
             used: Mutex::default(),
             loading: Mutex::default(),
@@ -646,14 +652,24 @@ impl Resolver {
 
     /// Returns the cached exports of a module, or loads it.
     fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
-        if let Some(module) = lock(&self.loaded).get(&source.id) {
-            return Ok(Arc::clone(module));
-        }
+        let loaded = lock(&self.loaded).get(&source.id).cloned();
+        let module = match loaded {
+            Some(module) => module,
+            None => {
+                let module = self
+                    .load(engine, &source)
+                    .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
+                lock(&self.loaded).insert(source.id.clone(), Arc::clone(&module));
+                module
+            }
+        };
 
-        let module = self
-            .load(engine, &source)
-            .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
-        lock(&self.loaded).insert(source.id, Arc::clone(&module));
+        if !source.id.starts_with(library::SOURCE_PREFIX)
+            && let Some(check) = self.import_check.get()
+            && let Some(file) = module.id().and_then(|name| self.linker.module(name))
+        {
+            check(self, file).map_err(|error| error.into_engine_error(position))?;
+        }
         Ok(module)
     }
 }
