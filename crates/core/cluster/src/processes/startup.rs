@@ -180,7 +180,11 @@ impl ProcessCluster {
 
     /// Another cluster may have taken the file during the start.
     fn write_first_topology(&self) -> Result<()> {
-        check_topology_path(&self.options.topology)?;
+        let path = &self.options.topology;
+        // Not every file system can lock a directory.
+        let _turn = std::fs::File::open(agencysh_os::atomic_file::parent_folder(path))
+            .and_then(|folder| folder.lock().map(|()| folder));
+        check_topology_path(path)?;
         self.write_topology()
     }
 
