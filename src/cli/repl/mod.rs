@@ -480,15 +480,30 @@ pub(crate) fn check_skipped_init_file(options: &GlobalOptions, args: &ReplArgs) 
     let name = options.profile.init_file();
     let bytes = in_home(name).and_then(|file| std::fs::read(file).ok());
     let index = ScriptIndex::new(decode_lossy(&bytes.unwrap_or_default()).into_owned());
-    let is_statement = |offset| !index.functions().any(|function| function.full_range.contains(&offset));
-    let mut tokens = index.code.iter();
-    let reconnects = tokens.any(|token| token.text(&index.text) == "reconnect" && is_statement(token.start));
-    if args.no_init || !reconnects || !options.connection.needs_guard()? {
+    if args.no_init || !calls(&index, "reconnect") || !options.connection.needs_guard()? {
         return Ok(());
     }
     Err(UsageError::Other(format!(
         "~/{name} reconnects, but runs only on a terminal; pass --no-init to run this input on the target"
     )))
+}
+
+/// Returns whether the statements of a script call a function, directly or through the script's own functions.
+fn calls(index: &ScriptIndex, function: &str) -> bool {
+    let mut callees = vec![function];
+    let mut next = 0;
+    while let Some(&callee) = callees.get(next) {
+        for at in (0..index.code.len()).filter(|&at| index.token(at) == callee && index.token(at + 1) == "(") {
+            let offset = index.code[at].start;
+            match index.functions().find(|caller| caller.full_range.contains(&offset)) {
+                None => return true,
+                Some(caller) if !callees.contains(&caller.name.as_str()) => callees.push(&caller.name),
+                Some(_) => {}
+            }
+        }
+        next += 1;
+    }
+    false
 }
 
 /// Returns the path of a file in the home directory; `None` if `HOME` is not set.
