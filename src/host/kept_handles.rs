@@ -56,7 +56,8 @@ impl ValueSearch<'_> {
                     .read_lock::<FnPtr>()
                     .and_then(|function| self.linker.file_of(&function)),
             );
-            pending.extend(self.parts_of(value));
+            let is_plain = |part: &Dynamic| part.is_int() || part.is_float() || part.is_string() || part.is_bool();
+            pending.extend(self.parts_of(value).into_iter().filter(|part| !is_plain(part)));
             pending.truncate(MAX_INSPECTED_VALUES);
         }
         false

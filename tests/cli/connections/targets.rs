@@ -765,7 +765,7 @@ fn a_reconnect_is_not_lost_with_its_host() {
         ),
         "",
     );
-    folder.file(".agencyshrc", reconnect);
+    folder.file(".agencyshrc", format!("fn elsewhere() {{ {reconnect} }} elsewhere();"));
     let result = output_of(
         program()
             .env("HOME", folder.path())
@@ -796,6 +796,7 @@ fn a_module_with_a_handle_is_not_imported_for_another_cluster() {
     for module in ["shop", "report", "keys"] {
         assert_exit(&run(module, &elsewhere), 2, "was loaded for another cluster");
         assert_exit(&run(module, &sibling), 0, "");
+        assert_exit(&run(module, &first.find("dbserver1").unwrap().url), 0, "");
     }
     assert_exit(&run("plain", &elsewhere), 0, "");
 }

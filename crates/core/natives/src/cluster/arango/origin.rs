@@ -168,6 +168,16 @@ impl Origin {
             .is_ok_and(|binding| Arc::ptr_eq(&binding.followed, &current))
     }
 
+    /// Returns whether the current connection leads to another cluster. A DB-server of the target does not, nor does
+    /// a server that is down, although the handles follow to neither.
+    pub(crate) fn is_left(&self, run: &Run) -> bool {
+        let is_in_target =
+            |connection: &Connection| matches!(membership::is_in_target(run, connection), Ok(Some(true)));
+        let current = run.extension::<ArangoTarget>().existing();
+        let chosen = Arc::clone(&lock(&self.binding).chosen);
+        !self.follows_current(run) && !current.is_some_and(|current| is_in_target(&current) && is_in_target(&chosen))
+    }
+
     /// Returns whether one run has told the clusters of two origins apart.
     pub(crate) fn differs_from(&self, other: &Self) -> bool {
         self.target.ptr_eq(&other.target) && !Arc::ptr_eq(&self.binding, &other.binding)
