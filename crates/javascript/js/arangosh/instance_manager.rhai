@@ -92,11 +92,7 @@ fn findEndpoint() { js::require("arangosh/instance_manager").endpoint }
 /// Makes the server at `endpoint` the current one, in the database `_system`.
 ///
 /// `instance_manager::reconnect() -> boolean`
-fn reconnect() {
-    // A script that has assigned only `url` means that server.
-    servers::check_unless_assigned("instanceManager.url", "instanceManager.endpoint");
-    arango::reconnect(findEndpoint(), #{ keep_credentials: true, arangosh_defaults: true })
-}
+fn reconnect() { arango::reconnect(findEndpoint(), #{ keep_credentials: true, arangosh_defaults: true }) }
 
 /// Saves the current connection and database, and changes to the database `_system`.
 ///

@@ -66,15 +66,6 @@ fn managed_cluster() {
     current
 }
 
-/// Throws `cluster.unknown_server` if `member` has been given a server of another cluster, and `other` no value.
-///
-/// `servers::check_unless_assigned(member: string, other: string) -> ()`
-fn check_unless_assigned(member, other) {
-    if member in global::ASSIGNED && other !in global::ASSIGNED {
-        check_member(cluster::current(), member, global::ASSIGNED[member]);
-    }
-}
-
 /// Throws unless the value of a member, a server or a list of them, belongs to a cluster.
 private fn check_member(current, member, value) {
     for server in js::list().concat(value) {
@@ -193,7 +184,7 @@ fn instance_with_pid(pid) {
     if js::is_empty(global::HANDLES) {
         return;
     }
-    all_instances().find(|instance| instance.status().pid == pid)
+    instances_in(cluster::current()).find(|instance| instance.status().pid == pid)
 }
 
 /// Returns the handle of an instance.
@@ -273,7 +264,7 @@ private fn build_details() {
     let key = `${cluster::current().number}`;
     if key !in builds.get() {
         // A test may have stopped the frontend, and the others may be unreachable.
-        let running = all_instances().filter(|instance| may_respond(instance));
+        let running = instances_in(cluster::current()).filter(|instance| may_respond(instance));
         let instance = running.find(|instance| instance.role == "coordinator") ?? running.get(0);
         if instance == () {
             return #{};
@@ -285,7 +276,7 @@ private fn build_details() {
 }
 
 /// Lists all servers. Unlike `cluster::servers`, arangosh keeps those that have been removed from the agency.
-private fn all_instances() { instances_in(cluster::current()) }
+private fn all_instances() { instances_in(managed_cluster()) }
 
 private fn instances_in(owner) { owner.snapshot().arangods.map(|server| owner.find(server.name)) }
 
