@@ -343,6 +343,19 @@ fn no_request_follows_a_copied_tree_to_the_original_cluster() {
     ] {
         assert_contains(&run(&copy, code).stderr, "works with another agency");
     }
+
+    // The original can still be reached through its own snapshot.
+    for (url, expected) in [(&copy, "works with another agency"), (&original, "200")] {
+        let snapshot = run(
+            &url.replace("127.0.0.1", "localhost"),
+            "print(json::stringify(cluster::snapshot()))",
+        )
+        .stdout;
+        let code =
+            "cluster::adopt(json::parse(env::args()[0])).find(`coordinator1`).request(`GET`, `/_api/version`).code";
+        let result = output_of(program().args(["--endpoint=none", "eval", code, &snapshot]));
+        assert_contains(&[result.stdout, result.stderr].concat(), expected);
+    }
     assert_contains(&run(&original, "`orders` in db::collections()").stdout, "false");
 }
 
@@ -685,6 +698,15 @@ fn a_name_of_another_cluster_is_not_passed_over() {
         format!("instanceManager.url = '{elsewhere}'; instanceManager.reconnect();"),
     );
     assert_contains(&run(&["a.js"]).stderr, "instanceManager.url names a server outside");
+
+    let assignment = format!("instanceManager.endpoints = ['{elsewhere}'];");
+    for action in ["reconnect()", "arangods[1].suspend()"] {
+        folder.file("a.js", format!("{assignment} instanceManager.{action};"));
+        assert_contains(
+            &run(&["a.js"]).stderr,
+            "instanceManager.endpoints names a server outside",
+        );
+    }
 
     assert_exit(
         &run(&["eval", "1", "word", "--dump", "d.zip"]),

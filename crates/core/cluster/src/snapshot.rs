@@ -108,6 +108,16 @@ impl ClusterSnapshot {
         // The processes that we have started may be gone, and others may have their ports.
         if number.is_some() && self.has_processes() {
             options.access.known = known_servers(self.arangods.iter().map(|instance| &instance.status));
+        } else if number.is_some() {
+            // An agency may have listed these servers, and it may be the copy of another one.
+            let servers = self.arangods.iter().map(|instance| &instance.status);
+            let (agents, members): (Vec<_>, Vec<_>) = servers.partition(|server| server.role == Role::Agent);
+            options.access.known = known_servers(agents);
+            for member in members.into_iter().filter(|member| member.role != Role::Single) {
+                if let Some(id) = &member.id {
+                    options.access.known.learn_server(id, &member.url);
+                }
+            }
         }
 
         let backend = Arc::new(SnapshotCluster {
