@@ -699,6 +699,13 @@ fn a_name_of_another_cluster_is_not_passed_over() {
     );
     assert_contains(&run(&["a.js"]).stderr, "instanceManager.url names a server outside");
 
+    let own = target.replace("127.0.0.1", "localhost");
+    folder.file(
+        "a.js",
+        format!("instanceManager.url = '{own}/_db/_system'; print(instanceManager.arangods.length);"),
+    );
+    assert_prints(&run(&["a.js"]), "3\n");
+
     let assignment = format!("instanceManager.endpoints = ['{elsewhere}'];");
     for action in ["reconnect()", "arangods[1].suspend()"] {
         folder.file("a.js", format!("{assignment} instanceManager.{action};"));

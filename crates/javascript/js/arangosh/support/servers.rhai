@@ -81,11 +81,25 @@ private fn check_member(current, member, value) {
             instance_in(current, server);
         } catch (error) {
             if errors::normalize(error).kind != "cluster.unknown_server" { throw; }
+            if has_addresses_in(current, server) { continue; }
             let problem = `${member} names a server outside the run's cluster, on which alone the managers act`;
             throw errors::of_kind("cluster.unknown_server", `${problem}: ${errors::normalize(error).message}`);
         }
         js::set_member(global::VERIFIED, key, true);
     }
+}
+
+/// Returns whether a server has only addresses of a cluster, whatever their schemes, paths and names for loopback.
+private fn has_addresses_in(owner, server) {
+    let addresses = if type_of(server) == "string" { server.split(",") } else { [server?.url, server?.endpoint] };
+    let given = addresses.filter(|address| js::truthy(address)).map(|address| authority_of(address));
+    let own = instances_in(owner).map(|instance| authority_of(instance.url));
+    !given.is_empty() && given.all(|authority| authority in own)
+}
+
+private fn authority_of(address) {
+    let authority = `${address}`.split("://")[-1].split("/")[0];
+    if authority.starts_with("localhost:") { "127.0.0.1:" + authority.split(":")[1] } else { authority }
 }
 
 /// Returns the agency of `managed_cluster`.
