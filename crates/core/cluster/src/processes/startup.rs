@@ -181,9 +181,7 @@ impl ProcessCluster {
     /// Another cluster may have taken the file during the start.
     fn write_first_topology(&self) -> Result<()> {
         let path = &self.options.topology;
-        // Not every file system can lock a directory.
-        let _turn = std::fs::File::open(agencysh_os::atomic_file::parent_folder(path))
-            .and_then(|folder| folder.lock().map(|()| folder));
+        let _turn = lock_folder_of(path);
         check_topology_path(path)?;
         self.write_topology()
     }
@@ -456,6 +454,18 @@ fn check_topology_path(path: &Path) -> Result<()> {
         return Err(ProcessClusterError::TopologyInUse { path: path.to_owned() });
     }
     Ok(())
+}
+
+/// Locks the directory of a file. Gives up after a second, since other programs may lock it for their own purposes.
+fn lock_folder_of(path: &Path) -> Option<std::fs::File> {
+    let folder = std::fs::File::open(agencysh_os::atomic_file::parent_folder(path)).ok()?;
+    for _ in 0..100 {
+        if folder.try_lock().is_ok() {
+            return Some(folder);
+        }
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    None
 }
 
 /// Explains why a server has ended during its start. A port in use has its own error, which allows a retry.
