@@ -493,7 +493,12 @@ fn calls(index: &ScriptIndex, function: &str) -> bool {
     let mut callees = vec![function];
     let mut next = 0;
     while let Some(&callee) = callees.get(next) {
-        for at in (0..index.code.len()).filter(|&at| index.token(at) == callee && index.token(at + 1) == "(") {
+        // The script's own functions have no namespace.
+        let is_call = |at: usize| {
+            let has_namespace = at > 0 && index.token(at - 1) == "::";
+            index.token(at) == callee && index.token(at + 1) == "(" && (callee == function || !has_namespace)
+        };
+        for at in (0..index.code.len()).filter(|&at| is_call(at)) {
             let offset = index.code[at].start;
             match index.functions().find(|caller| caller.full_range.contains(&offset)) {
                 None => return true,
