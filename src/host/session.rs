@@ -420,7 +420,8 @@ impl ReplSession {
         outcome
     }
 
-    fn selection_number(&self) -> u32 {
+    /// See [`ArangoTarget::selection_number`].
+    pub(crate) fn selection_number(&self) -> u32 {
         self.host.context.extension::<ArangoTarget>().selection_number()
     }
 

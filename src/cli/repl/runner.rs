@@ -133,12 +133,20 @@ impl<'o> EntryRunner<'o> {
         }
 
         let shadowed = self.session.borrow().shadowed_constants().len();
+        let selection = self.session.borrow().selection_number();
         let begin = Instant::now();
         let next = self.dispatch(text);
         self.last_duration = begin.elapsed();
         run::note_unsupported(self.options, self.session.borrow().host());
         if next.is_continue() {
+            let former_refusal = self.target_refusal.clone();
             self.note_left_target();
+
+            // An entry that has visited another server and returned may have bound its handles.
+            let moves = self.session.borrow().selection_number() - selection;
+            if moves > 1 && self.target_refusal == former_refusal && output::is_interactive() {
+                self.note_left_behind();
+            }
 
             // `let` seems to replace a constant that has stayed behind, but functions keep using it.
             if self.has_moved.get() && self.session.borrow().shadowed_constants().len() > shadowed {

@@ -336,3 +336,13 @@ fn an_edited_module_does_not_run_again_on_another_cluster() {
     assert_contains(&repl.run("1 + 1"), "note: reloaded");
     repl.leave();
 }
+
+#[test]
+fn an_entry_that_visits_another_cluster_names_what_it_has_bound_there() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "coordinator1")]);
+    let visit = format!("arango::reconnect(`{}`);", url(&second, "coordinator1"));
+    let entry = format!("let home = arango::handle(); {visit} let c = db::create(`c`); arango::use_handle(home);");
+    assert_contains(&repl.run(&entry), "still use the former cluster: c");
+    repl.leave();
+}
