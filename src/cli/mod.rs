@@ -353,6 +353,7 @@ fn run_input(options: &GlobalOptions, args: &repl::ReplArgs) -> CommandResult {
     } else if options.profile.is_arangosh() {
         repl::run_piped(options, args)
     } else if options.connection.arangosh.decisive_option().is_some() {
+        repl::check_skipped_init_file(options, args)?;
         arangosh::run_javascript_from_stdin(options)
     } else {
         repl::check_skipped_init_file(options, args)?;

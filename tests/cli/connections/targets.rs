@@ -801,6 +801,12 @@ fn a_reconnect_is_not_lost_with_its_host() {
             .args(["--endpoint", &target, "repl"]),
     );
     assert_exit(&result, 2, "runs only on a terminal");
+    let result = output_of(
+        program()
+            .env("HOME", folder.path())
+            .args(["--server.endpoint", &target]),
+    );
+    assert_exit(&result, 2, "runs only on a terminal");
 }
 
 #[test]
