@@ -97,7 +97,11 @@ fn watch_step<T>(
     let destination = run.control.clean_up(|| match find_move(&result, origin.as_deref())? {
         Move::To(current) => {
             let has_stayed = membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false);
-            (!has_stayed).then(|| current.endpoint().url())
+            if has_stayed {
+                None
+            } else {
+                Some(current.endpoint().url())
+            }
         }
         Move::Failed(endpoint) => Some(endpoint),
     });
