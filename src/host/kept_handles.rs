@@ -1,83 +1,89 @@
 //! Finds the handles that variables and modules keep. These stay with their cluster when `arango` moves to another.
 
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 
-use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard};
+use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard, has_left_origin};
+use agencysh_natives::cluster::target::TargetAccess;
 use agencysh_natives::handle::{is_left_behind, is_of_other_connection};
-use agencysh_natives::{NativeError, cell_content};
+use agencysh_natives::{NativeError, cell_content, cell_identity};
 use agencysh_os::lock;
+use agencysh_runtime::NativeContext;
 use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::{File, Linker};
 use agencysh_runtime::script::resolver::Resolver;
 use rhai::{Array, Dynamic, FnPtr, Map};
 
-/// The maximum number of values that are inspected to find out what a variable contains.
-pub(super) const MAX_INSPECTED_VALUES: usize = 100_000;
+use crate::parts::objects;
 
-/// A search through values, and through the files of their functions.
-pub(super) struct ValueSearch<'a> {
-    pub(super) linker: &'a Linker,
-    /// Returns the object that stands for a module in JavaScript.
-    pub(super) module_object: fn(&File) -> Option<Dynamic>,
-    /// Returns the values in an object of JavaScript.
-    pub(super) object_parts: fn(&Dynamic) -> Vec<Dynamic>,
+/// Returns whether values or files contain a wanted value. A function contains what its file keeps.
+pub(super) fn reaches(
+    linker: &Linker,
+    mut pending: Vec<Dynamic>,
+    mut files: Vec<Arc<File>>,
+    is_wanted: impl Fn(&Dynamic) -> bool,
+) -> bool {
+    let mut seen_files = BTreeSet::new();
+    // It holds the values, so that no other one gets the same address.
+    let mut seen_values = HashMap::new();
+
+    loop {
+        while let Some(file) = files.pop() {
+            if !file.name().starts_with(SOURCE_PREFIX) && seen_files.insert(Arc::as_ptr(&file)) {
+                pending.extend(file.kept_values());
+                pending.extend(objects::existing_module_object(&file));
+                files.extend(linker.imports_of(&file));
+            }
+        }
+
+        let Some(value) = pending.pop() else { return false };
+        if identity(&value).is_some_and(|address| seen_values.insert(address, value.clone()).is_some()) {
+            continue;
+        }
+        if is_wanted(&value) {
+            return true;
+        }
+
+        let function = value.read_lock::<FnPtr>();
+        files.extend(function.and_then(|function| linker.file_of(&function)));
+        let is_plain = |part: &Dynamic| part.is_int() || part.is_float() || part.is_string() || part.is_bool();
+        pending.extend(parts_of(value).into_iter().filter(|part| !is_plain(part)));
+    }
 }
 
-impl ValueSearch<'_> {
-    /// Returns whether values or files contain a wanted value. A function contains what its file keeps.
-    pub(super) fn reaches(
-        &self,
-        values: Vec<Dynamic>,
-        mut files: Vec<Arc<File>>,
-        is_wanted: impl Fn(&Dynamic) -> bool,
-    ) -> bool {
-        let mut pending = VecDeque::from(values);
-        let mut seen_files = BTreeSet::new();
+/// Returns the address of a value that can be part of a cycle: a captured variable, a cell or an object.
+fn identity(value: &Dynamic) -> Option<usize> {
+    if value.is_shared() {
+        return Some(std::ptr::from_ref(&*value.read_lock::<Dynamic>()?).addr());
+    }
+    cell_identity(value).or_else(|| objects::identity(value))
+}
 
-        // The limit also ends the search in objects that refer to each other.
-        for _ in 0..MAX_INSPECTED_VALUES {
-            while let Some(file) = files.pop() {
-                if !file.name().starts_with(SOURCE_PREFIX) && seen_files.insert(Arc::as_ptr(&file)) {
-                    pending.extend(file.kept_values());
-                    pending.extend((self.module_object)(&file));
-                    files.extend(self.linker.imports_of(&file));
-                }
-            }
-
-            let Some(value) = pending.pop_front().map(Dynamic::flatten) else {
-                break;
-            };
-            if is_wanted(&value) {
-                return true;
-            }
-            files.extend(
-                value
-                    .read_lock::<FnPtr>()
-                    .and_then(|function| self.linker.file_of(&function)),
-            );
-            let is_plain = |part: &Dynamic| part.is_int() || part.is_float() || part.is_string() || part.is_bool();
-            pending.extend(self.parts_of(value).into_iter().filter(|part| !is_plain(part)));
-            pending.truncate(MAX_INSPECTED_VALUES);
-        }
-        false
+/// Returns the values in a captured variable, an array, a map, a cell or an object, or the variables of a closure.
+fn parts_of(value: Dynamic) -> Vec<Dynamic> {
+    if value.is_shared() {
+        return Vec::from_iter(value.read_lock::<Dynamic>().map(|content| content.clone()));
+    }
+    if let Some(closure) = value.read_lock::<FnPtr>() {
+        return closure.curry().to_vec();
     }
 
-    /// Returns the values in an array, a map, a cell or an object, or those that a closure has captured.
-    fn parts_of(&self, value: Dynamic) -> Vec<Dynamic> {
-        if let Some(closure) = value.read_lock::<FnPtr>() {
-            return closure.curry().iter().map(Dynamic::flatten_clone).collect();
-        }
+    if value.is_array() {
+        value.cast::<Array>()
+    } else if value.is_map() {
+        value.cast::<Map>().into_values().collect()
+    } else if let Some(content) = cell_content(&value) {
+        vec![content]
+    } else {
+        objects::parts(&value)
+    }
+}
 
-        if value.is_array() {
-            value.cast::<Array>()
-        } else if value.is_map() {
-            value.cast::<Map>().into_values().collect()
-        } else if let Some(content) = cell_content(&value) {
-            vec![content]
-        } else {
-            (self.object_parts)(&value)
-        }
+/// As [`is_left_behind`], and also for a server of arangosh's `instanceManager`, which has only an address.
+pub(super) fn has_stayed_behind(run: &NativeContext, value: &Dynamic, has_left_target: bool) -> bool {
+    match objects::server_url(value) {
+        Some(url) => TargetAccess::of(run).is_ok_and(|target| target.contains(&[url])) == has_left_target,
+        None => is_left_behind(run, value, has_left_target),
     }
 }
 
@@ -87,7 +93,7 @@ struct AcceptedImports(Mutex<HashMap<String, u32>>);
 
 /// Refuses a module that was loaded for another cluster than the present one, and keeps a handle of it.
 ///
-/// A module runs only once, so its importer would not notice. The objects of JavaScript follow a reconnect.
+/// A module runs only once, so its importer would not notice.
 pub(super) fn check_import(resolver: &Resolver, file: Arc<File>) -> Result<(), NativeError> {
     let run = &resolver.context;
     let selection = run.extension::<ArangoTarget>().selection_number();
@@ -97,15 +103,13 @@ pub(super) fn check_import(resolver: &Resolver, file: Arc<File>) -> Result<(), N
         return Ok(());
     }
 
+    // Suites move between the servers of one cluster all the time, and that must not cost a search of each module.
     let has_left_target = TargetGuard::check(run).is_err();
-    let is_behind =
-        |value: &Dynamic| is_of_other_connection(run, value) || (has_left_target && is_left_behind(run, value, true));
-    let search = ValueSearch {
-        linker: &resolver.linker,
-        module_object: |_| None,
-        object_parts: |_| Vec::new(),
+    let may_be_behind = has_left_target || has_left_origin(run);
+    let is_behind = |value: &Dynamic| {
+        is_of_other_connection(run, value) || (has_left_target && has_stayed_behind(run, value, true))
     };
-    if search.reaches(Vec::new(), vec![file], is_behind) {
+    if may_be_behind && reaches(&resolver.linker, Vec::new(), vec![file], is_behind) {
         let problem = format!("the module '{name}' was loaded for another cluster, and keeps a handle of that one");
         return Err(NativeError::plain(
             "usage.target",

@@ -12,8 +12,7 @@ use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard};
-use agencysh_natives::cluster::target::{TargetAccess, TargetSettings};
-use agencysh_natives::handle::is_left_behind;
+use agencysh_natives::cluster::target::TargetSettings;
 use agencysh_natives::system::env::EnvironmentVariables;
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
@@ -25,13 +24,16 @@ use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
-use super::kept_handles::{MAX_INSPECTED_VALUES, ValueSearch};
+use super::kept_handles::{has_stayed_behind, reaches};
 use super::run::is_data;
 use super::target::first_connection;
 use super::target_choice::TARGET_VARIABLES;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
-use crate::parts::javascript::{SessionNames, existing_module_object, inspection};
+use crate::parts::javascript::SessionNames;
 use crate::parts::{assigned_globals, own_manager};
+
+/// The maximum number of values that are inspected to tell the linter what a variable contains.
+const MAX_INSPECTED_VALUES: usize = 100_000;
 
 /// Signature of a function that was defined or imported in the session.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -169,10 +171,7 @@ impl ReplSession {
     pub(crate) fn leave_behind(&self, has_left_target: bool) -> LeftBehind {
         self.host.start_run(None, self.host.timeout);
         let run = &self.host.context;
-        let is_behind = |value: &Dynamic| match url_of_arangosh_server(value) {
-            Some(url) => TargetAccess::of(run).is_ok_and(|target| target.contains(&[url])) == has_left_target,
-            None => is_left_behind(run, value, has_left_target),
-        };
+        let is_behind = |value: &Dynamic| has_stayed_behind(run, value, has_left_target);
 
         let mut variables = self.variables();
         // At the Rhai prompt, `:load` runs JavaScript, too.
@@ -184,13 +183,8 @@ impl ReplSession {
         variables.extend(self.shadowed_constants());
 
         let resolver = &self.host.interpreter.resolver;
-        let search = ValueSearch {
-            linker: &resolver.linker,
-            module_object: existing_module_object,
-            object_parts: inspection::parts,
-        };
-        variables.retain(|(_, value)| search.reaches(vec![value.clone()], Vec::new(), is_behind));
-        resolver.drop_modules(|file| search.reaches(Vec::new(), vec![file], is_behind));
+        variables.retain(|(_, value)| reaches(&resolver.linker, vec![value.clone()], Vec::new(), is_behind));
+        resolver.drop_modules(|file| reaches(&resolver.linker, Vec::new(), vec![file], is_behind));
         let modules = resolver.take_dropped_modules();
         LeftBehind {
             variables: variables.into_iter().map(|(name, _)| name).collect(),
@@ -569,17 +563,6 @@ fn guard_target(host: &Host) -> bool {
         "to use commands, agency and cluster, switch with `:target URL`, or reconnect to the target"
     };
     TargetGuard::enable(&host.context, remedy)
-}
-
-/// A server of arangosh's `instanceManager` stays with its cluster too, but holds no handle.
-fn url_of_arangosh_server(value: &Dynamic) -> Option<String> {
-    if inspection::arangosh_module(value)? != "arangosh/server" {
-        return None;
-    }
-    let (_, url) = inspection::properties(value)
-        .into_iter()
-        .find(|(name, _)| name == "url")?;
-    url.into_string().ok()
 }
 
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.

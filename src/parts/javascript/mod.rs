@@ -8,7 +8,6 @@ pub(super) mod translator;
 
 // for the REPL and for `run`
 pub(crate) use agencysh_js::loader::lookup::script_path;
-pub(crate) use agencysh_js::loader::modules::existing_module_object;
 pub(crate) use agencysh_js::member_name;
 pub(crate) use agencysh_js::output::inspection;
 pub(crate) use agencysh_port::{SessionNames, global_entry, has_open_end, is_valid, join_entries, split_entries};

@@ -41,7 +41,7 @@ pub use agencysh_runtime::{
     NativeContextBuilder, NativeError, NativeResult, OutputSink, Permission, PermissionError, Permissions, call,
     causes, check_variable, compact, from_json, into_plain, pretty, to_json, to_plain, with_causes,
 };
-pub use data::cell::cell_content;
+pub use data::cell::{cell_content, cell_identity};
 pub use data::json::to_yaml;
 pub use data::table::table;
 pub use errors::FailureNotes;

@@ -43,6 +43,11 @@ pub fn cell_content(value: &Dynamic) -> Option<Dynamic> {
     Some(value.read_lock::<Cell>()?.value().ok()?.clone())
 }
 
+/// Returns a number that no other living cell has; `None` for other values.
+pub fn cell_identity(value: &Dynamic) -> Option<usize> {
+    Some(Arc::as_ptr(&value.read_lock::<Cell>()?.0).addr())
+}
+
 thread_local! {
     /// While a cell is being dropped, the values of the cells inside it.
     static POSTPONED: RefCell<Option<Vec<Dynamic>>> = const { RefCell::new(None) };

@@ -23,6 +23,19 @@ pub fn handle(value: &Dynamic) -> Option<Dynamic> {
     handle_in(value)
 }
 
+/// Returns the URL of a server of `instanceManager`; `None` for other values.
+pub fn server_url(value: &Dynamic) -> Option<String> {
+    if arangosh_module(value)? != "arangosh/server" {
+        return None;
+    }
+    JsObject::of(value)?.property("url")?.into_string().ok()
+}
+
+/// Returns a number that no other living object has; `None` for other values.
+pub fn identity(value: &Dynamic) -> Option<usize> {
+    Some(JsObject::of(value)?.id())
+}
+
 /// Returns the values that an object holds: its elements and properties, or the handle that it stands for.
 pub fn parts(value: &Dynamic) -> Vec<Dynamic> {
     let Some(object) = JsObject::of(value) else {

@@ -23,6 +23,7 @@ use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 use error::to_script_error;
 
+pub use origin::has_left_origin;
 pub use target_guard::TargetGuard;
 
 /// Returns the options of the run's first connection when a script first uses it.

@@ -84,7 +84,23 @@ impl Binding {
 #[derive(Default)]
 struct Origins(Mutex<Vec<Origin>>);
 
+/// Returns whether a handle of `db` exists whose cluster `arango` has left.
+pub fn has_left_origin(run: &Run) -> bool {
+    let origins = run.extension::<Origins>();
+    let in_use: Vec<Origin> = lock(&origins.0)
+        .iter()
+        .filter(|origin| origin.is_in_use())
+        .cloned()
+        .collect();
+    in_use.iter().any(|origin| origin.is_left(run))
+}
+
 impl Origin {
+    /// Returns whether a handle has it, besides the list of [`Origins`].
+    fn is_in_use(&self) -> bool {
+        Arc::strong_count(&self.binding) > 1
+    }
+
     /// Returns the origin of a new handle.
     fn current(run: &Run) -> Result<Self> {
         let target = run.extension::<ArangoTarget>();
@@ -92,7 +108,7 @@ impl Origin {
         let is_current = |origin: &Self| Arc::ptr_eq(&lock(&origin.binding).followed, &current);
 
         let origins = run.extension::<Origins>();
-        lock(&origins.0).retain(|origin| Arc::strong_count(&origin.binding) > 1 || is_current(origin));
+        lock(&origins.0).retain(|origin| origin.is_in_use() || is_current(origin));
         let known = lock(&origins.0).clone();
         for origin in known {
             origin.follow(run)?;
