@@ -37,7 +37,8 @@ pub(crate) fn watch_test(run: &Run, test: impl FnOnce() -> bool) {
 pub(crate) fn watch_hook<T>(run: &Run, hook: impl FnOnce() -> T, has_passed: impl FnOnce(&T) -> bool) -> T {
     watch_step(run, hook, |result, origin| match has_passed(result) {
         true if !membership::is_running(run, origin) => None,
-        has_passed => any_move(run, has_passed, origin),
+        // Its tests would run on those servers if it has caught the failure of a reconnect.
+        _ => any_move(run, false, origin),
     })
 }
 
