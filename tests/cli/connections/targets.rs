@@ -245,6 +245,9 @@ fn endpoints_of_two_clusters_are_refused() {
         ["agent1", "agent1"],
         ["agent1", "coordinator1"],
         ["coordinator1", "coordinator1"],
+        ["agent1", "dbserver1"],
+        ["dbserver1", "coordinator1"],
+        ["dbserver1", "dbserver1"],
     ] {
         for code in ["cluster::agency().set(`Mark`, 1)", "arango::version()"] {
             assert_contains(
@@ -272,8 +275,10 @@ fn endpoints_of_two_clusters_are_refused() {
     ];
     assert_exit(&agencysh_in(&folder, &args), 0, "");
     assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
-    let result = run([(&first, "agent1"), (&first, "coordinator1")], "agency::exists(`Plan`)");
-    assert_prints(&result, "true\n");
+    for other in ["coordinator1", "dbserver1"] {
+        let result = run([(&first, "agent1"), (&first, other)], "agency::exists(`Plan`)");
+        assert_prints(&result, "true\n");
+    }
 }
 
 #[test]
@@ -477,6 +482,7 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
     let with_failed_reconnect = "fn set_up() { arango::reconnect(`srv://unsupported`); }
         fn test_look() {}
         fn tear_down() { db::create(`orders`); }";
+    let caught_reconnect = "{ try { arango::reconnect(`srv://unsupported`); } catch {} }";
     let in_mocha = format!(
         "describe('login', () => {{
             before(() => arango.reconnect('{elsewhere}', '_system'));
@@ -492,6 +498,11 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
             "test",
             "g_test.rhai",
             with_failed_reconnect.replace("set_up", "test_visit"),
+        ),
+        (
+            "test",
+            "h_test.rhai",
+            with_failed_reconnect.replace("{ arango::reconnect(`srv://unsupported`); }", caught_reconnect),
         ),
         ("test", "a-spec.js", in_mocha),
         ("test", "d_test.rhai", with_failed_tear_down),
@@ -820,7 +831,10 @@ fn a_module_with_a_handle_is_not_imported_for_another_cluster() {
         "const ALL = #{ orders: db::create(`c${random::alphanumeric(12)}`) };",
     );
     folder.file("report.rhai", r#"import "shop" as shop;"#);
-    folder.file("keys.rhai", "const AGENCY = agency::current();");
+    folder.file(
+        "keys.rhai",
+        "const AGENCY = agency::current(); fn clear() { global::AGENCY.remove(`Shop`) }",
+    );
     folder.file("plain.rhai", "fn create() { db::create(`orders`) }");
     let run = |module: &str, url: &str| {
         let code = format!(r#"import "{module}" as a; arango::reconnect("{url}"); import "{module}" as b;"#);
@@ -834,6 +848,34 @@ fn a_module_with_a_handle_is_not_imported_for_another_cluster() {
         assert_exit(&run(module, &first.find("dbserver1").unwrap().url), 0, "");
     }
     assert_exit(&run("plain", &elsewhere), 0, "");
+
+    folder.file(
+        "wrapper.js",
+        "const shop = require('./keys.rhai'); exports.shop = () => shop;",
+    );
+    folder.file(
+        "servers.js",
+        "const all = instanceManager.arangods; exports.first = () => all[0];",
+    );
+    folder.file(
+        "large.js",
+        "const rows = Array.from({ length: 120000 }, () => []); const last = { rows, cycle: null };
+        last.cycle = last; rows[60000].push(instanceManager.arangods[0]); module.exports = last;",
+    );
+    folder.file(
+        "cycle.js",
+        "const own = { db, count: () => own }; own.own = own; module.exports = own;",
+    );
+    let run = |module: &str, url: &str| {
+        let code = format!("require('./{module}'); arango.reconnect('{url}', '_system'); require('./{module}');");
+        folder.file("main.js", code);
+        agencysh_in(&folder, &["--endpoint", &target, "main.js"])
+    };
+    for module in ["wrapper", "servers", "large"] {
+        assert_exit(&run(module, &elsewhere), 2, "was loaded for another cluster");
+    }
+    assert_exit(&run("servers", &sibling), 0, "");
+    assert_exit(&run("cycle", &elsewhere), 0, "");
 }
 
 #[test]

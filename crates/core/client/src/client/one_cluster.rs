@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::members::{REPORT_PATH, ServerList, reported_servers};
 use super::retry::ApiCall;
 use super::{AgencyClient, ClientAuth, ClientError, ClientOptions, Result, finish};
-use crate::agent_config::{CONFIG_PATH, has_complete_pool, parse_agents};
+use crate::agent_config::{Agent, CONFIG_PATH, has_complete_pool, parse_agents};
 use crate::http::{Endpoint, HttpError, Request};
 
 /// How long an endpoint gets to show its cluster. Several are given so that a run outlasts one that hangs.
@@ -53,8 +53,8 @@ impl AgencyClient {
 
         // All servers of a cluster accept the same credentials, except that only coordinators know users.
         let Some((first, known)) = first else { return Ok(()) };
-        let is_coordinator = !known.members.is_empty();
-        let may_be_user = is_coordinator && matches!(self.auth(), ClientAuth::Basic { .. } | ClientAuth::Token(_));
+        let may_be_coordinator = !known.members.is_empty() || known.agents.iter().any(|agent| agent.id.is_empty());
+        let may_be_user = may_be_coordinator && matches!(self.auth(), ClientAuth::Basic { .. } | ClientAuth::Token(_));
         match rejecting.into_iter().find(|endpoint| !has_address(&known, endpoint)) {
             Some(other) if !may_be_user => Err(two_clusters(first, other)),
             _ => Ok(()),
@@ -105,7 +105,7 @@ impl AgencyClient {
         finish(client.request_agent(endpoint, &ApiCall::get_within(path, PROBE_TIMEOUT)))?.json()
     }
 
-    /// The pool of an agent, or the servers in the report of a coordinator.
+    /// The pool of an agent, the servers in the report of a coordinator, or else the agents that a server works with.
     fn servers_shown_at(&self, endpoint: &Endpoint) -> Result<ServerList> {
         match self.peek_at(endpoint, CONFIG_PATH) {
             Ok(config) if has_complete_pool(&config) => Ok(ServerList {
@@ -113,9 +113,31 @@ impl AgencyClient {
                 members: Vec::new(),
             }),
             Ok(_) => Ok(ServerList::default()),
-            Err(ClientError::NotAnAgent { .. }) => Ok(reported_servers(&self.peek_at(endpoint, REPORT_PATH)?)),
+            Err(ClientError::NotAnAgent { .. }) => match self.peek_at(endpoint, REPORT_PATH) {
+                Ok(report) => Ok(reported_servers(&report)),
+                Err(_) => self.agents_used_at(endpoint),
+            },
             Err(error) => Err(error),
         }
+    }
+
+    /// A DB-server has no report, and only administrators get that of a coordinator. These agents have no ids.
+    fn agents_used_at(&self, endpoint: &Endpoint) -> Result<ServerList> {
+        let status = self.peek_at(endpoint, "/_admin/status")?;
+        let used = status["agency"]["agencyComm"]["endpoints"].as_array();
+        let agents = used
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+            .map(|address| Agent {
+                id: String::new(),
+                endpoint: address.to_owned(),
+                is_leader: false,
+            });
+        Ok(ServerList {
+            agents: agents.collect(),
+            members: Vec::new(),
+        })
     }
 }
 
@@ -128,8 +150,15 @@ fn has_address(servers: &ServerList, endpoint: &Endpoint) -> bool {
 }
 
 fn share_an_agent(first: &ServerList, second: &ServerList) -> bool {
-    let mut ids = first.agents.iter().map(|agent| &agent.id);
-    ids.any(|id| second.agents.iter().any(|agent| agent.id == *id))
+    let is_same = |one: &Agent, other: &Agent| {
+        if one.id.is_empty() || other.id.is_empty() {
+            Endpoint::parse(&one.endpoint).ok() == Endpoint::parse(&other.endpoint).ok()
+        } else {
+            one.id == other.id
+        }
+    };
+    let mut agents = first.agents.iter();
+    agents.any(|agent| second.agents.iter().any(|other| is_same(agent, other)))
 }
 
 fn two_clusters(first: &Endpoint, second: &Endpoint) -> ClientError {
