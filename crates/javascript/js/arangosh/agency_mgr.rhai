@@ -46,12 +46,17 @@ fn get_agencySize() { js::get(global::OVERRIDES, "agencySize") ?? js::size(get_a
 /// The URLs of the agents.
 ///
 /// `agency_mgr::get_urls() -> List`
-fn get_urls() { js::get(global::OVERRIDES, "urls") ?? js::map(get_agencyInstances(), "url") }
+fn get_urls() { addresses("urls", "url") }
 
 /// The endpoints of the agents.
 ///
 /// `agency_mgr::get_endpoints() -> List`
-fn get_endpoints() { js::get(global::OVERRIDES, "endpoints") ?? js::map(get_agencyInstances(), "endpoint") }
+fn get_endpoints() { addresses("endpoints", "endpoint") }
+
+private fn addresses(member, property) {
+    let replaced = js::get(global::OVERRIDES, member);
+    replaced ?? servers::address_list(`agencyMgr.${member}`, js::map(get_agencyInstances(), property))
+}
 
 /// Records the servers that are assigned to a member. The managers refuse to act while one is of another cluster.
 ///
@@ -70,8 +75,15 @@ fn getStructure() {
 /// Adopts a result of `getStructure`. With that of another cluster, the managers refuse to act.
 ///
 /// `agency_mgr::setFromStructure(structure: Object) -> ()`
+///
+/// Errors: `argument.type` for any other value.
 fn setFromStructure(structure) {
-    js::assign(global::OVERRIDES, js::pick(structure, global::STRUCTURE_MEMBERS));
+    let members = js::pick(structure, global::STRUCTURE_MEMBERS);
+    if js::is_empty(members) {
+        throw errors::of_kind("argument.type", "setFromStructure needs a result of getStructure");
+    }
+
+    js::assign(global::OVERRIDES, members);
     for entry in js::entries(global::OVERRIDES) {
         servers::record_assignment("agencyMgr.getStructure()", entry[0], entry[1]);
     }
