@@ -9,7 +9,7 @@
 //! modules have these parts:
 //!
 //! * Running an entry: `runner`, `command` (commands such as `:load`), `language` (Rhai or JavaScript), and
-//!   `transcript` (the script that `:save` writes).
+//!   `transcript` (the script that `:save` writes). `startup_file` checks a pipe against `~/.agencyshrc`.
 //! * Output: `show` (the text for a value), `value_help` (the methods of a value), and `pager`.
 //! * Input: `prompt`, `history`, `helper` (the callbacks of the line editor), `tokens` (highlighting), `indentation`,
 //!   and `pasted` (prompts in pasted text).
@@ -30,6 +30,7 @@ pub(crate) mod pause;
 mod prompt;
 mod runner;
 pub(crate) mod show;
+pub(crate) mod startup_file;
 mod tokens;
 mod transcript;
 mod value_help;
@@ -42,9 +43,8 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
-use agencysh_os::text::{TextReader, decode_lossy};
+use agencysh_os::text::TextReader;
 use agencysh_runtime::script::MAX_SCRIPT_BYTES;
-use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
 use command::{ReplAction, ReplCommand};
 use helper::LineHelper;
@@ -473,42 +473,6 @@ fn has_input_within(timeout: Duration) -> bool {
     let stdin = std::io::stdin();
     let mut watched = [PollFd::new(stdin.as_fd(), PollFlags::POLLIN)];
     poll(&mut watched, timeout).is_ok_and(|ready| ready > 0)
-}
-
-/// Fails if the startup file chooses a server, since stdin is about to run as a script, and so without that file.
-pub(crate) fn check_skipped_init_file(options: &GlobalOptions, args: &ReplArgs) -> CommandResult<()> {
-    let name = options.profile.init_file();
-    let bytes = in_home(name).and_then(|file| std::fs::read(file).ok());
-    let index = ScriptIndex::new(decode_lossy(&bytes.unwrap_or_default()).into_owned());
-    if args.no_init || !calls(&index, "reconnect") || !options.connection.needs_guard()? {
-        return Ok(());
-    }
-    Err(UsageError::Other(format!(
-        "~/{name} reconnects, but runs only on a terminal; pass --no-init to run this input on the target"
-    )))
-}
-
-/// Returns whether the statements of a script call a function, directly or through the script's own functions.
-fn calls(index: &ScriptIndex, function: &str) -> bool {
-    let mut callees = vec![function];
-    let mut next = 0;
-    while let Some(&callee) = callees.get(next) {
-        // The script's own functions have no namespace.
-        let is_call = |at: usize| {
-            let has_namespace = at > 0 && index.token(at - 1) == "::";
-            index.token(at) == callee && index.token(at + 1) == "(" && (callee == function || !has_namespace)
-        };
-        for at in (0..index.code.len()).filter(|&at| is_call(at)) {
-            let offset = index.code[at].start;
-            match index.functions().find(|caller| caller.full_range.contains(&offset)) {
-                None => return true,
-                Some(caller) if !callees.contains(&caller.name.as_str()) => callees.push(&caller.name),
-                Some(_) => {}
-            }
-        }
-        next += 1;
-    }
-    false
 }
 
 /// Returns the path of a file in the home directory; `None` if `HOME` is not set.
