@@ -226,6 +226,7 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         rewritten: &rewritten,
         command: &command,
         matches: &matches,
+        connection: &cli.options.connection,
     };
     if let Err(error) = line.check() {
         return Ok(code_or_report(&cli.options, Err(error)));
@@ -353,10 +354,10 @@ fn run_input(options: &GlobalOptions, args: &repl::ReplArgs) -> CommandResult {
     } else if options.profile.is_arangosh() {
         repl::run_piped(options, args)
     } else if options.connection.arangosh.decisive_option().is_some() {
-        repl::check_skipped_init_file(options, args)?;
+        repl::startup_file::check_skipped(options, args)?;
         arangosh::run_javascript_from_stdin(options)
     } else {
-        repl::check_skipped_init_file(options, args)?;
+        repl::startup_file::check_skipped(options, args)?;
         run::run_stdin(options, &[])
     }
 }

@@ -667,6 +667,10 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
 
     let from_files = configured_options(&config, defaults, &result, command)?;
     result.add_configured(from_files, has_command, tokens)?;
+    if let Some((name, meant)) = config.misspelt_definition() {
+        let problem = format!("nothing uses @{name}@, and @{meant}@ comes from the environment; did you mean {meant}?");
+        return Err(UsageError::option(DEFINE, problem));
+    }
     if profile.is_arangosh() {
         result.keep_last_endpoint();
     }

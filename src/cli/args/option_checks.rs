@@ -5,7 +5,8 @@
 //! * The command would break a restriction, as `fmt` breaks `--fs-root` by writing files. Clap refuses such an option
 //!   if it is typed, but it can also come from an environment variable or a configuration file.
 //! * An option that restricts the run or selects its servers follows the script. In `agencysh fix.rhai --read-only`,
-//!   it would only be an argument of the script. Such options are called *protective*.
+//!   it would only be an argument of the script. Such options are called *protective*. A misspelt one is refused
+//!   too, if the script would then run on servers that the command line does not show.
 //! * `--server.password` takes the next option as its value, because a shell variable was empty.
 //! * A secret is given for servers that start without authentication.
 //!
@@ -21,8 +22,9 @@ use clap::{Arg, ArgMatches, Command};
 
 use super::argv::{self, RewrittenArgs};
 use super::config_file::{AllowedNames, ConfigFiles};
+use super::connection::ConnectionArgs;
 use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_protective};
-use super::tokens::{ArgToken, takes_next_word, words};
+use super::tokens::{ArgToken, long_names, takes_next_word, words};
 use crate::cli::{CommandResult, UsageError, output};
 
 /// A command line at each stage of its parsing.
@@ -35,6 +37,7 @@ pub(crate) struct ParsedCommandLine<'a> {
     pub(crate) rewritten: &'a RewrittenArgs,
     pub(crate) command: &'a SelectedCommand,
     pub(crate) matches: &'a ArgMatches,
+    pub(crate) connection: &'a ConnectionArgs,
 }
 
 /// Where the value of an option comes from.
@@ -125,6 +128,7 @@ impl ParsedCommandLine<'_> {
                 Some(file) => ArgToken::new(format!("-c={file}")),
                 None => ArgToken::new(word),
             };
+            self.check_misspelling(&word.to_string_lossy(), &call)?;
             let name = token.option;
             let value = token.value.map(PathBuf::from);
             let value = value.or_else(|| words.get(index + 1).map(PathBuf::from));
@@ -141,6 +145,29 @@ impl ParsedCommandLine<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Refuses an argument that looks like a misspelt protective option, if the servers come from elsewhere.
+    fn check_misspelling(&self, argument: &str, call: &ScriptCall) -> CommandResult<()> {
+        let spelling = argument.split('=').next().unwrap_or_default();
+        // Word processors turn hyphens into dashes.
+        let name = spelling.trim_start_matches(['-', '–', '—']);
+        if name == spelling || self.protective_option(spelling).is_some() || self.typed_target_option().is_some() {
+            return Ok(());
+        }
+
+        let name = name.to_lowercase();
+        let protective = self.program.get_arguments().filter(|option| is_protective(option));
+        // One slip in six letters; more would take `--env` or `--format` for one of ours.
+        let is_similar = |known: &&str| strsim::damerau_levenshtein(known, &name) <= known.len() / 6;
+        match protective.flat_map(long_names).find(is_similar) {
+            Some(known) if self.connection.needs_guard()? => Err(UsageError::Other(format!(
+                "{spelling} would be passed to the script; write --{known} before the script if you mean that, or \
+                 `agencysh {} -- {spelling}` to pass it on",
+                call.usage
+            ))),
+            _ => Ok(()),
+        }
     }
 
     /// Refuses `--jwt-secret-file` together with an option that starts servers without that secret.

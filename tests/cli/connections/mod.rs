@@ -4,6 +4,7 @@ mod access;
 mod networks;
 mod requests;
 mod settings;
+mod slips;
 mod stale;
 mod targets;
 mod tls;
