@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh_control::RunControl;
 
-use super::{Declaration, Declarations, check_not_unit, convert_handles, wrong_type};
+use super::{Declaration, Declarations, convert_handles, wrong_type};
 use crate::argument::{as_float, as_integer, duration};
 use crate::did_you_mean;
 use crate::prelude::*;
@@ -43,7 +43,6 @@ impl CallOptions {
 
         for option in declared.iter() {
             if let Some(value) = map.get_mut(option.name) {
-                check_not_unit(option.name, option.types.iter().copied(), value)?;
                 convert_handles(option.types.iter().copied(), value);
             }
             match map.get(option.name).filter(|value| !value.is_unit()) {

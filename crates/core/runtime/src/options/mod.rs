@@ -78,15 +78,6 @@ fn convert_handles<'a>(mut types: impl Iterator<Item = &'a str>, value: &mut Dyn
     }
 }
 
-/// Refuses `()` for an option that chooses a cluster. Its default is the target, which the caller meant to leave.
-fn check_not_unit<'a>(key: &str, mut types: impl Iterator<Item = &'a str>, value: &Dynamic) -> Result<()> {
-    if value.is_unit() && types.any(|name| matches!(name, "Agency" | "Cluster")) {
-        let message = format!("the option '{key}' is (); give it a value, or leave it out");
-        return Err(NativeError::wrong_type(message).with_context("option", key.to_owned()));
-    }
-    Ok(())
-}
-
 /// All options of a function.
 pub type Declarations = Arc<[Declaration]>;
 

@@ -1,6 +1,6 @@
 //! The options of a function in Rhai, which declares them in a map.
 
-use super::{check_keys, check_not_unit, check_type, convert_handles, match_type};
+use super::{check_keys, check_type, convert_handles, match_type};
 use crate::argument::{as_float, as_integer, type_with_article};
 use crate::prelude::*;
 
@@ -28,7 +28,6 @@ pub fn check_options(given: Dynamic, mut declared: Map, hint: Option<&str>) -> R
             bail!("option '{key}' must be declared in a form such as {forms}");
         };
         if let Some(value) = given.get_mut(key) {
-            check_not_unit(key, types.split('|').map(str::trim), value)?;
             convert_handles(types.split('|').map(str::trim), value);
         }
         let value = given.remove(key).filter(|value| !value.is_unit()).unwrap_or(default);

@@ -35,10 +35,12 @@ pub(crate) fn watch_test(run: &Run, test: impl FnOnce() -> bool) {
 
 /// As [`watch_test`]. A hook that `has_passed` may choose the cluster for its tests, unless it leaves running servers.
 pub(crate) fn watch_hook<T>(run: &Run, hook: impl FnOnce() -> T, has_passed: impl FnOnce(&T) -> bool) -> T {
-    watch_step(run, hook, |result, origin| match has_passed(result) {
-        true if !membership::is_running(run, origin) => None,
-        // Its tests would run on those servers if it has caught the failure of a reconnect.
-        _ => any_move(run, false, origin),
+    watch_step(run, hook, |result, origin| {
+        if has_passed(result) && !membership::is_running(run, origin) {
+            return None;
+        }
+        // Its tests would run on those servers even if it has caught the failure of a reconnect.
+        any_move(run, false, origin)
     })
 }
 
@@ -121,8 +123,15 @@ impl ArangoTarget {
     /// # Errors
     /// Also `usage.target` after an [`Excursion`].
     pub(crate) fn usable(&self, control: &RunControl) -> Result<Arc<Connection>> {
-        let Some(Excursion { destination, .. }) = lock(&self.excursion).clone() else {
-            return self.current(control);
+        self.check_excursion()?;
+        self.current(control)
+    }
+
+    /// # Errors
+    /// `usage.target` after an [`Excursion`].
+    pub(super) fn check_excursion(&self) -> Result<()> {
+        let Some(destination) = self.excursion() else {
+            return Ok(());
         };
         let message = format!(
             "an earlier test or hook has turned to '{destination}', which may be another cluster; reconnect first, or \

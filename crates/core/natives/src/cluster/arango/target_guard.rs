@@ -62,9 +62,11 @@ impl TargetGuard {
         let guard = run.extension::<Self>();
         let target = run.extension::<ArangoTarget>();
         let state = lock(&guard.0).clone();
-        let Some(mut state) = state.filter(|_| target.has_reconnected()) else {
-            return Ok(());
-        };
+        let Some(mut state) = state else { return Ok(()) };
+        // After a reconnect that has failed, the connection is still that of the target.
+        if !target.has_reconnected() {
+            return target.check_excursion();
+        }
 
         // Closing a connection is no return to the target, so the last verdict stands without a current one.
         if let Some(current) = target.existing()
@@ -77,7 +79,9 @@ impl TargetGuard {
             *lock(&guard.0) = Some(state.clone());
         }
 
-        let Some(url) = state.foreign_url else { return Ok(()) };
+        let Some(url) = state.foreign_url else {
+            return target.check_excursion();
+        };
         let remedy = state.remedy;
         let message = format!("arango has moved to {url}, which is not known to belong to the target; {remedy}");
         Err(NativeError::plain("usage.target", message))
