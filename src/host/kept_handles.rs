@@ -10,19 +10,22 @@ use agencysh_natives::{NativeError, cell_content, cell_identity};
 use agencysh_os::lock;
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::library::SOURCE_PREFIX;
-use agencysh_runtime::link::{File, Linker};
+use agencysh_runtime::link::File;
 use agencysh_runtime::script::resolver::Resolver;
 use rhai::{Array, Dynamic, FnPtr, Map};
 
 use crate::parts::objects;
 
 /// Returns whether values or files contain a wanted value. A function contains what its file keeps.
+///
+/// The answer is true if the run has to end before it is known.
 pub(super) fn reaches(
-    linker: &Linker,
+    resolver: &Resolver,
     mut pending: Vec<Dynamic>,
     mut files: Vec<Arc<File>>,
     is_wanted: impl Fn(&Dynamic) -> bool,
 ) -> bool {
+    let linker = &resolver.linker;
     let mut seen_files = BTreeSet::new();
     // It holds the values, so that no other one gets the same address.
     let mut seen_values = HashMap::new();
@@ -40,7 +43,7 @@ pub(super) fn reaches(
         if identity(&value).is_some_and(|address| seen_values.insert(address, value.clone()).is_some()) {
             continue;
         }
-        if is_wanted(&value) {
+        if is_wanted(&value) || resolver.context.control.check().is_err() {
             return true;
         }
 
@@ -109,7 +112,8 @@ pub(super) fn check_import(resolver: &Resolver, file: Arc<File>) -> Result<(), N
     let is_behind = |value: &Dynamic| {
         is_of_other_connection(run, value) || (has_left_target && has_stayed_behind(run, value, true))
     };
-    if may_be_behind && reaches(&resolver.linker, Vec::new(), vec![file], is_behind) {
+    if may_be_behind && reaches(resolver, Vec::new(), vec![file], is_behind) {
+        run.control.check()?;
         let problem = format!("the module '{name}' was loaded for another cluster, and keeps a handle of that one");
         return Err(NativeError::plain(
             "usage.target",

@@ -183,8 +183,8 @@ impl ReplSession {
         variables.extend(self.shadowed_constants());
 
         let resolver = &self.host.interpreter.resolver;
-        variables.retain(|(_, value)| reaches(&resolver.linker, vec![value.clone()], Vec::new(), is_behind));
-        resolver.drop_modules(|file| reaches(&resolver.linker, Vec::new(), vec![file], is_behind));
+        variables.retain(|(_, value)| reaches(resolver, vec![value.clone()], Vec::new(), is_behind));
+        resolver.drop_modules(|file| reaches(resolver, Vec::new(), vec![file], is_behind));
         let modules = resolver.take_dropped_modules();
         LeftBehind {
             variables: variables.into_iter().map(|(name, _)| name).collect(),

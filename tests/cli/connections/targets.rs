@@ -504,6 +504,11 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
             "h_test.rhai",
             with_failed_reconnect.replace("{ arango::reconnect(`srv://unsupported`); }", caught_reconnect),
         ),
+        (
+            "test",
+            "i_test.rhai",
+            with_failed_reconnect.replace("db::create(`orders`)", "cluster::agency().set(`Mark`, 1)"),
+        ),
         ("test", "a-spec.js", in_mocha),
         ("test", "d_test.rhai", with_failed_tear_down),
         ("test", "c_test.rhai", with_failed_hook),
@@ -528,6 +533,7 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
         .stdout
     };
     assert_eq!([count(&target), count(&elsewhere)], ["0\n", "0\n"]);
+    assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
 
     let code = format!(
         "fn set_up() {{ arango::reconnect(`{target}`); }}
@@ -866,12 +872,16 @@ fn a_module_with_a_handle_is_not_imported_for_another_cluster() {
         "cycle.js",
         "const own = { db, count: () => own }; own.own = own; module.exports = own;",
     );
+    folder.file(
+        "getter.js",
+        "module.exports = (server => ({ get first() { return server; } }))(instanceManager.arangods[0]);",
+    );
     let run = |module: &str, url: &str| {
         let code = format!("require('./{module}'); arango.reconnect('{url}', '_system'); require('./{module}');");
         folder.file("main.js", code);
         agencysh_in(&folder, &["--endpoint", &target, "main.js"])
     };
-    for module in ["wrapper", "servers", "large"] {
+    for module in ["wrapper", "servers", "large", "getter"] {
         assert_exit(&run(module, &elsewhere), 2, "was loaded for another cluster");
     }
     assert_exit(&run("servers", &sibling), 0, "");

@@ -36,7 +36,7 @@ pub fn identity(value: &Dynamic) -> Option<usize> {
     Some(JsObject::of(value)?.id())
 }
 
-/// Returns the values that an object holds: its elements and properties, or the handle that it stands for.
+/// Returns the values that an object holds: its elements, properties and prototype, or the handle that it stands for.
 pub fn parts(value: &Dynamic) -> Vec<Dynamic> {
     let Some(object) = JsObject::of(value) else {
         return Vec::new();
@@ -56,7 +56,13 @@ pub fn parts(value: &Dynamic) -> Vec<Dynamic> {
 
     let mut parts = iterable_elements(&object).unwrap_or_default();
     parts.extend(handle_in(value));
-    parts.extend(properties(value).into_iter().map(|(_, member)| member));
+    parts.extend(object.prototype().map(Into::into));
+    for (_, member) in object.content().properties.into_entries() {
+        match member.try_cast_result::<Accessor>() {
+            Ok(accessor) => parts.extend(accessor.getter.into_iter().chain(accessor.setter)),
+            Err(member) => parts.push(member),
+        }
+    }
     parts
 }
 
