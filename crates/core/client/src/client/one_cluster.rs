@@ -152,7 +152,8 @@ fn has_address(servers: &ServerList, endpoint: &Endpoint) -> bool {
 fn share_an_agent(first: &ServerList, second: &ServerList) -> bool {
     let is_same = |one: &Agent, other: &Agent| {
         if one.id.is_empty() || other.id.is_empty() {
-            Endpoint::parse(&one.endpoint).ok() == Endpoint::parse(&other.endpoint).ok()
+            let addresses = (Endpoint::parse(&one.endpoint), Endpoint::parse(&other.endpoint));
+            matches!(addresses, (Ok(one), Ok(other)) if one == other || one.is_local_alias_of(&other))
         } else {
             one.id == other.id
         }
