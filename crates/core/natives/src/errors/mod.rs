@@ -287,7 +287,7 @@ pub(super) mod natives {
     /// options of any type. The types are "any", "array", "blob", "boolean", "function", "integer", "map", "number",
     /// "seconds", "string", those of handles, such as "Server", and unions, such as "Server | string".
     /// The result has every declared option. One that is missing or `()` gets its default, or else `()`. Only
-    /// a "Cluster" or "Agency" cannot be given as `()`, since a slip would then choose the target.
+    /// a "Cluster" cannot be given as `()`, since a slip would then choose the target.
     /// `hint` is appended to the message about an unknown option.
     /// Errors: `argument.invalid` (number 10) for an unknown option, with the nearest known one, and for a malformed
     /// declaration; `argument.type` (10).

@@ -28,6 +28,11 @@ pub fn check_options(given: Dynamic, mut declared: Map, hint: Option<&str>) -> R
             bail!("option '{key}' must be declared in a form such as {forms}");
         };
         if let Some(value) = given.get_mut(key) {
+            // Its default is the target, which the caller has meant to leave.
+            if value.is_unit() && types == "Cluster" {
+                let message = format!("the option '{key}' is (); give it a value, or leave it out");
+                return Err(NativeError::wrong_type(message).with_context("option", key.to_string()));
+            }
             convert_handles(types.split('|').map(str::trim), value);
         }
         let value = given.remove(key).filter(|value| !value.is_unit()).unwrap_or(default);
