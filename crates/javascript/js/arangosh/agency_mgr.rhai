@@ -36,12 +36,12 @@ const OVERRIDES = js::object();
 /// The agents.
 ///
 /// `agency_mgr::get_agencyInstances() -> [server]`
-fn get_agencyInstances() { servers::with_role("agent") }
+fn get_agencyInstances() { servers::member_list("agencyMgr.agencyInstances", servers::with_role("agent")) }
 
 /// The number of agents.
 ///
 /// `agency_mgr::get_agencySize() -> integer`
-fn get_agencySize() { js::get(global::OVERRIDES, "agencySize") ?? js::size(get_agencyInstances()) }
+fn get_agencySize() { js::get(global::OVERRIDES, "agencySize") ?? js::size(servers::with_role("agent")) }
 
 /// The URLs of the agents.
 ///
@@ -55,7 +55,7 @@ fn get_endpoints() { addresses("endpoints", "endpoint") }
 
 private fn addresses(member, property) {
     let replaced = js::get(global::OVERRIDES, member);
-    replaced ?? servers::address_list(`agencyMgr.${member}`, js::map(get_agencyInstances(), property))
+    replaced ?? servers::member_list(`agencyMgr.${member}`, js::map(servers::with_role("agent"), property))
 }
 
 /// Records the servers that are assigned to a member. The managers refuse to act while one is of another cluster.
@@ -79,7 +79,7 @@ fn getStructure() {
 /// Errors: `argument.type` for any other value.
 fn setFromStructure(structure) {
     let members = js::pick(structure, global::STRUCTURE_MEMBERS);
-    if js::is_empty(members) {
+    if !js::truthy(js::get(members, "urls")) {
         throw errors::of_kind("argument.type", "setFromStructure needs a result of getStructure");
     }
 
@@ -92,7 +92,7 @@ fn setFromStructure(structure) {
 /// Returns whether all agents are running.
 ///
 /// `agency_mgr::shouldBeCompleted() -> boolean`
-fn shouldBeCompleted() { count_running(get_agencyInstances()) == get_agencySize() }
+fn shouldBeCompleted() { count_running(servers::with_role("agent")) == get_agencySize() }
 
 /// Returns whether more servers are running than the agency has agents.
 ///

@@ -22,7 +22,7 @@ const REMEMBERED = cell::create(());
 /// The servers: agents, DB-servers, coordinators; or the single server.
 ///
 /// `instance_manager::get_arangods() -> [server]`
-fn get_arangods() { servers::with_role() }
+fn get_arangods() { servers::member_list("instanceManager.arangods", servers::with_role()) }
 
 /// The URL of the first coordinator or the single server, or else of the first agent.
 ///
@@ -32,7 +32,7 @@ fn get_url() { servers::frontends()[0].url }
 /// The URLs of the coordinators or the single server, or else of the agents.
 ///
 /// `instance_manager::get_urls() -> List`
-fn get_urls() { servers::address_list("instanceManager.urls", js::map(servers::frontends(), "url")) }
+fn get_urls() { servers::member_list("instanceManager.urls", js::map(servers::frontends(), "url")) }
 
 /// The endpoint of the server that `url` refers to.
 ///
@@ -42,7 +42,7 @@ fn get_endpoint() { servers::frontends()[0].endpoint }
 /// The endpoints of the servers that `urls` refers to.
 ///
 /// `instance_manager::get_endpoints() -> List`
-fn get_endpoints() { servers::address_list("instanceManager.endpoints", js::map(servers::frontends(), "endpoint")) }
+fn get_endpoints() { servers::member_list("instanceManager.endpoints", js::map(servers::frontends(), "endpoint")) }
 
 /// The options `cluster`, `agencySize`, `dbServers`, `coordinators`, `isInstrumented` and `skipServerJS`.
 ///

@@ -27,8 +27,8 @@ const ASSIGNED = js::object();
 // The handles of the agents by the number of their cluster. Scripts can change their addresses.
 const AGENTS = js::object();
 
-// The lists of addresses that scripts have got from the managers and may edit, by cluster number and then by member.
-const ADDRESS_LISTS = js::object();
+// The lists of servers that scripts have got from the managers and may edit, by cluster number and then by member.
+const LISTS = js::object();
 
 // The keys are the numbers of clusters, each with a server that has been found in it.
 const VERIFIED = js::object();
@@ -51,23 +51,19 @@ fn record_change_of_handle(name, value) {
     value
 }
 
-/// Returns a list of addresses as the value of a member. `managed_cluster` checks what a script writes into it.
+/// Returns the value of a member that lists servers. As in arangosh, an edit lasts, and `managed_cluster` checks it.
 ///
-/// `servers::address_list(member: string, addresses: List) -> List`
-fn address_list(member, addresses) {
+/// `servers::member_list(member: string, present: List) -> List`
+fn member_list(member, present) {
     let number = `${cluster::current().number}`;
-    let lists = js::get(global::ADDRESS_LISTS, number) ?? js::object();
-    js::set_member(global::ADDRESS_LISTS, number, lists);
+    let lists = js::get(global::LISTS, number) ?? js::object();
+    js::set_member(global::LISTS, number, lists);
 
-    // A script may still have the earlier list.
-    let original = js::join(addresses, ",");
-    if !is_unedited(js::get(lists, member), original) {
-        js::set_member(lists, member, js::object(#{ addresses: addresses, original: original }));
+    if !js::is_equal(js::get(lists, member)?.original, present) {
+        js::set_member(lists, member, js::object(#{ original: present, value: js::list().concat(present) }));
     }
-    js::get(lists, member).addresses
+    js::get(lists, member).value
 }
-
-private fn is_unedited(list, original) { list != () && js::join(list.addresses, ",") == original }
 
 /// Returns the run's cluster, on which the managers act, unless a script has given them servers of another one.
 ///
@@ -76,9 +72,9 @@ private fn is_unedited(list, original) { list != () && js::join(list.addresses, 
 /// Errors: `cluster.unknown_server`.
 fn managed_cluster() {
     let current = cluster::current();
-    for entry in js::entries(js::get(global::ADDRESS_LISTS, `${current.number}`) ?? js::object()) {
-        if !is_unedited(entry[1], entry[1].original) {
-            check_member(current, entry[0], entry[1].addresses);
+    for entry in js::entries(js::get(global::LISTS, `${current.number}`) ?? js::object()) {
+        if !js::is_equal(entry[1].value, entry[1].original) {
+            check_member(current, entry[0], entry[1].value);
         }
     }
     if js::is_empty(global::ASSIGNED) {
