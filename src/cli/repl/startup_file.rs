@@ -17,7 +17,7 @@ pub(crate) fn check_skipped(options: &GlobalOptions, args: &ReplArgs) -> Command
 
     let text = decode_lossy(&bytes).into_owned();
     let host = crate::cli::args::options::build(options.target_builder()?)?;
-    let modules = host.linter().imported_files(&file.to_string_lossy(), &text);
+    let modules = host.linter().loaded_files(&file.to_string_lossy(), &text);
     let texts = modules.into_iter().map(|(_, text)| text).chain([text]);
     if !may_call(&Vec::from_iter(texts.map(ScriptIndex::new)), "reconnect") {
         return Ok(());
@@ -49,13 +49,23 @@ fn may_call(files: &[ScriptIndex], function: &str) -> bool {
 /// Returns the offsets at which a file calls a function, or takes a pointer to it.
 fn mentions<'a>(file: &'a ScriptIndex, function: &'a str, is_built_in: bool) -> impl Iterator<Item = usize> + 'a {
     let before = |at: usize, distance: usize| at.checked_sub(distance).map_or("", |at| file.token(at));
+    let is_variable = file
+        .declarations
+        .iter()
+        .any(|declared| declared.name == function && !declared.is_function());
     let is_mention = move |&at: &usize| {
-        if before(at, 2) == "Fn" {
-            return file.token(at).trim_matches('"') == function;
+        // `Fn` takes the name as a string, and so do some calls in a translation.
+        if file.token(at).trim_matches(['"', '`']) != function {
+            return false;
         }
+        if file.token(at) != function {
+            return before(at, 2) == "Fn" || is_built_in;
+        }
+
         // A namespace that is no module of the user has only built-in functions.
-        let is_of_library = before(at, 1) == "::" && file.import_path(before(at, 2)).is_none();
-        file.token(at) == function && (is_built_in || !is_of_library)
+        let is_of_library = before(at, 1) == "::" && before(at, 3) != "::" && file.import_path(before(at, 2)).is_none();
+        let is_used = file.token(at + 1) == "(" || (!is_variable && file.token(at + 1) != ":");
+        is_used && (is_built_in || !is_of_library)
     };
     (0..file.code.len()).filter(is_mention).map(|at| file.code[at].start)
 }
