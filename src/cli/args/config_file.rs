@@ -98,7 +98,9 @@ impl ConfigFiles {
             |name: &&String| !self.definitions.contains_key(*name) && std::env::var_os(name).is_some();
         let mut unused = self.definitions.keys().filter(|name| !used.contains(*name));
         unused.find_map(|name| {
-            let is_similar = |other: &&String| other.eq_ignore_ascii_case(name) || nearest(name, [*other]).is_some();
+            let is_similar = |other: &&String| {
+                other.eq_ignore_ascii_case(name) || nearest(&name.to_lowercase(), [&other.to_lowercase()]).is_some()
+            };
             let meant = used.iter().filter(is_from_variable).find(is_similar)?;
             Some((name.as_str(), meant.clone()))
         })

@@ -5,8 +5,8 @@
 //! * The command would break a restriction, as `fmt` breaks `--fs-root` by writing files. Clap refuses such an option
 //!   if it is typed, but it can also come from an environment variable or a configuration file.
 //! * An option that restricts the run or selects its servers follows the script. In `agencysh fix.rhai --read-only`,
-//!   it would only be an argument of the script. Such options are called *protective*. A misspelt one is refused
-//!   too, if the script would then run on servers that the command line does not show.
+//!   it would only be an argument of the script. Such options are called *protective*. A misspelt choice of servers,
+//!   or `--readonly`, is refused too if the script would then change running servers.
 //! * `--server.password` takes the next option as its value, because a shell variable was empty.
 //! * A secret is given for servers that start without authentication.
 //!
@@ -24,7 +24,7 @@ use super::argv::{self, RewrittenArgs};
 use super::config_file::{AllowedNames, ConfigFiles};
 use super::connection::ConnectionArgs;
 use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_protective};
-use super::tokens::{ArgToken, long_names, takes_next_word, words};
+use super::tokens::{ArgToken, takes_next_word, words};
 use crate::cli::{CommandResult, UsageError, output};
 
 /// A command line at each stage of its parsing.
@@ -147,20 +147,32 @@ impl ParsedCommandLine<'_> {
         Ok(())
     }
 
-    /// Refuses an argument that looks like a misspelt protective option, if the servers come from elsewhere.
+    /// Refuses an argument that looks like a misspelt option, without which the script would change running servers.
     fn check_misspelling(&self, argument: &str, call: &ScriptCall) -> CommandResult<()> {
-        let spelling = argument.split('=').next().unwrap_or_default();
+        let spelling = argument.split(['=', ' ']).next().unwrap_or_default();
         // Word processors turn hyphens into dashes.
         let name = spelling.trim_start_matches(['-', '–', '—']);
-        if name == spelling || self.protective_option(spelling).is_some() || self.typed_target_option().is_some() {
+        if name == spelling {
             return Ok(());
         }
 
-        let name = name.to_lowercase();
-        let protective = self.program.get_arguments().filter(|option| is_protective(option));
-        // One slip in six letters; more would take `--env` or `--format` for one of ours.
-        let is_similar = |known: &&str| strsim::damerau_levenshtein(known, &name) <= known.len() / 6;
-        match protective.flat_map(long_names).find(is_similar) {
+        let mut known = vec!["read-only"];
+        if self.typed_target_option().is_none() {
+            known.extend(
+                [
+                    RUNNING_SERVERS,
+                    OWN_SERVERS,
+                    &["server.endpoint", "configuration", "define"],
+                ]
+                .concat(),
+            );
+        }
+        // One slip in six letters; more would take a script's own options for ours.
+        let is_misspelt = |known: &&str| {
+            let is_exact = argument.split('=').next() == Some(&format!("--{known}"));
+            !is_exact && strsim::damerau_levenshtein(known, &name.to_lowercase()) <= known.len() / 6
+        };
+        match known.into_iter().find(is_misspelt) {
             Some(known) if self.connection.needs_guard()? => Err(UsageError::Other(format!(
                 "{spelling} would be passed to the script; write --{known} before the script if you mean that, or \
                  `agencysh {} -- {spelling}` to pass it on",

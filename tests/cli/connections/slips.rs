@@ -9,7 +9,7 @@ fn an_option_that_chooses_the_cluster_cannot_be_unit() {
     for call in [
         "servers::set_maintenance(true, #{ cluster: #{}.get(`staging`) })",
         "agents::elect_new_leader(#{ cluster: () })",
-        "wait::poll(|| true, #{ agency: () })",
+        "logs::create(#{}, #{ cluster: () })",
     ] {
         let result = output_of(program().args(["--simulated=1,1,1", "eval", call]));
         assert_contains(&result.stderr, "is (); give it a value, or leave it out");
@@ -27,6 +27,8 @@ fn a_misspelt_option_after_the_script_does_not_leave_the_choice_to_a_variable() 
         "--Topology",
         "--server-endpoint",
         "--readonly",
+        "--defnie",
+        "--endpoint URL",
     ] {
         assert_exit(
             &run(&["eval", "1", "word", option]),
@@ -35,7 +37,15 @@ fn a_misspelt_option_after_the_script_does_not_leave_the_choice_to_a_variable() 
         );
     }
     for args in [
-        &["eval", "1", "word", "--entry-point", "endpoint", "--format"][..],
+        &[
+            "eval",
+            "1",
+            "word",
+            "--entry-point",
+            "endpoint",
+            "--format",
+            "--databases",
+        ][..],
         &["eval", "1", "--", "--endpoints"],
         &["--endpoint", UNREACHABLE, "eval", "1", "word", "--endpoints"],
     ] {
@@ -52,7 +62,7 @@ fn a_misspelt_definition_does_not_leave_the_choice_to_a_variable() {
         output_of(program().env("ENDPOINT", "tcp://127.0.0.1:2").args(args))
     };
 
-    for name in ["ENDPIONT", "endpoint"] {
+    for name in ["ENDPIONT", "endpoint", "endpiont"] {
         assert_exit(&run(name), 2, "did you mean ENDPOINT?");
     }
     for name in ["ENDPOINT", "COLOR"] {
@@ -74,17 +84,21 @@ fn the_managers_notice_an_edited_list_of_addresses() {
     for edit in [
         "agencyMgr.urls[0] = 'http://127.0.0.1:1'",
         "const all = agencyMgr.endpoints; agencyMgr.endpoints; all.unshift('tcp://127.0.0.1:1')",
+        "const all = agencyMgr.urls; all.pop(); agencyMgr.urls; all.push('http://127.0.0.1:1')",
+        "agencyMgr.agencyInstances[0] = { url: 'http://127.0.0.1:1' }",
+        "instanceManager.arangods[0] = { url: 'http://127.0.0.1:1' }",
         "instanceManager.urls.fill('http://127.0.0.1:1')",
     ] {
         assert_contains(&run(edit).stderr, "names a server outside");
     }
-    for structure in ["'{}'", "{ agents: [] }", "undefined"] {
+    for structure in ["'{}'", "{ agencySize: 1, url: '' }", "undefined"] {
         let result = run(&format!("agencyMgr.setFromStructure({structure})"));
         assert_contains(&result.stderr, "needs a result of getStructure");
     }
     assert_eq!(cluster.agency().unwrap().get("Mark").unwrap(), None);
 
-    assert_prints(&run("agencyMgr.urls.pop(); print(agencyMgr.urls.length)"), "1\n");
+    let repaired = "const all = agencyMgr.urls; all.push('http://127.0.0.1:1'); all.pop(); all.reverse()";
+    assert_exit(&run(repaired), 0, "");
 }
 
 #[test]
@@ -95,6 +109,8 @@ fn a_pipe_is_refused_however_the_startup_file_reconnects() {
         "tools.rhai",
         "fn visit() { arango::reconnect(`tcp://127.0.0.1:2`); } fn help() {}",
     );
+    folder.file("outer.rhai", r#"import "tools" as tools;"#);
+    folder.file("leaving.js", "arango.reconnect('tcp://127.0.0.1:2', '_system');");
     let run = |code: &str| {
         folder.file(".agencyshrc", code);
         output_of(
@@ -106,10 +122,16 @@ fn a_pipe_is_refused_however_the_startup_file_reconnects() {
 
     for code in [
         r#"import "moving" as moving;"#,
+        r#"js::require("./leaving.js");"#,
+        r#"import "outer" as outer; outer::tools::visit();"#,
         r#"import "tools" as tools; tools::visit();"#,
         r#"import "tools" as tools; fn start() { tools::visit() } Fn("start").call();"#,
     ] {
         assert_exit(&run(code), 2, "runs only on a terminal");
     }
     assert_prints(&run(r#"import "tools" as tools; tools::help();"#), "");
+    assert_prints(
+        &run(r#"import "tools" as tools; let visit = #{ reconnect: false };"#),
+        "",
+    );
 }
