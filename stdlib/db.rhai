@@ -168,6 +168,7 @@ fn collections(options) {
 ///
 /// `db::drop(collection: Collection | string, options?: map) -> ()`
 ///
+/// A `Collection` is dropped in its own cluster and database.
 /// Options of `collection`.
 fn drop(target) { drop(target, #{}) }
 fn drop(target, options) {
