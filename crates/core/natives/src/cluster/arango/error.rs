@@ -20,9 +20,13 @@ fn transport_kind(error_num: i64) -> Option<&'static str> {
 
 /// Returns a kind of the HTTP client that its error number would hide, such as that of a TLS error.
 fn specific_kind(error: &HttpError) -> Option<&'static str> {
-    let mut kinds = HttpError::TLS_KINDS
-        .into_iter()
-        .chain(["http.proxy", "http.wrong_server", "http.unidentified"]);
+    let mut kinds = HttpError::TLS_KINDS.into_iter().chain([
+        "http.proxy",
+        "http.wrong_server",
+        "http.copied_server",
+        "http.unidentified",
+        "agency.other_agency",
+    ]);
     kinds.find(|specific| *specific == error.kind())
 }
 
