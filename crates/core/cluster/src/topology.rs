@@ -77,11 +77,38 @@ pub struct TopologyServer {
 
 /// A server in a topology file, with only what a client needs. A hand-written file may contain nothing else.
 #[derive(Debug, Clone, Deserialize)]
+#[serde(try_from = "ListedAddresses")]
 pub struct TopologyEndpoint {
     /// Endpoint on which the server listens.
     pub endpoint: Endpoint,
     /// Server id.
     pub id: Option<String>,
+}
+
+/// A [`TopologyEndpoint`] as it is written.
+#[derive(Deserialize)]
+struct ListedAddresses {
+    endpoint: Endpoint,
+    url: Option<String>,
+    id: Option<String>,
+}
+
+/// Refuses a file in which only one address of a server has been edited, since some clients use the other one.
+impl TryFrom<ListedAddresses> for TopologyEndpoint {
+    type Error = String;
+
+    fn try_from(ListedAddresses { endpoint, url, id }: ListedAddresses) -> Result<Self, String> {
+        if let Some(Ok(url)) = url.as_deref().map(Endpoint::parse)
+            && url.url() != endpoint.url()
+            && !url.is_local_alias_of(&endpoint)
+        {
+            return Err(format!(
+                "the url '{}' and the endpoint '{endpoint}' of a server differ",
+                url.url()
+            ));
+        }
+        Ok(Self { endpoint, id })
+    }
 }
 
 impl Topology<TopologyEndpoint> {
