@@ -179,6 +179,13 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
         Servers::Started(_)
     );
 
+    // The topology file may name another cluster later.
+    let running = if starts_servers {
+        None
+    } else {
+        Some(options.connection.target()?.opened())
+    };
+
     let mut cluster: Option<Cluster> = None;
     loop {
         watch.add_project_files(
@@ -194,6 +201,8 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
             file_builder(options, file)?.on_import(move |importer, file| imports.add_import(importer, file));
         if let Some(cluster) = cluster {
             builder = builder.target(Target::Shared(cluster));
+        } else if let Some(target) = running.clone() {
+            builder = builder.target(target);
         }
 
         let host = options::build(builder)?;

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use nix::sys::signal::{Signal, kill};
 
+use crate::running_cluster::RunningCluster;
 use crate::support::{Background, Folder, agencysh, assert_exit, pid_of};
 use crate::wait::wait_for;
 
@@ -180,4 +181,23 @@ fn a_suite_in_javascript_runs_again_after_a_change_of_its_module_or_project() {
     watch.save("agencysh.toml", "[cluster]\nagents = 1 # enough");
     assert!(watch.wait_for_run(3).contains("changed: agencysh.toml\n"));
     assert_eq!(watch.interrupt(), Some(130));
+}
+
+#[test]
+fn a_script_stays_with_its_cluster_if_the_topology_file_changes() {
+    let clusters = [(); 2].map(|()| RunningCluster::start(&["--agents", "1"]));
+    let [first, second] = clusters
+        .each_ref()
+        .map(|cluster| std::fs::read(cluster.file()).unwrap());
+    let folder = Folder::new();
+    folder.file("t.json", first);
+    let code = "agency::increment(`Runs`); cluster::agency().increment(`Runs`);";
+    folder.file("a.rhai", code);
+    let watch = Watch::start(&folder, &["--topology=t.json", "run", "--watch", "a.rhai"]);
+    watch.wait_for_run(1);
+
+    watch.save("t.json", second);
+    watch.save("a.rhai", format!("{code} print(agency::get(`Runs`));"));
+    watch.wait_for_run(2);
+    assert_eq!(folder.read("stdout"), "4\n");
 }
