@@ -178,7 +178,8 @@ pub fn choose_target(
     };
     let contradicts =
         |other: &&TargetSetting| other.origin == first.origin && !other.servers.is_same_as(&first.servers);
-    if let Some(other) = named.iter().find(contradicts) {
+    // An empty variable may come from a misspelt shell variable, which was to outrank the other one.
+    if let Some(other) = named.iter().chain(&empty).find(contradicts) {
         let conflict = format!("{} cannot be used with {}", first.name, other.name);
         if first.origin != SettingOrigin::Variable {
             return Err(TargetConflict(conflict));
