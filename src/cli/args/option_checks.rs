@@ -16,7 +16,6 @@
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
-use agencysh_model::words::path_word;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
@@ -49,13 +48,6 @@ enum OptionSource<'a> {
     Variable(&'a OsStr),
     /// The option is not given.
     Default,
-}
-
-/// The script of `run` or `eval`.
-struct ScriptCall {
-    /// How a message writes the script in a command line: its path, or `eval CODE`.
-    usage: String,
-    argument_count: usize,
 }
 
 impl ParsedCommandLine<'_> {
@@ -112,7 +104,7 @@ impl ParsedCommandLine<'_> {
 
     /// Refuses a protective option among the arguments of a script, unless `--` precedes it.
     fn check_script_arguments(&self) -> CommandResult<()> {
-        let Some(call) = self.script_call() else {
+        let Some(argument_count) = self.script_argument_count() else {
             return Ok(());
         };
 
@@ -121,26 +113,23 @@ impl ParsedCommandLine<'_> {
         let words = words(self.tokens);
 
         // The arguments of the script are the last words of the command line.
-        let first_argument = words.len().saturating_sub(call.argument_count);
+        let first_argument = words.len().saturating_sub(argument_count);
         let before_separator = words.iter().take_while(|word| *word != "--");
         for (index, word) in before_separator.enumerate().skip(first_argument) {
             let token = match word.to_str().and_then(attached_config_file) {
                 Some(file) => ArgToken::new(format!("-c={file}")),
                 None => ArgToken::new(word),
             };
-            self.check_misspelling(&word.to_string_lossy(), &call)?;
+            self.check_misspelling(&word.to_string_lossy())?;
             let name = token.option;
             let value = token.value.map(PathBuf::from);
             let value = value.or_else(|| words.get(index + 1).map(PathBuf::from));
             if let Some(option) = self.usage_if_protective(&name, value.as_deref()) {
-                let script = &call.usage;
-                let applied = match name.as_str() {
-                    "--dump" => format!("eval {option} CODE"),
-                    _ => format!("{option} {script}"),
-                };
+                // A complete command would lack the other options, and so perhaps the target.
+                let place = if name == "--dump" { "the code" } else { "the script" };
                 return Err(UsageError::Other(format!(
-                    "{name} after the script would be passed to the script, and have no effect on the run; write \
-                     `agencysh {applied}` to apply it, or `agencysh {script} -- {option}` to pass it on"
+                    "{name} after the script would be passed to the script, and have no effect on the run; put \
+                     `{option}` before {place} to apply it, or after `--` to pass it on"
                 )));
             }
         }
@@ -148,7 +137,7 @@ impl ParsedCommandLine<'_> {
     }
 
     /// Refuses an argument that looks like a misspelt option, without which the script would change running servers.
-    fn check_misspelling(&self, argument: &str, call: &ScriptCall) -> CommandResult<()> {
+    fn check_misspelling(&self, argument: &str) -> CommandResult<()> {
         let spelling = argument.split(['=', ' ']).next().unwrap_or_default();
         // Word processors turn hyphens into dashes.
         let name = spelling.trim_start_matches(['-', '–', '—']);
@@ -175,8 +164,7 @@ impl ParsedCommandLine<'_> {
         match known.into_iter().find(is_misspelt) {
             Some(known) if self.connection.needs_guard()? => Err(UsageError::Other(format!(
                 "{spelling} would be passed to the script; write --{known} before the script if you mean that, or \
-                 `agencysh {} -- {spelling}` to pass it on",
-                call.usage
+                 put it after `--` to pass it on"
             ))),
             _ => Ok(()),
         }
@@ -211,26 +199,17 @@ impl ParsedCommandLine<'_> {
     }
 
     /// Returns `None` if the command is neither `run` nor `eval`.
-    fn script_call(&self) -> Option<ScriptCall> {
+    fn script_argument_count(&self) -> Option<usize> {
         let (command, matches) = self.matches.subcommand()?;
-        let usage = match command {
-            "eval" => "eval CODE".to_owned(),
-            "run" => {
-                let file = matches.get_one::<PathBuf>("file")?;
-                if file == Path::new("-") {
-                    "run -".to_owned()
-                } else if file.exists() {
-                    path_word(file)
-                } else {
-                    // The name of a missing file may be a misspelt command, for which `run` has a better message.
-                    return None;
-                }
-            }
-            _ => return None,
+        let has_script = match command {
+            "eval" => true,
+            // The name of a missing file may be a misspelt command, for which `run` has a better message.
+            "run" => matches
+                .get_one::<PathBuf>("file")
+                .is_some_and(|file| file == Path::new("-") || file.exists()),
+            _ => false,
         };
-
-        let argument_count = matches.get_raw("arguments").map_or(0, Iterator::count);
-        Some(ScriptCall { usage, argument_count })
+        has_script.then(|| matches.get_raw("arguments").map_or(0, Iterator::count))
     }
 
     /// If `name` is a spelling of a protective option, returns it as a usage line has it, such as `--endpoint URL`. The

@@ -122,11 +122,14 @@ fn a_protective_option_after_the_script_needs_a_separator() {
     let folder = Folder::new();
     folder.file("a.rhai", "print(`started`, env::args());");
     for (line, part) in [
-        ("run a.rhai --read-only", "`agencysh --read-only a.rhai`"),
-        ("a.rhai x --endpoint=h:1", "`agencysh a.rhai -- --endpoint URL`"),
+        ("run a.rhai --read-only", "put `--read-only` before the script"),
+        (
+            "a.rhai x --endpoint=h:1",
+            "`--endpoint URL` before the script to apply it, or after `--`",
+        ),
         ("a.rhai --server.password x -- y", "--server.password PASSWORD"),
-        ("a.rhai --javascript.allow-port-testing false", "testing false a.rhai"),
-        ("eval print(`started`) x --no-exec", "`agencysh --no-exec eval CODE`"),
+        ("a.rhai --javascript.allow-port-testing false", "testing false` before"),
+        ("eval print(`started`) x --no-exec", "put `--no-exec` before"),
         ("staus --endpoint h:1", "did you mean the command `status`"),
     ] {
         let (code, output) = run_line(&folder, line);
