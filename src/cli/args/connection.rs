@@ -169,9 +169,9 @@ pub(crate) struct ConnectionArgs {
     trusts_target: bool,
     #[arg(skip = Once::new())]
     announced: Once,
-    /// The variables that give a route, as `NAME=VALUE`
+    /// The options of the route that variables give, with their values
     #[arg(skip)]
-    route_variables: Vec<String>,
+    route_variables: Vec<(&'static str, String)>,
     #[arg(skip = Once::new())]
     announced_route: Once,
 }
@@ -252,6 +252,9 @@ impl ConnectionArgs {
             Some(Servers::Topology(file)) => words.extend(["--topology".to_owned(), file.display().to_string()]),
             _ => {}
         }
+        for (option, value) in &self.route_variables {
+            words.extend([format!("--{option}"), value.clone()]);
+        }
         if let Some(name) = &self.configured_database {
             words.extend(["--database".to_owned(), name.clone()]);
         }
@@ -302,13 +305,17 @@ impl ConnectionArgs {
         if let Some(proxy) = &self.proxy
             && is_variable("proxy")
         {
-            self.route_variables
-                .push(format!("AGENCYSH_PROXY={}", mask_endpoint(proxy)));
+            self.route_variables.push(("proxy", mask_endpoint(proxy)));
         }
         if is_variable("connect_to") {
-            self.route_variables
-                .push(format!("AGENCYSH_CONNECT_TO={}", self.connect_to.join(",")));
+            self.route_variables.push(("connect-to", self.connect_to.join(",")));
         }
+    }
+
+    /// Returns whether an option gives a part of the route, which child processes therefore lack.
+    pub(crate) fn has_typed_route(&self) -> bool {
+        let parts = usize::from(self.proxy.is_some()) + usize::from(!self.connect_to.is_empty());
+        parts > self.route_variables.len()
     }
 
     /// Says once on stderr what else than the command line and the target's variables decides where requests go.
@@ -323,7 +330,9 @@ impl ConnectionArgs {
             if origin == Some(SettingOrigin::ArangoshFile) && self.has_outranked_variable() {
                 announce("server.endpoint of the configuration file, and not the servers in the environment");
             }
-            self.route_variables.iter().for_each(|assignment| announce(assignment));
+            for (option, value) in &self.route_variables {
+                announce(&format!("AGENCYSH_{}={value}", option.to_uppercase().replace('-', "_")));
+            }
         });
     }
 

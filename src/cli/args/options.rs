@@ -307,8 +307,9 @@ impl GlobalOptions {
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
         builder.context = builder.context.extension(Arc::clone(&self.advised));
-        // A variable that an option has outranked would lead the programs of a script to another cluster.
-        if self.connection.has_outranked_variable() && self.connection.has_target() {
+        // A variable that an option has outranked or rerouted would lead the programs of a script to another cluster.
+        let is_misleading = self.connection.has_outranked_variable() || self.connection.has_typed_route();
+        if is_misleading && self.connection.has_target() {
             let variables = EnvironmentVariables::default();
             variables.withhold(&TARGET_VARIABLES);
             builder.context = builder.context.extension(Arc::new(variables));

@@ -11,6 +11,12 @@ use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::argument::wrong_type;
 use agencysh_runtime::prelude::*;
 
+use crate::cluster::arango::TargetGuard;
+
+/// The variables that name the servers for agencysh.
+pub(crate) const TARGET_VARIABLES: [&str; 2] = ["AGENCYSH_ENDPOINT", TOPOLOGY_VARIABLE];
+const TOPOLOGY_VARIABLE: &str = "AGENCYSH_TOPOLOGY";
+
 /// The environment of a run: the process environment plus the script's changes.
 #[derive(Debug, Default)]
 pub struct EnvironmentVariables {
@@ -63,6 +69,16 @@ pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     for name in lock(&run.extension::<EnvironmentVariables>().withheld).iter() {
         environment.remove(OsStr::new(name));
     }
+    if TargetGuard::check(run).is_err() {
+        environment.retain(|name, _| !TARGET_VARIABLES.iter().any(|target| name == target));
+    }
+    // In another working directory, the same path may name the file of another cluster.
+    if let Some(file) = environment.get_mut(OsStr::new(TOPOLOGY_VARIABLE))
+        && let Ok(absolute) = std::path::absolute(&*file)
+    {
+        *file = absolute.into();
+    }
+
     for (name, change) in lock(&run.extension::<EnvironmentVariables>().changes).iter() {
         match change {
             Some(value) => environment.insert(name.into(), value.into()),
