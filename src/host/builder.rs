@@ -390,7 +390,7 @@ impl HostBuilder {
         interpreter
             .resolver
             .import_check
-            .get_or_init(|| super::kept_handles::check_import);
+            .get_or_init(|| &super::kept_handles::SameCluster);
 
         agencysh_natives::cluster::Clusters::observe_requests(&context);
         if builder.guards_target {

@@ -1,9 +1,9 @@
 //! Finds the handles that variables and modules keep. These stay with their cluster when `arango` moves to another.
 
 use std::collections::{BTreeSet, HashMap};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard, has_left_origin};
+use agencysh_natives::cluster::arango::{ArangoTarget, Position, TargetGuard, has_left_origin};
 use agencysh_natives::cluster::target::TargetAccess;
 use agencysh_natives::handle::{is_left_behind, is_of_other_connection};
 use agencysh_natives::{NativeError, cell_content, cell_identity};
@@ -11,12 +11,13 @@ use agencysh_os::lock;
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::File;
-use agencysh_runtime::script::resolver::Resolver;
+use agencysh_runtime::script::resolver::{ImportCheck, Resolver};
 use rhai::{Array, Dynamic, FnPtr, Map};
 
 use crate::parts::objects;
 
-/// Returns whether values or files contain a wanted value. A function contains what its file keeps.
+/// Returns whether values or files contain a wanted value, or a module that has run for another cluster. A function
+/// contains its file, and what that keeps.
 ///
 /// The answer is true if the run has to end before it is known.
 pub(super) fn reaches(
@@ -33,6 +34,9 @@ pub(super) fn reaches(
     loop {
         while let Some(file) = files.pop() {
             if !file.name().starts_with(SOURCE_PREFIX) && seen_files.insert(Arc::as_ptr(&file)) {
+                if has_run_elsewhere(&resolver.context, &file) {
+                    return true;
+                }
                 pending.extend(file.kept_values());
                 pending.extend(objects::existing_module_object(&file));
                 files.extend(linker.imports_of(&file));
@@ -90,36 +94,85 @@ pub(super) fn has_stayed_behind(run: &NativeContext, value: &Dynamic, has_left_t
     }
 }
 
-/// The [`ArangoTarget::selection_number`] at which each module was last imported, by its name.
+/// What is known about the modules that have run, by the addresses of their files.
 #[derive(Default)]
-struct AcceptedImports(Mutex<HashMap<String, u32>>);
+struct ModuleRecords(Mutex<HashMap<usize, ModuleRecord>>);
 
-/// Refuses a module that was loaded for another cluster than the present one, and keeps a handle of it.
-///
-/// A module runs only once, so its importer would not notice.
-pub(super) fn check_import(resolver: &Resolver, file: Arc<File>) -> Result<(), NativeError> {
-    let run = &resolver.context;
-    let selection = run.extension::<ArangoTarget>().selection_number();
-    let accepted = run.extension::<AcceptedImports>();
-    let name = file.name().to_owned();
-    if *lock(&accepted.0).entry(name.clone()).or_insert(selection) == selection {
-        return Ok(());
+#[derive(Clone)]
+struct ModuleRecord {
+    /// Keeps the address from being used again.
+    _file: Weak<File>,
+    /// The [`ArangoTarget::selection_number`] at its last import.
+    selection: u32,
+    /// Set if its statements have chosen a server or asked for one. It may keep an address then, which is no handle.
+    position: Option<Position>,
+}
+
+fn record_of(run: &NativeContext, file: &Arc<File>) -> Option<ModuleRecord> {
+    lock(&run.extension::<ModuleRecords>().0)
+        .get(&Arc::as_ptr(file).addr())
+        .cloned()
+}
+
+/// Returns whether the statements of a module have run for another cluster than the present one.
+fn has_run_elsewhere(run: &NativeContext, file: &Arc<File>) -> bool {
+    let position = record_of(run, file).and_then(|record| record.position);
+    position.is_some_and(|position| position.is_left(run))
+}
+
+/// Refuses a module that was loaded for another cluster than the present one, and depends on that.
+pub(super) struct SameCluster;
+
+impl ImportCheck for SameCluster {
+    fn begin(&self, resolver: &Resolver) -> u32 {
+        resolver.context.extension::<ArangoTarget>().use_number()
     }
 
-    // Suites move between the servers of one cluster all the time, and that must not cost a search of each module.
-    let has_left_target = TargetGuard::check(run).is_err();
-    let may_be_behind = has_left_target || has_left_origin(run);
-    let is_behind = |value: &Dynamic| {
-        is_of_other_connection(run, value) || (has_left_target && has_stayed_behind(run, value, true))
-    };
-    if may_be_behind && reaches(resolver, Vec::new(), vec![file], is_behind) {
-        run.control.check()?;
-        let problem = format!("the module '{name}' was loaded for another cluster, and keeps a handle of that one");
-        return Err(NativeError::plain(
-            "usage.target",
-            format!("{problem}; let its functions get the handle"),
-        ));
+    fn has_run(&self, resolver: &Resolver, file: &Arc<File>, begun: u32) {
+        let run = &resolver.context;
+        let target = run.extension::<ArangoTarget>();
+        let record = ModuleRecord {
+            _file: Arc::downgrade(file),
+            selection: target.selection_number(),
+            position: (target.use_number() != begun).then(|| Position::current(run)),
+        };
+        lock(&run.extension::<ModuleRecords>().0).insert(Arc::as_ptr(file).addr(), record);
     }
-    lock(&accepted.0).insert(name, selection);
-    Ok(())
+
+    fn check(&self, resolver: &Resolver, file: Arc<File>) -> Result<(), NativeError> {
+        let run = &resolver.context;
+        let target = run.extension::<ArangoTarget>();
+        let Some(mut record) = record_of(run, &file) else {
+            return Ok(());
+        };
+        // An importer may copy an address from it.
+        if record.position.is_some() {
+            target.record_use();
+        }
+        if record.selection == target.selection_number() {
+            return Ok(());
+        }
+
+        // Suites move between the servers of one cluster all the time, and that must not cost a search of each module.
+        let has_left_target = TargetGuard::check(run).is_err();
+        let may_be_behind = has_left_target || has_left_origin(run);
+        let is_behind = |value: &Dynamic| {
+            is_of_other_connection(run, value) || (has_left_target && has_stayed_behind(run, value, true))
+        };
+        if has_run_elsewhere(run, &file)
+            || (may_be_behind && reaches(resolver, Vec::new(), vec![file.clone()], is_behind))
+        {
+            run.control.check()?;
+            let problem = format!(
+                "the module '{}' was loaded for another cluster, and runs only once",
+                file.name()
+            );
+            let message = format!("{problem}; let its functions get handles and addresses, or reconnect");
+            return Err(NativeError::plain("usage.target", message));
+        }
+
+        record.selection = target.selection_number();
+        lock(&run.extension::<ModuleRecords>().0).insert(Arc::as_ptr(&file).addr(), record);
+        Ok(())
+    }
 }

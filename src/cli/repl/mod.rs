@@ -43,6 +43,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
+use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_os::text::TextReader;
 use agencysh_runtime::script::MAX_SCRIPT_BYTES;
 use clap::Args;
@@ -360,7 +361,7 @@ fn read_unedited(prompt: &str, helper: &LineHelper) -> rustyline::Result<String>
 
 /// Runs each statement of JavaScript on stdin as soon as it is complete, as arangosh does with a pipe.
 ///
-/// An entry that fails does not stop the later ones, unless it is `:target`, but the exit code then is a failure.
+/// An entry that fails makes the exit code a failure. It stops the later ones only if it was to leave the server.
 pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(options.script_host()?);
@@ -386,8 +387,10 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
             exit_code = ExitCode::FAILED;
         }
 
+        let target = session.borrow().host().context.extension::<ArangoTarget>();
+        let is_move = target.take_failed_reconnect() || is_meant_as_target(&entry);
         match next {
-            ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_meant_as_target(&entry) => break,
+            ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_move => break,
             ControlFlow::Continue(()) => {}
             // The command `exit` only ends the input, so earlier failures count.
             ControlFlow::Break(()) if ReplCommand::parse(&entry).is_some_and(|command| command.is_exit()) => break,

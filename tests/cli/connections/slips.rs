@@ -1,5 +1,8 @@
 //! A slip in the choice of a cluster is refused, so that the run does not fall back to its target.
 
+use agencysh::{Host, Permissions, RunningServers};
+use agencysh_test_support::relay::Relay;
+
 use crate::support::{Folder, agencysh_in, assert_contains, assert_exit, assert_prints, embedded, output_of, program};
 
 const UNREACHABLE: &str = "tcp://127.0.0.1:1";
@@ -134,4 +137,152 @@ fn a_pipe_is_refused_however_the_startup_file_reconnects() {
         &run(r#"import "tools" as tools; let visit = #{ reconnect: false };"#),
         "",
     );
+}
+
+#[test]
+fn a_module_that_has_used_the_cluster_is_not_imported_for_another_one() {
+    let [first, second] = [embedded(1, 1, 2), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let sibling = first.find("coordinator2").unwrap().url;
+    let folder = Folder::new();
+    folder.file("url.js", "exports.url = instanceManager.url;");
+    folder.file("endpoint.js", "exports.endpoint = arango.getEndpoint();");
+    folder.file("copy.js", "exports.url = require('./url').url;");
+    folder.file("home.js", format!("arango.reconnect('{target}', '_system');"));
+    let run = |module: &str, url: &str| {
+        let import = format!("require('./{module}');");
+        let code = format!("require('./url'); {import} arango.reconnect('{url}', '_system'); {import}");
+        folder.file("main.js", code);
+        agencysh_in(&folder, &["--endpoint", &target, "main.js"])
+    };
+
+    for module in ["url", "endpoint", "copy", "home"] {
+        assert_exit(&run(module, &elsewhere), 2, "was loaded for another cluster");
+        assert_exit(&run(module, &sibling), 0, "");
+    }
+
+    // After `:target`, it is loaded again.
+    let mut shell = assert_cmd::Command::new(folder.install_program("arangosh"));
+    shell.current_dir(folder.path()).env("HOME", folder.path());
+    shell.write_stdin(format!(
+        "require('./url').url\n:target {elsewhere}\nrequire('./url').url\n"
+    ));
+    let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
+    assert_eq!(result.stdout.lines().last(), Some(elsewhere.as_str()), "{result:?}");
+}
+
+#[test]
+fn a_pipe_ends_after_a_reconnect_to_an_invalid_endpoint() {
+    let cluster = embedded(1, 1, 1);
+    let target = cluster.find("coordinator1").unwrap().url;
+    let folder = Folder::new();
+    let mut shell = assert_cmd::Command::new(folder.install_program("arangosh"));
+    shell.current_dir(folder.path()).env("HOME", folder.path());
+    shell.write_stdin("missing()\nprint('first')\narango.reconnect('tpc://127.0.0.1:1', '_system')\nprint('second')\n");
+
+    let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
+    assert!(
+        result.stdout.contains("first") && !result.stdout.contains("second"),
+        "{result:?}"
+    );
+}
+
+#[test]
+fn a_repeat_command_has_the_route_of_a_variable() {
+    let folder = Folder::new();
+    let script = folder.file("a.rhai", "throw random::int32();");
+    let route = "127.0.0.1:1:127.0.0.1:2";
+    let result = output_of(
+        program()
+            .env("AGENCYSH_CONNECT_TO", route)
+            .args(["--endpoint", UNREACHABLE, &script]),
+    );
+    assert_contains(&result.stderr, &format!("--connect-to {route}"));
+}
+
+#[test]
+fn a_child_inherits_no_variable_that_leads_elsewhere() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let child = "print(process::run(`sh`, [`-c`, `echo \"[$AGENCYSH_ENDPOINT$AGENCYSH_TOPOLOGY]\"`]))";
+    let run = |args: &[&str]| output_of(program().env("AGENCYSH_ENDPOINT", &target).args(args)).stdout;
+
+    assert_contains(&run(&["--connect-to=127.0.0.1:1:127.0.0.1:2", "eval", child]), "[]");
+    assert_contains(
+        &run(&["eval", &format!("arango::reconnect(`{elsewhere}`); {child}")]),
+        "[]",
+    );
+    assert_contains(
+        &run(&["eval", &format!("arango::reconnect(`{target}`); {child}")]),
+        &target,
+    );
+
+    let folder = Folder::new();
+    folder.file(
+        "t.json",
+        format!(r#"{{ "agents": [{{ "endpoint": "{UNREACHABLE}" }}] }}"#),
+    );
+    let mut command = program();
+    command.current_dir(folder.path()).env("AGENCYSH_TOPOLOGY", "t.json");
+    assert_contains(&output_of(command.args(["eval", child])).stdout, "/t.json]");
+}
+
+#[test]
+fn an_empty_variable_does_not_leave_the_choice_to_the_other_one() {
+    let mut command = program();
+    command
+        .env("AGENCYSH_ENDPOINT", UNREACHABLE)
+        .env("AGENCYSH_TOPOLOGY", "");
+    let result = output_of(command.args(["set", "Mark", "1"]));
+    assert_contains(
+        &result.stderr,
+        "AGENCYSH_ENDPOINT cannot be used with AGENCYSH_TOPOLOGY",
+    );
+}
+
+#[test]
+fn a_topology_file_with_one_edited_address_is_refused() {
+    let folder = Folder::new();
+    let agent = format!(r#"{{ "endpoint": "{UNREACHABLE}", "url": "http://127.0.0.1:2" }}"#);
+    let file = folder.file("t.json", format!(r#"{{ "agents": [{agent}] }}"#));
+    let result = output_of(program().args(["set", "Mark", "1", "--topology", &file]));
+    assert_contains(&result.stderr, "of a server differ");
+}
+
+#[test]
+fn a_collection_does_not_follow_a_forwarded_port_to_another_cluster() {
+    let [first, second] = [embedded(1, 1, 2), embedded(1, 1, 1)];
+    let [own, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let sibling = first.find("coordinator2").unwrap().url;
+    assert_exit(
+        &output_of(program().args(["--endpoint", &elsewhere, "eval", "db::create(`orders`);"])),
+        0,
+        "",
+    );
+
+    let relay = Relay::to(&own);
+    let url = format!("http://{}", relay.address);
+    let mut port = rhai::Module::new();
+    port.set_native_fn("forward_to", move |url: &str| {
+        relay.switch_to(url);
+        Ok(())
+    });
+    let builder = Host::builder().target(RunningServers::new([&url]).unwrap());
+    let host = builder
+        .permissions(Permissions::all())
+        .module("port", port)
+        .build()
+        .unwrap();
+
+    let code = format!(
+        "let orders = db::create(`orders`);
+        port::forward_to(`{sibling}`);
+        orders.insert(#{{}});
+        port::forward_to(`{elsewhere}`);
+        assert::throws(|| orders.insert(#{{}}), `agency.other_agency`);
+        arango::reconnect(`{url}`);
+        assert::throws(|| orders.insert(#{{}}), `agency.other_agency`);
+        db::collection(`orders`).count()"
+    );
+    assert_eq!(host.eval_as::<i64>(&code).unwrap(), 0);
 }

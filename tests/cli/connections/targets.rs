@@ -103,14 +103,14 @@ fn the_endpoint_of_a_configuration_file_is_never_passed_over() {
     assert_exit(&result, 2, "--topology FILE is needed");
 
     let result = run(&["eval", "1", "-c", &file]);
-    assert_exit(&result, 2, "`agencysh -c FILE eval CODE`");
+    assert_exit(&result, 2, "put `-c FILE` before the script");
     let result = run(&["run", "-", "--config", &file]);
-    assert_exit(&result, 2, "`agencysh --config FILE run -`");
+    assert_exit(&result, 2, "put `--config FILE` before the script");
 
     assert_exit(
         &run(&["eval", "1", &format!("-c{file}")]),
         2,
-        "`agencysh -c FILE eval CODE`",
+        "put `-c FILE` before the script",
     );
     assert_contains(
         &run(&["-c", &file, "eval", "1"]).stderr,
@@ -509,6 +509,11 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
             "i_test.rhai",
             with_failed_reconnect.replace("db::create(`orders`)", "cluster::agency().set(`Mark`, 1)"),
         ),
+        (
+            "test",
+            "j_test.rhai",
+            format!("arango::reconnect(`{elsewhere}`); fn test_write() {{ db::create(`orders`); }}"),
+        ),
         ("test", "a-spec.js", in_mocha),
         ("test", "d_test.rhai", with_failed_tear_down),
         ("test", "c_test.rhai", with_failed_hook),
@@ -735,7 +740,7 @@ fn a_name_of_another_cluster_is_not_passed_over() {
     assert_exit(
         &run(&["eval", "1", "word", "--dump", "d.zip"]),
         2,
-        "`agencysh eval --dump FILE CODE`",
+        "put `--dump FILE` before the code",
     );
 }
 
@@ -769,8 +774,8 @@ fn no_kind_of_file_reaches_the_target_after_a_reconnect() {
     assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
 
     // The runner itself still finds the target.
-    let code =
-        format!("arango::reconnect(`{elsewhere}`); fn test_look() {{ db::collections(); }} fn test_again() {{}}");
+    let look = format!("arango::reconnect(`{elsewhere}`); db::collections();");
+    let code = format!("{look} fn test_look() {{ {look} }} fn test_again() {{}}");
     folder.file("b_test.rhai", code);
     assert_exit(
         &agencysh_in(&folder, &["--endpoint", &target, "test", "b_test.rhai"]),

@@ -15,7 +15,8 @@ use super::credentials::{LOGIN_PATH, LoginCache};
 use super::message::{LARGE_BODY_BYTES, RequestBody, ServerDetails, ServerRequest, ServerResponse};
 use super::settings::SharedConnectionSettings;
 use crate::http::{
-    AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions,
+    AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Identity, Recipient, Request,
+    TlsOptions,
 };
 use crate::{ClientAuth, ClientError, ServerAccess};
 use agencysh_control::RunControl;
@@ -233,7 +234,7 @@ impl Connection {
     /// unlike the request's own path has to be complete.
     fn exchange(
         &self,
-        request: ServerRequest,
+        mut request: ServerRequest,
         path: &str,
         auth: Option<Auth>,
         timeout: Duration,
@@ -241,6 +242,7 @@ impl Connection {
         control: &RunControl,
     ) -> Result<ServerResponse> {
         let method = request.method;
+        let agents = std::mem::take(&mut request.agents);
         let (headers, body) = request.encode(settings);
         let url = format!("{}{path}", self.options.endpoint.url());
         let mut request = Request::new(method, url)
@@ -249,6 +251,15 @@ impl Connection {
             .timeout(timeout)
             .connect_timeout(settings.connect_timeout);
         request.headers = headers;
+
+        // A server whose id is known has to show that instead.
+        let endpoint = &self.options.endpoint;
+        if !agents.is_empty() && self.options.access.known.recipient_at(endpoint).is_none() {
+            request.recipient = Some(Recipient {
+                endpoint: endpoint.clone(),
+                identity: Identity::WithAgents(agents),
+            });
+        }
 
         let response = self.http.send(request, control)?;
 

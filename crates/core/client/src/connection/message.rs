@@ -40,6 +40,7 @@ pub struct ServerRequest {
     pub(super) path: String,
     pub(super) headers: Vec<(String, String)>,
     pub(super) body: RequestBody,
+    pub(super) agents: Vec<crate::http::Endpoint>,
 }
 
 impl ServerRequest {
@@ -57,7 +58,14 @@ impl ServerRequest {
             path: path.into(),
             headers: Vec::new(),
             body: RequestBody::None,
+            agents: Vec::new(),
         }
+    }
+
+    /// Keeps the request from a server that works with none of these agents, unless the list is empty.
+    pub fn for_cluster_of(mut self, agents: Vec<crate::http::Endpoint>) -> Self {
+        self.agents = agents;
+        self
     }
 
     /// Sets a header.

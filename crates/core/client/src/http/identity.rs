@@ -43,6 +43,9 @@ pub enum Identity {
     /// The DB-server or coordinator with one of these ids. A new server may have the address of one that has failed.
     #[display("{}", _0.join(" or "))]
     Server(Vec<String>),
+    /// Any server that does not show other agents than these. A load balancer has several behind one address.
+    #[display("a server of this cluster")]
+    WithAgents(Vec<Endpoint>),
 }
 
 /// An endpoint, and the server that is expected there.
@@ -59,7 +62,7 @@ impl Recipient {
     pub(super) fn identity_url(&self) -> String {
         match self.identity {
             Identity::AnyAgent | Identity::Agent(_) => self.endpoint.url() + CONFIG_PATH,
-            Identity::Server(_) => self.endpoint.url() + STATUS_PATH,
+            Identity::Server(_) | Identity::WithAgents(_) => self.endpoint.url() + STATUS_PATH,
         }
     }
 
@@ -100,7 +103,7 @@ impl ShownIdentity {
         }
 
         let body = decode(&answer.body).unwrap_or_default();
-        if let Identity::Server(_) = recipient.identity {
+        if let Identity::Server(_) | Identity::WithAgents(_) = recipient.identity {
             shown.id = body["serverInfo"]["persistedId"].as_str().map(str::to_owned);
             shown.used_agents = Vec::deserialize(&body["agency"]["agencyComm"]["endpoints"]).unwrap_or_default();
             return shown;
@@ -304,6 +307,10 @@ impl KnownServers {
             Identity::Server(ids) => {
                 shown.id.as_ref().is_some_and(|id| ids.contains(id)) && !self.has_other_agency(recipient, shown)
             }
+            Identity::WithAgents(agents) => {
+                let mut used = shown.used_agents.iter().filter_map(|used| Endpoint::parse(used).ok());
+                shown.used_agents.is_empty() || used.any(|used| agents.contains(&used))
+            }
             Identity::AnyAgent => self.admits_as_agent(recipient, shown, request),
         }
     }
@@ -362,6 +369,10 @@ impl KnownServers {
         }
         if self.admits(recipient, shown, request) {
             return Ok(());
+        }
+
+        if let Identity::WithAgents(_) = recipient.identity {
+            return Err(HttpError::OtherAgency { endpoint });
         }
 
         // A caller that requests the id itself may see any response that cannot be mistaken for the expected server's.

@@ -176,6 +176,7 @@ pub mod natives {
     fn current(run: &Run) -> Result<Cluster> {
         run.control.check()?;
         arango::TargetGuard::check(run)?;
+        run.extension::<arango::ArangoTarget>().record_use();
         let cluster = Clusters::of_target(run)?;
         cluster
             .backend()

@@ -32,8 +32,20 @@ pub(crate) use lazy::add_library_functions;
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
 
-/// Called with a module of the user each time that it is imported. An error refuses the import.
-pub type ImportCheck = fn(&Resolver, Arc<File>) -> Result<(), NativeError>;
+/// Lets the host refuse a module of the user, which runs only once however often it is imported.
+pub trait ImportCheck: Send + Sync {
+    /// Called before a module runs. Returns a value for [`Self::has_run`].
+    fn begin(&self, resolver: &Resolver) -> u32;
+
+    /// Called when a module has run to its end.
+    fn has_run(&self, resolver: &Resolver, file: &Arc<File>, begun: u32);
+
+    /// Called for each later import.
+    ///
+    /// # Errors
+    /// The import is refused.
+    fn check(&self, resolver: &Resolver, file: Arc<File>) -> Result<(), NativeError>;
+}
 
 /// The places where modules are found, besides the standard library and the directory of the importing script.
 #[derive(Default)]
@@ -104,7 +116,7 @@ pub struct Resolver {
     /// The context of the host's runs.
     pub context: Arc<NativeContext>,
     /// Set by the host.
-    pub import_check: OnceLock<ImportCheck>,
+    pub import_check: OnceLock<&'static dyn ImportCheck>,
     /// The modules that have run to their end, by `ModuleSource::id`.
     loaded: Mutex<HashMap<String, Shared<Module>>>,
     used: Mutex<reloading::UsedModules>,
@@ -652,23 +664,31 @@ impl Resolver {
 
     /// Returns the cached exports of a module, or loads it.
     fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
-        let loaded = lock(&self.loaded).get(&source.id).cloned();
-        let module = match loaded {
-            Some(module) => module,
-            None => {
-                let module = self
-                    .load(engine, &source)
-                    .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
-                lock(&self.loaded).insert(source.id.clone(), Arc::clone(&module));
-                module
-            }
-        };
+        let is_library = source.id.starts_with(library::SOURCE_PREFIX);
+        let check = if is_library { None } else { self.import_check.get() };
+        let file_of = |module: &Module| self.linker.module(module.id()?);
 
-        if !source.id.starts_with(library::SOURCE_PREFIX)
-            && let Some(check) = self.import_check.get()
-            && let Some(file) = module.id().and_then(|name| self.linker.module(name))
+        let loaded = lock(&self.loaded).get(&source.id).cloned();
+        if let Some(module) = loaded {
+            if let Some(check) = check
+                && let Some(file) = file_of(&module)
+            {
+                check
+                    .check(self, file)
+                    .map_err(|error| error.into_engine_error(position))?;
+            }
+            return Ok(module);
+        }
+
+        let begun = check.map(|check| (check, check.begin(self)));
+        let module = self
+            .load(engine, &source)
+            .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
+        lock(&self.loaded).insert(source.id.clone(), Arc::clone(&module));
+        if let Some((check, begun)) = begun
+            && let Some(file) = file_of(&module)
         {
-            check(self, file).map_err(|error| error.into_engine_error(position))?;
+            check.has_run(self, &file, begun);
         }
         Ok(module)
     }

@@ -7,11 +7,10 @@ use std::sync::Arc;
 
 use agencysh_client::connection::Connection;
 use agencysh_client::http::Endpoint;
-use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
-use super::{ArangoTarget, membership};
+use super::{ArangoTarget, TargetGuard, membership};
 use crate::cluster::target::TargetAccess;
 
 /// A move to another cluster that has outlasted its test or hook. The next selection of a connection ends it.
@@ -25,6 +24,18 @@ pub(super) struct Excursion {
 
 /// Runs a suite. A reconnect within a cluster, or to servers that the run has started, lasts as in arangosh.
 pub(crate) fn watch_suite<T>(run: &Run, suite: impl FnOnce() -> T) -> T {
+    // The statements of its file are like a hook.
+    let target = run.extension::<ArangoTarget>();
+    if target.excursion().is_none()
+        && TargetGuard::check(run).is_err_and(|error| error.stop().is_none())
+        && let Some(current) = target.existing()
+    {
+        *lock(&target.excursion) = Some(Excursion {
+            origin: None,
+            destination: current.endpoint().url(),
+        });
+    }
+
     watch_step(run, suite, |_, _| moved_to_current(run))
 }
 
@@ -80,8 +91,7 @@ fn watch_step<T>(
     step: impl FnOnce() -> T,
     find_move: impl FnOnce(&T, Option<&Connection>) -> Option<Move>,
 ) -> T {
-    // ArangoDB's framework starts all servers that its suites move between.
-    if run.is_arangosh && std::env::var_os(INSTANCE_INFO_VARIABLE).is_some_and(|servers| !servers.is_empty()) {
+    if membership::is_in_framework(run) {
         return step();
     }
 

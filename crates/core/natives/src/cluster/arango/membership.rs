@@ -9,6 +9,7 @@ use std::time::Duration;
 use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSettings};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{BackendKind, Cluster, Role};
 use agencysh_model::copy;
 use agencysh_runtime::prelude::*;
@@ -31,7 +32,7 @@ pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) struct ServerId {
     id: String,
     /// The agents that it works with; none if it does not name them.
-    agents: Vec<Endpoint>,
+    pub(super) agents: Vec<Endpoint>,
 }
 
 impl ServerId {
@@ -135,6 +136,11 @@ pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<
     })
 }
 
+/// Returns whether ArangoDB's test framework runs this process. It starts all servers that its suites move between.
+pub(super) fn is_in_framework(run: &Run) -> bool {
+    run.is_arangosh && std::env::var_os(INSTANCE_INFO_VARIABLE).is_some_and(|servers| !servers.is_empty())
+}
+
 /// Returns whether a connection, or else the target, leads to servers that the run has not started.
 pub(super) fn is_running(run: &Run, connection: Option<&Connection>) -> bool {
     if let Some(connection) = connection {
@@ -181,8 +187,11 @@ pub(super) fn is_same_cluster(
     earlier_id: Option<ServerId>,
     later: &Connection,
 ) -> Result<bool> {
-    let is_same_address = earlier.endpoint().url() == later.endpoint().url();
-    if is_same_address || (is_made_for_target(run, earlier) && is_made_for_target(run, later)) {
+    if earlier.endpoint().url() == later.endpoint().url() {
+        // A forwarded port may lead to another cluster by now.
+        return Ok(earlier_id.is_none_or(|id| server_id(run, later).is_none_or(|now| now.may_work_with(&id.agents))));
+    }
+    if is_made_for_target(run, earlier) && is_made_for_target(run, later) {
         return Ok(true);
     }
 

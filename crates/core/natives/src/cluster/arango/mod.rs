@@ -9,6 +9,7 @@ mod error;
 pub(crate) mod excursion;
 mod membership;
 pub(crate) mod origin;
+mod position;
 pub mod requests;
 mod target_guard;
 pub mod verbs;
@@ -24,6 +25,7 @@ use agencysh_runtime::prelude::*;
 use error::to_script_error;
 
 pub use origin::has_left_origin;
+pub use position::Position;
 pub use target_guard::TargetGuard;
 
 /// Returns the options of the run's first connection when a script first uses it.
@@ -48,6 +50,8 @@ pub struct ArangoTarget {
     pending_reconnect: Mutex<Option<String>>,
     /// How often the target has been replaced.
     replacements: AtomicU32,
+    /// See [`Self::use_number`].
+    uses: AtomicU32,
     /// How often another server has been selected, and the URL of the last one.
     moves: Mutex<(u32, Option<String>)>,
     /// The connections that have been selected since the first one. The latest is last.
@@ -83,6 +87,7 @@ impl ArangoTarget {
             excursion: Mutex::default(),
             pending_reconnect: Mutex::default(),
             replacements: AtomicU32::new(0),
+            uses: AtomicU32::new(0),
             moves: Mutex::default(),
             selected: Mutex::default(),
             no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
@@ -123,6 +128,11 @@ impl ArangoTarget {
     /// Returns whether a script has selected a server itself, which need not belong to the run's target.
     pub fn has_reconnected(&self) -> bool {
         self.has_reconnected.load(Ordering::Relaxed)
+    }
+
+    /// Returns whether a reconnect has failed and left the former server current, and forgets that.
+    pub fn take_failed_reconnect(&self) -> bool {
+        lock(&self.pending_reconnect).take().is_some()
     }
 
     /// Returns a number that changes whenever a reconnect or a new target selects another server.
@@ -203,6 +213,7 @@ impl ArangoTarget {
     fn mark_reconnected(&self) {
         self.has_reconnected.store(true, Ordering::Relaxed);
         *lock(&self.first) = None;
+        self.record_use();
         self.record_selection();
     }
 

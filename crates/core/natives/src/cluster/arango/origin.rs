@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, Weak};
 
 use agencysh_client::connection::Connection;
+use agencysh_client::http::Endpoint;
 use agencysh_cluster::Cluster;
 use agencysh_runtime::prelude::*;
 
@@ -168,6 +169,16 @@ impl Origin {
         let chosen = data_server::choose(run, followed)?;
         lock(&self.binding).chosen = Arc::clone(&chosen);
         Ok(chosen)
+    }
+
+    /// The agents of its cluster, if a server has named them. A forwarded port may lead to another cluster by now.
+    pub(super) fn agents(&self) -> Vec<Endpoint> {
+        let binding = lock(&self.binding);
+        binding
+            .server_id
+            .as_ref()
+            .map(|id| id.agents.clone())
+            .unwrap_or_default()
     }
 
     /// Lets the next use examine the later connections again, since one may have failed to show its cluster.

@@ -73,7 +73,7 @@ fn build_request(method: &str, path: &str, body: &Dynamic, options: &CallOptions
     Ok(request)
 }
 
-fn send(run: &Run, request: ServerRequest, recipient: &Recipient) -> Result<ServerResponse> {
+fn send(run: &Run, mut request: ServerRequest, recipient: &Recipient) -> Result<ServerResponse> {
     let head = request.head();
     run.check_request(&head, Destination::PathOnServer)?;
     run.control.check()?;
@@ -81,7 +81,11 @@ fn send(run: &Run, request: ServerRequest, recipient: &Recipient) -> Result<Serv
     let connection = match recipient {
         Recipient::Current => target.usable(&run.control)?,
         Recipient::DataServer => data_server::connection(run)?,
-        Recipient::Of(origin) => origin.connection(run)?,
+        Recipient::Of(origin) => {
+            let connection = origin.connection(run)?;
+            request = request.for_cluster_of(origin.agents());
+            connection
+        }
     };
 
     let sent = connection.send(request, target.connections.settings(), &run.control);
