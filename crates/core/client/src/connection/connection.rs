@@ -255,9 +255,13 @@ impl Connection {
         // A server whose id is known has to show that instead.
         let endpoint = &self.options.endpoint;
         if !agents.is_empty() && self.options.access.known.recipient_at(endpoint).is_none() {
+            let database_prefix = path.split('/').take(3).collect::<Vec<_>>().join("/");
             request.recipient = Some(Recipient {
                 endpoint: endpoint.clone(),
-                identity: Identity::WithAgents(agents),
+                identity: Identity::WithAgents {
+                    agents,
+                    database_prefix,
+                },
             });
         }
 

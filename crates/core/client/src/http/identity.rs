@@ -45,7 +45,12 @@ pub enum Identity {
     Server(Vec<String>),
     /// Any server that does not show other agents than these. A load balancer has several behind one address.
     #[display("a server of this cluster")]
-    WithAgents(Vec<Endpoint>),
+    WithAgents {
+        /// The agents of the cluster.
+        agents: Vec<Endpoint>,
+        /// The start of the request's path, such as `/_db/shop`. A user may have no other database.
+        database_prefix: String,
+    },
 }
 
 /// An endpoint, and the server that is expected there.
@@ -60,9 +65,10 @@ pub struct Recipient {
 impl Recipient {
     /// The URL at which the server shows its id.
     pub(super) fn identity_url(&self) -> String {
-        match self.identity {
+        match &self.identity {
             Identity::AnyAgent | Identity::Agent(_) => self.endpoint.url() + CONFIG_PATH,
-            Identity::Server(_) | Identity::WithAgents(_) => self.endpoint.url() + STATUS_PATH,
+            Identity::Server(_) => self.endpoint.url() + STATUS_PATH,
+            Identity::WithAgents { database_prefix, .. } => self.endpoint.url() + database_prefix + STATUS_PATH,
         }
     }
 
@@ -103,7 +109,7 @@ impl ShownIdentity {
         }
 
         let body = decode(&answer.body).unwrap_or_default();
-        if let Identity::Server(_) | Identity::WithAgents(_) = recipient.identity {
+        if let Identity::Server(_) | Identity::WithAgents { .. } = recipient.identity {
             shown.id = body["serverInfo"]["persistedId"].as_str().map(str::to_owned);
             shown.used_agents = Vec::deserialize(&body["agency"]["agencyComm"]["endpoints"]).unwrap_or_default();
             return shown;
@@ -307,7 +313,7 @@ impl KnownServers {
             Identity::Server(ids) => {
                 shown.id.as_ref().is_some_and(|id| ids.contains(id)) && !self.has_other_agency(recipient, shown)
             }
-            Identity::WithAgents(agents) => {
+            Identity::WithAgents { agents, .. } => {
                 let mut used = shown.used_agents.iter().filter_map(|used| Endpoint::parse(used).ok());
                 shown.used_agents.is_empty() || used.any(|used| agents.contains(&used))
             }
@@ -371,7 +377,7 @@ impl KnownServers {
             return Ok(());
         }
 
-        if let Identity::WithAgents(_) = recipient.identity {
+        if let Identity::WithAgents { .. } = recipient.identity {
             return Err(HttpError::OtherAgency { endpoint });
         }
 
