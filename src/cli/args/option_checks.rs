@@ -145,16 +145,10 @@ impl ParsedCommandLine<'_> {
             return Ok(());
         }
 
-        let mut known = vec!["read-only"];
+        let mut known = vec!["connect-to", "read-only"];
+        known.retain(|option| !self.is_typed(option));
         if self.typed_target_option().is_none() {
-            known.extend(
-                [
-                    RUNNING_SERVERS,
-                    OWN_SERVERS,
-                    &["server.endpoint", "configuration", "define"],
-                ]
-                .concat(),
-            );
+            known.extend([RUNNING_SERVERS, OWN_SERVERS, &["server.endpoint", "configuration"]].concat());
         }
         // One slip in six letters; more would take a script's own options for ours.
         let is_misspelt = |known: &&str| {
