@@ -30,7 +30,7 @@ fn a_misspelt_option_after_the_script_does_not_leave_the_choice_to_a_variable() 
         "--Topology",
         "--server-endpoint",
         "--readonly",
-        "--defnie",
+        "--connect_to",
         "--endpoint URL",
     ] {
         assert_exit(
@@ -147,6 +147,7 @@ fn a_module_that_has_used_the_cluster_is_not_imported_for_another_one() {
     let folder = Folder::new();
     folder.file("url.js", "exports.url = instanceManager.url;");
     folder.file("endpoint.js", "exports.endpoint = arango.getEndpoint();");
+    folder.file("agents.rhai", "export const URLS = agency::endpoints();");
     folder.file("copy.js", "exports.url = require('./url').url;");
     folder.file("home.js", format!("arango.reconnect('{target}', '_system');"));
     let run = |module: &str, url: &str| {
@@ -156,7 +157,7 @@ fn a_module_that_has_used_the_cluster_is_not_imported_for_another_one() {
         agencysh_in(&folder, &["--endpoint", &target, "main.js"])
     };
 
-    for module in ["url", "endpoint", "copy", "home"] {
+    for module in ["url", "endpoint", "agents.rhai", "copy", "home"] {
         assert_exit(&run(module, &elsewhere), 2, "was loaded for another cluster");
         assert_exit(&run(module, &sibling), 0, "");
     }
@@ -285,4 +286,39 @@ fn a_collection_does_not_follow_a_forwarded_port_to_another_cluster() {
         db::collection(`orders`).count()"
     );
     assert_eq!(host.eval_as::<i64>(&code).unwrap(), 0);
+}
+
+#[test]
+fn a_failover_is_no_move_to_another_cluster() {
+    let cluster = embedded(1, 1, 2);
+    let [first, second] = ["coordinator1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
+    cluster.kill("coordinator1").unwrap();
+    let folder = Folder::new();
+    let reconnect = format!("arango::reconnect(`{second}`);");
+
+    let suite = "const jsunity = require('jsunity');
+        jsunity.run(() => ({ testUse() { db._collections(); } }));
+        return jsunity.done();";
+    folder.file("a.js", format!("arango.reconnect('{second}', '_system'); {suite}"));
+    assert_exit(&agencysh_in(&folder, &["--endpoint", &first, "run", "a.js"]), 0, "");
+
+    let code = format!("{reconnect} process::run(`sh`, [`-c`, `echo $AGENCYSH_ENDPOINT`])");
+    let result = output_of(program().env("AGENCYSH_ENDPOINT", &first).args(["eval", &code]));
+    assert_contains(&result.stdout, &first);
+}
+
+#[test]
+fn a_module_of_running_servers_is_not_imported_for_a_launched_cluster() {
+    let cluster = embedded(1, 0, 0);
+    let folder = Folder::new();
+    folder.file("keep.rhai", "export const URL = arango::endpoint();");
+    let scratch = "arango::reconnect(cluster::launch(#{ backend: `embedded`, agents: 1 }).leader().url);";
+    folder.file(
+        "a.rhai",
+        format!(r#"import "keep" as a; {scratch} import "keep" as b;"#),
+    );
+
+    let result = agencysh_in(&folder, &["--endpoint", &cluster.find("agent1").unwrap().url, "a.rhai"]);
+    assert_exit(&result, 2, "was loaded for another cluster");
+    assert_exit(&agencysh_in(&folder, &["--embedded=1", "a.rhai"]), 0, "");
 }

@@ -525,7 +525,7 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
         let result = agencysh_in(&folder, &["--endpoint", &target, command, name]);
         assert_contains(
             &[result.stdout, result.stderr].concat(),
-            "an earlier test or hook has turned to",
+            "an earlier test, hook or statement has turned to",
         );
     }
     let count = |url: &str| {
@@ -800,7 +800,7 @@ fn a_reconnect_is_not_lost_with_its_host() {
     };
 
     let shown = run(format!("fn test_hang() {{ {reconnect} sleep(600); }}"));
-    assert_contains(&shown, "an earlier test or hook has turned to");
+    assert_contains(&shown, "an earlier test, hook or statement has turned to");
     let own = target.replace("127.0.0.1", "localhost");
     let shown = run(format!("fn test_hang() {{ arango::reconnect(`{own}`); sleep(600); }}"));
     assert_contains(&shown, "1 passed, 1 failed");

@@ -345,7 +345,7 @@ impl<'a> FileRun<'a> {
         // A new host would be back on the target.
         if let Some(url) = &self.excursion {
             return Some(format!(
-                "an earlier test or hook has turned to '{url}', which may be another cluster"
+                "an earlier test, hook or statement has turned to '{url}', which may be another cluster"
             ));
         }
         self.runner.skip_reason()

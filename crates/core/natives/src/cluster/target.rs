@@ -56,6 +56,10 @@ impl TargetSettings {
         lock(&self.looked_up).clear();
     }
 
+    pub(crate) fn options(&self) -> ClientOptions {
+        lock(&self.options).clone()
+    }
+
     pub(crate) fn discovery(&self) -> Discovery {
         lock(&self.options).discovery
     }

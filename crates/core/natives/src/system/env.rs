@@ -63,22 +63,34 @@ pub fn readable_variables(run: &Run) -> Map {
     members.collect()
 }
 
-/// The environment for a child process, which could otherwise reveal variables that the script may not read.
-pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
+/// The environment for a child process that starts now. A variable of this process names the target only as long as
+/// the script works on that.
+pub(crate) fn child_environment(run: &Run) -> BTreeMap<OsString, OsString> {
+    let mut environment = inherited_environment(run);
+    for name in TARGET_VARIABLES {
+        let is_changed = lock(&run.extension::<EnvironmentVariables>().changes).contains_key(name);
+        let Some(value) = environment.get_mut(OsStr::new(name)).filter(|_| !is_changed) else {
+            continue;
+        };
+
+        if TargetGuard::is_left(run) {
+            environment.remove(OsStr::new(name));
+        } else if name == TOPOLOGY_VARIABLE
+            && let Ok(absolute) = std::path::absolute(&*value)
+        {
+            // In another working directory, the same path may name the file of another cluster.
+            *value = absolute.into();
+        }
+    }
+    environment
+}
+
+/// The variables that a script may read and pass on. A child process could otherwise reveal the others.
+fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
     for name in lock(&run.extension::<EnvironmentVariables>().withheld).iter() {
         environment.remove(OsStr::new(name));
     }
-    if TargetGuard::check(run).is_err() {
-        environment.retain(|name, _| !TARGET_VARIABLES.iter().any(|target| name == target));
-    }
-    // In another working directory, the same path may name the file of another cluster.
-    if let Some(file) = environment.get_mut(OsStr::new(TOPOLOGY_VARIABLE))
-        && let Ok(absolute) = std::path::absolute(&*file)
-    {
-        *file = absolute.into();
-    }
-
     for (name, change) in lock(&run.extension::<EnvironmentVariables>().changes).iter() {
         match change {
             Some(value) => environment.insert(name.into(), value.into()),

@@ -27,8 +27,9 @@ pub(crate) fn watch_suite<T>(run: &Run, suite: impl FnOnce() -> T) -> T {
     // The statements of its file are like a hook.
     let target = run.extension::<ArangoTarget>();
     if target.excursion().is_none()
-        && TargetGuard::check(run).is_err_and(|error| error.stop().is_none())
         && let Some(current) = target.existing()
+        && membership::is_running(run, Some(&current))
+        && TargetGuard::is_left(run)
     {
         *lock(&target.excursion) = Some(Excursion {
             origin: None,
@@ -144,8 +145,8 @@ impl ArangoTarget {
             return Ok(());
         };
         let message = format!(
-            "an earlier test or hook has turned to '{destination}', which may be another cluster; reconnect first, or \
-             make that the target"
+            "an earlier test, hook or statement has turned to '{destination}', which may be another cluster; reconnect \
+             first, or make that the target"
         );
         Err(NativeError::plain("usage.target", message))
     }

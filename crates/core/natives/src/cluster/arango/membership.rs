@@ -205,6 +205,28 @@ pub(super) fn is_same_cluster(
     Ok(is_same)
 }
 
+/// Returns whether there is evidence that two connections lead to different clusters, which the run has not both
+/// started.
+pub(super) fn is_other_cluster(run: &Run, earlier: &Connection, later: &Connection) -> bool {
+    let is_launched = [earlier, later].map(|connection| launched_cluster(run, connection).is_some());
+    if is_launched.contains(&true) {
+        return is_launched.contains(&false);
+    }
+    if earlier.endpoint() == later.endpoint() || (is_made_for_target(run, earlier) && is_made_for_target(run, later)) {
+        return false;
+    }
+
+    let Some(earlier_id) = server_id(run, earlier) else {
+        return false;
+    };
+    let Some(later_id) = server_id(run, later) else {
+        return false;
+    };
+    // Behind tunnels, the agents of two clusters may have the same addresses.
+    let is_unlisted = || client_of(run, later).is_ok_and(|client| lists(&client, &earlier_id) == Some(false));
+    !earlier_id.may_work_with(&later_id.agents) || (earlier_id.id != later_id.id && is_unlisted())
+}
+
 /// Returns the cluster of a connection: one that the run has, or else the one that the server lists.
 ///
 /// # Errors

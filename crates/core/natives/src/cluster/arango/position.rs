@@ -1,20 +1,23 @@
 //! Tells whether `arango` has moved to another cluster since code has looked at the present one.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_client::connection::Connection;
+use agencysh_client::connection::{Connection, ConnectionOptions};
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, membership};
+use crate::cluster::target::TargetSettings;
 
-/// Where `arango` was at some time.
-#[derive(Clone)]
+/// Where `arango` was at some time. The default is the target, whichever that is.
+#[derive(Clone, Default)]
 pub struct Position {
-    /// `None` if the run had not used its first connection.
+    /// `None` for the target.
     connection: Option<Arc<Connection>>,
     /// How often the target had been replaced.
-    replacements: u32,
+    replacements: Option<u32>,
+    /// The connection that was last compared with it, and whether that leads elsewhere.
+    verdict: Arc<Mutex<(Weak<Connection>, bool)>>,
 }
 
 impl Position {
@@ -23,21 +26,48 @@ impl Position {
         let target = run.extension::<ArangoTarget>();
         Self {
             connection: target.existing(),
-            replacements: target.replacements.load(Ordering::Relaxed),
+            replacements: Some(target.replacements.load(Ordering::Relaxed)),
+            verdict: Arc::default(),
         }
     }
 
-    /// Returns whether the target has been replaced since, or `arango` has turned to other running servers.
+    /// Returns whether the target has been replaced since, or `arango` is known to be in another cluster. A server
+    /// that is down is no evidence of that, since a failover looks the same.
     pub fn is_left(&self, run: &Run) -> bool {
-        let now = Self::current(run);
-        if now.replacements != self.replacements {
+        let target = run.extension::<ArangoTarget>();
+        let replacements = target.replacements.load(Ordering::Relaxed);
+        if self.replacements.is_some_and(|then| then != replacements) {
             return true;
         }
-        let Some(later) = now.connection.filter(|_| !membership::is_in_framework(run)) else {
+        let Some(later) = target.existing() else { return false };
+        if !target.has_reconnected() || membership::is_in_framework(run) {
             return false;
+        }
+
+        let (compared, is_elsewhere) = lock(&self.verdict).clone();
+        if compared.ptr_eq(&Arc::downgrade(&later)) {
+            return is_elsewhere;
+        }
+        let is_elsewhere = match self.connection.clone().or_else(|| first_connection(run)) {
+            Some(earlier) => membership::is_other_cluster(run, &earlier, &later),
+            // The run has started its target, or has none.
+            None => membership::is_running(run, Some(&later)),
         };
-        !membership::has_stayed(run, self.connection.as_deref(), &later).unwrap_or(false)
+        *lock(&self.verdict) = (Arc::downgrade(&later), is_elsewhere);
+        is_elsewhere
     }
+}
+
+/// Returns a connection to the first of the running servers that the user has named.
+fn first_connection(run: &Run) -> Option<Arc<Connection>> {
+    let target = run.extension::<TargetSettings>().options();
+    let options = ConnectionOptions {
+        database: run.extension::<ArangoTarget>().first_database.clone(),
+        access: target.access,
+        hosts: target.hosts,
+        ..ConnectionOptions::new(target.endpoints.first()?.clone())
+    };
+    Connection::new(options).ok().map(Arc::new)
 }
 
 impl ArangoTarget {

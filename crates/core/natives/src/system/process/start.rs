@@ -15,7 +15,7 @@ use agencysh_runtime::prelude::*;
 use super::spawn::SpawnRequest;
 use super::{Child, Children, Communication, OutputPipe, script, status_map, with_pid};
 use crate::io_error;
-use crate::system::env::inherited_environment;
+use crate::system::env::child_environment;
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
 use crate::testing::test::TestRegistry;
@@ -146,7 +146,7 @@ fn set_variable(environment: &mut BTreeMap<OsString, OsString>, name: &str, valu
 
 /// The inherited environment with the changes of option `env`.
 fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, OsString>> {
-    let mut environment = inherited_environment(run);
+    let mut environment = child_environment(run);
     let Some(changes) = options.value("env")? else {
         return Ok(environment);
     };
