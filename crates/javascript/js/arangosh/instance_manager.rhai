@@ -37,7 +37,7 @@ fn get_urls() { servers::member_list("instanceManager.urls", js::map(servers::fr
 /// The endpoint of the server that `url` refers to.
 ///
 /// `instance_manager::get_endpoint() -> string`
-fn get_endpoint() { servers::frontends()[0].endpoint }
+fn get_endpoint() { servers::first_endpoint() }
 
 /// The endpoints of the servers that `urls` refers to.
 ///

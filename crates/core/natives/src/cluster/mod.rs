@@ -176,6 +176,20 @@ pub mod natives {
     fn current(run: &Run) -> Result<Cluster> {
         run.control.check()?;
         arango::TargetGuard::check(run)?;
+        of_target(run)
+    }
+
+    /// Like `cluster::current`, also while `arango` is connected to another cluster.
+    ///
+    /// `cluster::of_target() -> Cluster`
+    ///
+    /// Internal: `instanceManager` has to know the way back.
+    /// Errors: those of `cluster::current`.
+    ///
+    /// ```rhai
+    /// assert::equal(cluster::of_target(), cluster::current());
+    /// ```
+    fn of_target(run: &Run) -> Result<Cluster> {
         run.extension::<arango::ArangoTarget>().record_use();
         let cluster = Clusters::of_target(run)?;
         cluster

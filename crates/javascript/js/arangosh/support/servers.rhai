@@ -70,8 +70,9 @@ fn member_list(member, present) {
 /// `servers::managed_cluster() -> Cluster`
 ///
 /// Errors: `cluster.unknown_server`.
-fn managed_cluster() {
-    let current = cluster::current();
+fn managed_cluster() { checked_cluster(cluster::current()) }
+
+private fn checked_cluster(current) {
     for entry in js::entries(js::get(global::LISTS, `${current.number}`) ?? js::object()) {
         if !js::is_equal(entry[1].value, entry[1].original) {
             check_member(current, entry[0], entry[1].value);
@@ -259,6 +260,15 @@ fn handle_of(instance) {
 fn frontends() {
     let frontends = js::filter(with_role(), |server| server.isFrontend());
     if js::is_empty(frontends) { with_role("agent") } else { frontends }
+}
+
+/// Returns the endpoint of the first of the `frontends`, also while `arango` has to find its way back to them.
+///
+/// `servers::first_endpoint() -> string`
+fn first_endpoint() {
+    let instances = instances_in(checked_cluster(cluster::of_target()));
+    let frontend = instances.find(|instance| instance.role in ["coordinator", "single"]);
+    handle_of(frontend ?? instances[0]).endpoint
 }
 
 /// Returns the options of arangosh's test runner that describe the cluster.
