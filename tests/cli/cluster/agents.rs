@@ -522,6 +522,7 @@ fn a_running_cluster_keeps_its_folder_and_its_topology_file() {
 
     let result = agencysh(&["cluster", "up", "--topology", cluster.file()]);
     assert_contains(&result.stderr, "belongs to a running cluster");
+    assert_contains(&result.stderr, "cluster down --topology /");
     assert_eq!(result.code, Some(1));
     assert_eq!(cluster.control(&["status"]).code, Some(0));
 }

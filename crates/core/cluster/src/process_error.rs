@@ -36,7 +36,11 @@ pub enum ProcessClusterError {
     #[error("cannot write the topology to '{}'", .path.display())]
     TopologyOutput { path: PathBuf, source: std::io::Error },
     /// The topology file belongs to a running cluster.
-    #[error("'{}' belongs to a running cluster: stop it with `cluster down`, or use another file", .path.display())]
+    #[error(
+        "'{}' belongs to a running cluster: stop it with `agencysh cluster down --topology {}`, or use another file",
+        .path.display(),
+        agencysh_model::words::path_word(.path)
+    )]
     TopologyInUse { path: PathBuf },
     /// The data directory belongs to a running cluster.
     #[error("'{}' is used by a running cluster: stop it, or use another directory", .data.display())]
