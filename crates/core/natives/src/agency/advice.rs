@@ -39,7 +39,11 @@ pub fn advice_target(run: &Run, client: &AgencyClient) -> AdviceTarget {
     // A variable may have been set for this command alone, so its target is named too.
     let endpoints = if is_named { &named } else { own };
     match settings.topology() {
-        Some(file) if is_named => words.push(format!("--topology {}", input_word(&file))),
+        Some(file) if is_named => {
+            // In another directory, the same name may stand for another cluster.
+            let file = std::path::absolute(&file).unwrap_or(file);
+            words.push(format!("--topology {}", input_word(&file)));
+        }
         _ => words.extend(
             endpoints
                 .iter()
