@@ -379,6 +379,8 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
     let mut input = TextReader::lossy(std::io::stdin());
     let mut exit_code = ExitCode::OK;
     while let Some(entry) = read_piped_entry(&mut input, &session)? {
+        let target = session.borrow().host().context.extension::<ArangoTarget>();
+        let uses = target.use_number();
         let next = runner.run(&entry);
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
@@ -387,8 +389,9 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
             exit_code = ExitCode::FAILED;
         }
 
-        let target = session.borrow().host().context.extension::<ArangoTarget>();
-        let is_move = target.take_failed_reconnect() || is_meant_as_target(&entry);
+        // It may have failed before the call, for example at an undefined password.
+        let has_stayed = target.use_number() == uses && names_reconnect(&entry);
+        let is_move = target.take_failed_reconnect() || has_stayed || is_meant_as_target(&entry);
         match next {
             ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_move => break,
             ControlFlow::Continue(()) => {}
@@ -406,6 +409,19 @@ fn is_meant_as_target(entry: &str) -> bool {
     ReplCommand::parse(entry).is_some_and(|command| match command.action {
         ReplAction::Other => command::nearest_command(command.name).as_deref() == Some(":target"),
         action => action == ReplAction::Target,
+    })
+}
+
+/// Returns whether an entry has a method that changes the connection, perhaps misspelt.
+fn names_reconnect(entry: &str) -> bool {
+    let mut methods = entry
+        .split('.')
+        .skip(1)
+        .filter_map(|rest| Some(rest.split_once('(')?.0));
+    methods.any(|name| {
+        ["reconnect", "connectHandle"]
+            .iter()
+            .any(|known| strsim::damerau_levenshtein(known, name) <= 1)
     })
 }
 

@@ -47,7 +47,7 @@ pub fn rhai_modules(directory: TokenStream) -> TokenStream {
 /// unchanged.
 ///
 /// A function with an option map has a parameter of the type `CallOptions`, and declares the options in its doc
-/// comment, as `agencysh_runtime::options` describes.
+/// comment, as `agencysh_runtime::options` describes. With `Result<CallOptions>`, it is called for invalid ones, too.
 ///
 /// The module gets a constant `FUNCTIONS`, which belongs in the `functions` of the static `crate::LIBRARY`.
 ///
@@ -189,14 +189,15 @@ impl ExportedParameters {
                 Type::Reference(reference) if is_named(&reference.elem, "Call") => parse_quote!(&call_context),
                 Type::Reference(reference) if is_named(&reference.elem, "Run") => parse_quote!(run),
                 // Scripts pass a map, which is optional if the documented signature says so.
-                ty if is_named(ty, "CallOptions") => {
+                ty if is_options_type(ty) => {
                     let is_optional = comment_of(&function.attrs).contains("options?: ");
                     let map_type = if is_optional { quote!(Option<Map>) } else { quote!(Map) };
                     exported.parameters.push(parse_quote!(#name: #map_type));
+                    let unwrap = if is_named(ty, "Result") { quote!() } else { quote!(?) };
                     parse_quote!({
                         static DECLARED: ::std::sync::LazyLock<::agencysh_runtime::options::Declarations> =
                             ::std::sync::LazyLock::new(|| crate::LIBRARY.options(#full_name));
-                        ::agencysh_runtime::CallOptions::new(#name, DECLARED.clone())?
+                        ::agencysh_runtime::CallOptions::new(#name, DECLARED.clone()) #unwrap
                     })
                 }
                 ty if *ty == parse_quote!(Option<&str>) => {
@@ -304,7 +305,11 @@ fn comment_of(attributes: &[Attribute]) -> String {
 }
 
 fn is_options(parameter: &FnArg) -> bool {
-    matches!(parameter, FnArg::Typed(parameter) if is_named(&parameter.ty, "CallOptions"))
+    matches!(parameter, FnArg::Typed(parameter) if is_options_type(&parameter.ty))
+}
+
+fn is_options_type(ty: &Type) -> bool {
+    is_named(ty, "CallOptions") || *ty == parse_quote!(Result<CallOptions>)
 }
 
 fn is_named(ty: &Type, name: &str) -> bool {

@@ -413,13 +413,20 @@ pub mod natives {
     /// arango::reconnect(arango::endpoint(), #{ username: "root", password: "" });
     /// assert::equal(arango::user(), "root");
     /// ```
-    fn reconnect(run: &Run, endpoint: &str, options: CallOptions) -> Result<bool> {
+    fn reconnect(run: &Run, endpoint: Dynamic, options: Result<CallOptions>) -> Result<bool> {
+        // The runner has to learn of the attempt even if an argument is wrong, such as an unset variable.
+        let target = target(run);
+        *lock(&target.pending_reconnect) = Some(endpoint.to_string());
+        let endpoint = endpoint
+            .as_immutable_string_ref()
+            .map_err(|_| wrong_type("endpoint", "a string", &endpoint))?;
+        let endpoint = endpoint.as_str();
+        let options = options?;
+
         let hosts = run.hosts()?;
         let warn = options.is_set("warn")?;
         run.control.check()?;
 
-        let target = target(run);
-        *lock(&target.pending_reconnect) = Some(endpoint.to_owned());
         let mut server = connection_options(run, endpoint, &options)?;
         server.hosts = hosts;
 
