@@ -671,9 +671,7 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
         let problem = format!("nothing uses @{name}@, and @{meant}@ comes from the environment; did you mean {meant}?");
         return Err(UsageError::option(DEFINE, problem));
     }
-    if profile.is_arangosh() {
-        result.keep_last_endpoint();
-    }
+    result.keep_last_endpoint();
     result.normalize_numbers();
     result.collect_origins(command);
     Ok(result)

@@ -7,7 +7,7 @@
 //! * An option that restricts the run or selects its servers follows the script. In `agencysh fix.rhai --read-only`,
 //!   it would only be an argument of the script. Such options are called *protective*. A misspelt choice of servers,
 //!   or `--readonly`, is refused too if the script would then change running servers.
-//! * `--server.password` takes the next option as its value, because a shell variable was empty.
+//! * An option takes the next one as its value, because a shell variable was empty.
 //! * A secret is given for servers that start without authentication.
 //!
 //! An option is *typed* if it comes from the command line itself. Variables and configuration files serve many
@@ -57,6 +57,7 @@ impl ParsedCommandLine<'_> {
     /// One of the cases in the comment of this module applies.
     pub(crate) fn check(&self) -> CommandResult<()> {
         self.check_password()?;
+        self.check_values()?;
         self.check_restrictions()?;
         self.check_script_arguments()?;
         self.check_secret()
@@ -82,6 +83,25 @@ impl ParsedCommandLine<'_> {
             ));
         }
         Ok(())
+    }
+
+    /// Refuses a protective option in place of a value. Clap does so only for the options that it reads.
+    fn check_values(&self) -> CommandResult<()> {
+        for token in self.own_tokens().iter().filter(|token| token.words.len() == 2) {
+            let name = ArgToken::new(&token.words[1]).option;
+            if self.protective_option(&name).is_some() || argv::CONFIG_OPTIONS.contains(&name.as_str()) {
+                return Err(UsageError::option(
+                    &token.option,
+                    format!("its value is missing, since {name} follows"),
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// The tokens before the arguments of a script.
+    fn own_tokens(&self) -> &[ArgToken] {
+        &self.tokens[..self.tokens.len().saturating_sub(self.rewritten.tail.len())]
     }
 
     /// Refuses a restriction that the command would break.
@@ -138,7 +158,7 @@ impl ParsedCommandLine<'_> {
 
     /// Refuses an argument that looks like a misspelt option, without which the script would change running servers.
     fn check_misspelling(&self, argument: &str) -> CommandResult<()> {
-        let spelling = argument.split(['=', ' ']).next().unwrap_or_default();
+        let spelling = argument.trim_start().split(['=', ' ']).next().unwrap_or_default();
         // Word processors turn hyphens into dashes.
         let name = spelling.trim_start_matches(['-', '–', '—']);
         if name == spelling {
@@ -237,8 +257,8 @@ impl ParsedCommandLine<'_> {
     /// Returns whether `--define` with this `NAME=VALUE` would change a protective option if it preceded the script.
     fn changes_protection(&self, definition: &str) -> bool {
         // A pipe cannot be read again to find out.
-        let own = &self.tokens[..self.tokens.len().saturating_sub(self.rewritten.tail.len())];
-        let configurations = own
+        let configurations = self
+            .own_tokens()
             .iter()
             .filter(|token| argv::CONFIG_OPTIONS.contains(&token.option.as_str()));
         let mut files = configurations.filter_map(|token| token.value.as_deref()).map(Path::new);
@@ -312,8 +332,12 @@ fn attached_config_file(word: &str) -> Option<&str> {
     Path::new(file).is_file().then_some(file)
 }
 
-/// Returns whether a path leads to a configuration file of arangosh that names a server.
+/// Returns whether a path leads to a configuration file of arangosh that names a server, or was meant to.
 fn sets_endpoint(file: &Path) -> bool {
+    // The name of such a file may be misspelt.
+    if !file.exists() {
+        return file.extension().is_some_and(|extension| extension == "conf");
+    }
     // A pipe can be read only once.
     if !file.is_file() {
         return false;

@@ -32,6 +32,7 @@ fn a_misspelt_option_after_the_script_does_not_leave_the_choice_to_a_variable() 
         "--readonly",
         "--connect_to",
         "--endpoint URL",
+        " --endpoint",
     ] {
         assert_exit(
             &run(&["eval", "1", "word", option]),
@@ -173,19 +174,29 @@ fn a_module_that_has_used_the_cluster_is_not_imported_for_another_one() {
 }
 
 #[test]
-fn a_pipe_ends_after_a_reconnect_to_an_invalid_endpoint() {
+fn a_pipe_ends_after_a_reconnect_that_has_not_left_the_server() {
     let cluster = embedded(1, 1, 1);
     let target = cluster.find("coordinator1").unwrap().url;
     let folder = Folder::new();
-    let mut shell = assert_cmd::Command::new(folder.install_program("arangosh"));
-    shell.current_dir(folder.path()).env("HOME", folder.path());
-    shell.write_stdin("missing()\nprint('first')\narango.reconnect('tpc://127.0.0.1:1', '_system')\nprint('second')\n");
+    let arangosh = folder.install_program("arangosh");
 
-    let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
-    assert!(
-        result.stdout.contains("first") && !result.stdout.contains("second"),
-        "{result:?}"
-    );
+    for call in [
+        "reconnect('tpc://127.0.0.1:1', '_system')",
+        "reconnect(process.env.NOT_SET, '_system')",
+        "reconnect('tcp://127.0.0.1:1', '_system', 'root', password)",
+        "reconect('tcp://127.0.0.1:1', '_system')",
+        "connectHandle('expired')",
+    ] {
+        let mut shell = assert_cmd::Command::new(&arangosh);
+        shell.current_dir(folder.path()).env("HOME", folder.path());
+        shell.write_stdin(format!("missing()\nprint('first')\narango.{call}\nprint('second')\n"));
+
+        let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
+        assert!(
+            result.stdout.contains("first") && !result.stdout.contains("second"),
+            "{result:?}"
+        );
+    }
 }
 
 #[test]
@@ -321,4 +332,60 @@ fn a_module_of_running_servers_is_not_imported_for_a_launched_cluster() {
     let result = agencysh_in(&folder, &["--endpoint", &cluster.find("agent1").unwrap().url, "a.rhai"]);
     assert_exit(&result, 2, "was loaded for another cluster");
     assert_exit(&agencysh_in(&folder, &["--embedded=1", "a.rhai"]), 0, "");
+}
+
+#[test]
+fn the_instance_manager_knows_the_way_back() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+
+    for way_back in [
+        "instanceManager.reconnect()",
+        "arango.reconnect(instanceManager.endpoint, '_system')",
+    ] {
+        let visit = format!("arango.reconnect('{elsewhere}', '_system'); {way_back};");
+        folder.file("a.js", format!("{visit} print(instanceManager.url);"));
+        assert_prints(
+            &agencysh_in(&folder, &["--endpoint", &target, "a.js"]),
+            &format!("{target}\n"),
+        );
+    }
+}
+
+#[test]
+fn no_option_of_arangosh_swallows_the_target() {
+    for option in ["--temp.path", "--log.prefix", "--javascript.module-directory"] {
+        for swallowed in ["--topology=t.json", "--read-only", "--configuration=none"] {
+            let result = output_of(program().args([option, swallowed, "eval", "1"]));
+            assert_exit(&result, 2, "its value is missing");
+        }
+    }
+}
+
+#[test]
+fn the_last_endpoint_in_the_spelling_of_arangosh_counts() {
+    let args = [
+        "--server.endpoint",
+        UNREACHABLE,
+        "--server.endpoint=tcp://127.0.0.1:2",
+        "eval",
+        "arango::endpoint()",
+    ];
+    assert_contains(&output_of(program().args(args)).stdout, "127.0.0.1:2");
+}
+
+#[test]
+fn advice_names_a_topology_file_for_any_directory() {
+    let cluster = embedded(1, 1, 1);
+    let url = cluster.find("agent1").unwrap().url;
+    let folder = Folder::new();
+    folder.file("t.json", format!(r#"{{ "agents": [{{ "endpoint": "{url}" }}] }}"#));
+
+    let result = agencysh_in(&folder, &["maintenance", "on", "--yes", "--topology", "t.json"]);
+    assert_exit(&result, 0, "");
+    assert_contains(
+        &agencysh_in(&folder, &["doctor", "--topology", "t.json"]).stdout,
+        "/t.json",
+    );
 }

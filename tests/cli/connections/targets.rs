@@ -117,6 +117,9 @@ fn the_endpoint_of_a_configuration_file_is_never_passed_over() {
         "not the servers in the environment",
     );
 
+    let result = run(&["eval", "1", "-c", &folder.path_of("misspelt.conf")]);
+    assert_exit(&result, 2, "put `-c FILE` before the script");
+
     let own = folder.file("own.conf", "[shop]\nopen = true\n");
     assert_prints(&run(&["--embedded", "eval", "env::args().len()", "-c", &own]), "2\n");
 }
@@ -513,6 +516,16 @@ fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
             "test",
             "j_test.rhai",
             format!("arango::reconnect(`{elsewhere}`); fn test_write() {{ db::create(`orders`); }}"),
+        ),
+        (
+            "test",
+            "k_test.rhai",
+            with_failed_reconnect.replace("`srv://unsupported`", "env::get(`NOT_SET`)"),
+        ),
+        (
+            "test",
+            "l_test.rhai",
+            with_failed_reconnect.replace("`srv://unsupported`", &format!("`{elsewhere}`, #{{ user: 1 }}")),
         ),
         ("test", "a-spec.js", in_mocha),
         ("test", "d_test.rhai", with_failed_tear_down),
