@@ -957,11 +957,11 @@ mod tests {
     }
 
     #[test]
-    fn only_arangosh_drops_all_endpoints_but_the_last() {
-        for (program, expected) in [("arangosh", &["y"][..]), ("agencysh", &["x", "y"])] {
+    fn the_spelling_of_arangosh_drops_all_endpoints_but_the_last() {
+        for program in ["arangosh", "agencysh"] {
             let result = rewritten(&format!("{program} -c none --server.endpoint x --server.endpoint=y"));
             let endpoints = result.args.into_iter().filter(|token| token.option == ENDPOINT);
-            assert_eq!(endpoints.filter_map(|token| token.value).collect::<Vec<_>>(), expected);
+            assert_eq!(endpoints.filter_map(|token| token.value).collect::<Vec<_>>(), ["y"]);
         }
     }
 
