@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::activity::Activity;
+use agencysh_natives::cluster::arango::Position;
 use agencysh_natives::testing::test::TestRegistry;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
@@ -98,6 +99,7 @@ impl Host {
             let output = context.replace_output(Arc::new(debugging.output));
             let captured = captured();
 
+            let position = Position::current(&context);
             let session = ReplSession::with_names(host, names);
             let simulation = context.control.environment().simulation();
             let pause = Pause {
@@ -110,6 +112,8 @@ impl Host {
             let next = context
                 .extension::<Activity>()
                 .suspend_during(|| (debugging.on_pause)(pause));
+            // The script knows nothing of a look at another cluster.
+            context.control.clean_up(|| position.refuse_if_left(&context));
 
             context.replace_output(output);
             for feature in unsupported {

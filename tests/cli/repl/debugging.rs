@@ -1,7 +1,7 @@
 //! `--debug` and `breakpoint()`, in a pseudo-terminal.
 
 use crate::repl::{READY, Repl};
-use crate::support::{AGENT, Folder, agencysh_in, assert_contains, assert_in_order};
+use crate::support::{AGENT, Folder, agencysh_in, assert_contains, assert_in_order, embedded};
 
 fn start(command_line: &str, files: &[(&str, &str)]) -> Repl {
     let folder = Folder::new();
@@ -334,4 +334,26 @@ fn a_handle_prints_with_its_state_outside_of_a_simulation() {
     );
     repl.expect(READY);
     assert_contains(&repl.run("agent"), "running");
+}
+
+#[test]
+fn a_look_at_another_cluster_does_not_take_the_paused_code_there() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let test = "fn test_a() { assert(false); } fn tear_down() { db::create(`orders`); }";
+    let script = "db::collections(); breakpoint(); db::create(`orders`);";
+
+    for (command, name, code) in [("test", "a_test.rhai", test), ("run", "a.rhai", script)] {
+        let mut repl = start(
+            &format!("--endpoint {target} {command} --debug {name}"),
+            &[(name, code)],
+        );
+        repl.expect(READY);
+        repl.run(&format!("arango::reconnect(`{elsewhere}`);"));
+        repl.enter(":continue");
+        repl.expect("which may be another cluster");
+        repl.expect(READY);
+        repl.enter("exit");
+        assert_ne!(repl.ended().0, 0);
+    }
 }

@@ -31,10 +31,7 @@ pub(crate) fn watch_suite<T>(run: &Run, suite: impl FnOnce() -> T) -> T {
         && membership::is_running(run, Some(&current))
         && TargetGuard::is_left(run)
     {
-        *lock(&target.excursion) = Some(Excursion {
-            origin: None,
-            destination: current.endpoint().url(),
-        });
+        target.refuse(None, current.endpoint().url());
     }
 
     watch_step(run, suite, |_, _| moved_to_current(run))
@@ -124,6 +121,11 @@ fn watch_step<T>(
 }
 
 impl ArangoTarget {
+    /// Records an [`Excursion`].
+    pub(super) fn refuse(&self, origin: Option<Arc<Connection>>, destination: String) {
+        *lock(&self.excursion) = Some(Excursion { origin, destination });
+    }
+
     /// Returns the endpoint to which a test or hook has turned, if the connection is refused for that reason.
     pub fn excursion(&self) -> Option<String> {
         lock(&self.excursion).clone().map(|excursion| excursion.destination)

@@ -31,6 +31,16 @@ impl Position {
         }
     }
 
+    /// Refuses the connection until the next reconnect if this [is left](Self::is_left), for code that relies on it.
+    pub fn refuse_if_left(&self, run: &Run) {
+        let target = run.extension::<ArangoTarget>();
+        if let Some(current) = target.existing()
+            && self.is_left(run)
+        {
+            target.refuse(self.connection.clone(), current.endpoint().url());
+        }
+    }
+
     /// Returns whether the target has been replaced since, or `arango` is known to be in another cluster. A server
     /// that is down is no evidence of that, since a failover looks the same.
     pub fn is_left(&self, run: &Run) -> bool {
