@@ -67,6 +67,22 @@ impl ToolCall {
             .any(|argument| argument.split('=').next() == Some(option))
     }
 
+    /// Fails if a configuration file may name another server, which the endpoint of the cluster would replace.
+    fn check_configuration(&self) -> Result<()> {
+        let mut words = self.arguments.iter().flat_map(|argument| argument.splitn(2, '='));
+        let file = words
+            .find(|word| ["-c", "--config", "--configuration"].contains(word))
+            .and_then(|_| words.next());
+        if file.is_none_or(|file| file == "none") || self.server.is_some() || self.has_argument("--server.endpoint") {
+            return Ok(());
+        }
+        Err(ClusterError::InvalidArgument(
+            "the tool would not use an endpoint in its configuration file: pass --server.endpoint, or the \
+             option 'server'"
+                .to_owned(),
+        ))
+    }
+
     /// Returns the options for the endpoint and the credentials. Credentials in the call take precedence. Without any,
     /// the tool uses `secret_file`, or else logs in as `root` with an empty password.
     fn connection_options(&self, server: &Server, secret_file: Option<PathBuf>) -> Vec<(&'static str, OsString)> {
@@ -141,6 +157,7 @@ impl Cluster {
         if !READING_TOOLS.contains(&tool) {
             self.check_writable(&format!("run {tool}"))?;
         }
+        call.check_configuration()?;
         let server = self.tool_server(call)?;
         self.check_tool_route(&server)?;
         let program = self.find_tool(call).ok_or_else(|| ToolError::NotFound {

@@ -11,7 +11,7 @@ use agencysh_runtime::prelude::*;
 
 use super::{Cluster, Exit};
 use crate::cluster_error;
-use crate::system::env::child_environment;
+use crate::system::env::{for_child, inherited_environment};
 use crate::system::process::program_arguments::argument_strings;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -59,7 +59,7 @@ impl RunningTool {
             server: options.string("server")?,
             username: options.string("username")?,
             password: options.string("password")?,
-            environment: child_environment(run),
+            environment: for_child(run, inherited_environment(run)),
         };
 
         let process = cluster.start_tool(&call).map_err(|error| match error {
@@ -172,7 +172,8 @@ pub mod natives {
     ///
     /// `tool` is `arangodump`, `arangorestore`, `arangoimport`, `arangoexport` or `arangobench`, which is looked up
     /// beside the cluster's arangod and then in `PATH`; or the path of such a program. It gets the endpoint and the
-    /// credentials of the cluster, unless `args` has these options; secrets are not on its command line.
+    /// credentials of the cluster, unless `args` has these options; secrets are not on its command line. With a
+    /// configuration file in `args`, name the server there too, or with the option `server`.
     /// Returns `exit` and `signal` (one of them is `()`), `stopped` (false), and `output`: stdout and stderr, at most
     /// the last 16 MiB.
     /// Option `server: string`: any name of the server to connect to; the first running coordinator by default.
