@@ -63,15 +63,17 @@ pub fn readable_variables(run: &Run) -> Map {
     members.collect()
 }
 
-/// The environment for a child process that starts now. A variable of this process names the target only as long as
-/// the script works on that.
-pub(crate) fn child_environment(run: &Run) -> BTreeMap<OsString, OsString> {
-    let mut environment = inherited_environment(run);
+/// Prepares the environment of a child process that starts now. A variable of this process, even in a copy, names the
+/// target only as long as the script works on that.
+pub(crate) fn for_child(run: &Run, mut environment: BTreeMap<OsString, OsString>) -> BTreeMap<OsString, OsString> {
     for name in TARGET_VARIABLES {
-        let is_changed = lock(&run.extension::<EnvironmentVariables>().changes).contains_key(name);
-        let Some(value) = environment.get_mut(OsStr::new(name)).filter(|_| !is_changed) else {
+        let is_set = lock(&run.extension::<EnvironmentVariables>().changes).contains_key(name);
+        let Some(value) = environment.get_mut(OsStr::new(name)) else {
             continue;
         };
+        if is_set || std::env::var_os(name).as_ref() != Some(value) {
+            continue;
+        }
 
         if TargetGuard::is_left(run) {
             environment.remove(OsStr::new(name));
@@ -86,7 +88,7 @@ pub(crate) fn child_environment(run: &Run) -> BTreeMap<OsString, OsString> {
 }
 
 /// The variables that a script may read and pass on. A child process could otherwise reveal the others.
-fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
+pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
     for name in lock(&run.extension::<EnvironmentVariables>().withheld).iter() {
         environment.remove(OsStr::new(name));
@@ -128,7 +130,7 @@ pub(crate) mod natives {
         Ok(value.map_or_else(|| default.unwrap_or_default(), Into::into))
     }
 
-    /// Sets an environment variable for this run and the programs that it starts.
+    /// Sets an environment variable for `env::get` and the programs that this run starts.
     ///
     /// `env::set(name: string, value: any) -> ()`
     ///

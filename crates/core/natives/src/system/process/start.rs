@@ -15,7 +15,7 @@ use agencysh_runtime::prelude::*;
 use super::spawn::SpawnRequest;
 use super::{Child, Children, Communication, OutputPipe, script, status_map, with_pid};
 use crate::io_error;
-use crate::system::env::child_environment;
+use crate::system::env::{for_child, inherited_environment};
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
 use crate::testing::test::TestRegistry;
@@ -146,9 +146,9 @@ fn set_variable(environment: &mut BTreeMap<OsString, OsString>, name: &str, valu
 
 /// The inherited environment with the changes of option `env`.
 fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, OsString>> {
-    let mut environment = child_environment(run);
+    let mut environment = inherited_environment(run);
     let Some(changes) = options.value("env")? else {
-        return Ok(environment);
+        return Ok(for_child(run, environment));
     };
 
     if let Some(map) = changes.read_lock::<Map>() {
@@ -172,7 +172,7 @@ fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, Os
         return Err(wrong_type("option 'env'", "a map or an array", changes));
     }
 
-    Ok(environment)
+    Ok(for_child(run, environment))
 }
 
 /// Target of a standard stream, as in the options `stdin`, `stdout` and `stderr`.
