@@ -374,12 +374,17 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
     if !args.no_init && runner.run_init_file().is_break() {
         return Ok(runner.code);
     }
+    let target = session.borrow().host().context.extension::<ArangoTarget>();
+    if target.take_failed_reconnect() {
+        return Err(UsageError::Other(
+            "the startup file has failed to reconnect; pass --no-init to run this input on the target".to_owned(),
+        ));
+    }
 
     // As in a file of JavaScript, invalid bytes are replaced.
     let mut input = TextReader::lossy(std::io::stdin());
     let mut exit_code = ExitCode::OK;
     while let Some(entry) = read_piped_entry(&mut input, &session)? {
-        let target = session.borrow().host().context.extension::<ArangoTarget>();
         let uses = target.use_number();
         let next = runner.run(&entry);
         if interrupt::is_pressed() {
