@@ -444,6 +444,8 @@ impl SelectedCommand {
         let remedy = match (path.as_str(), name) {
             ("test", "format" | "json") => "use --report",
             ("test", "log-output" | "log-json") => "the log is part of a test's output, so use --show-output",
+            // Without it, the command would act on the cluster of a variable.
+            (_, "endpoint") if path.starts_with("cluster ") => "name the cluster with --topology FILE",
             _ => "leave it out",
         };
         let message = if self.shared.unenforceable.contains(&name) {

@@ -197,6 +197,15 @@ fn a_pipe_ends_after_a_reconnect_that_has_not_left_the_server() {
             "{result:?}"
         );
     }
+
+    folder.file(".arangosh.rc", "arango.reconnect('tpc://127.0.0.1:1', '_system');");
+    let mut shell = assert_cmd::Command::new(&arangosh);
+    shell.env("HOME", folder.path()).write_stdin("print('first')");
+    let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
+    assert!(
+        !result.stdout.contains("first") && result.stderr.contains("has failed to reconnect"),
+        "{result:?}"
+    );
 }
 
 #[test]
@@ -227,6 +236,12 @@ fn a_child_inherits_no_variable_that_leads_elsewhere() {
     assert_contains(
         &run(&["eval", &format!("arango::reconnect(`{target}`); {child}")]),
         &target,
+    );
+
+    let with_copy = child.replace("`]))", "`], #{ env: env::all() }))");
+    assert_contains(
+        &run(&["eval", &format!("arango::reconnect(`{elsewhere}`); {with_copy}")]),
+        "[]",
     );
 
     let folder = Folder::new();
@@ -388,4 +403,35 @@ fn advice_names_a_topology_file_for_any_directory() {
         &agencysh_in(&folder, &["doctor", "--topology", "t.json"]).stdout,
         "/t.json",
     );
+}
+
+#[test]
+fn no_advice_drops_the_only_mention_of_a_cluster() {
+    let result = output_of(program().args(["cluster", "down", "--endpoint", UNREACHABLE]));
+    assert_exit(&result, 2, "name the cluster with --topology FILE");
+}
+
+#[test]
+fn a_client_tool_is_not_sent_past_its_configuration_file() {
+    for (args, expected) in [
+        (
+            "[`-c`, `staging.conf`]",
+            "would not use an endpoint in its configuration file",
+        ),
+        (
+            "[`--configuration=staging.conf`]",
+            "would not use an endpoint in its configuration file",
+        ),
+        ("[`-c`, `none`]", "neither beside arangod"),
+        (
+            "[`-c`, `a.conf`], #{ server: `coordinator1` }",
+            "neither beside arangod",
+        ),
+    ] {
+        let code = format!("cluster::run_tool(`./none/arangorestore`, {args})");
+        assert_contains(
+            &output_of(program().args(["--embedded=1,1,1", "eval", &code])).stderr,
+            expected,
+        );
+    }
 }
