@@ -416,11 +416,10 @@ pub mod natives {
     fn reconnect(run: &Run, endpoint: Dynamic, options: Result<CallOptions>) -> Result<bool> {
         // The runner has to learn of the attempt even if an argument is wrong, such as an unset variable.
         let target = target(run);
-        *lock(&target.pending_reconnect) = Some(endpoint.to_string());
-        let endpoint = endpoint
-            .as_immutable_string_ref()
-            .map_err(|_| wrong_type("endpoint", "a string", &endpoint))?;
-        let endpoint = endpoint.as_str();
+        let text = endpoint.clone().into_string();
+        // Any other value may hold a password.
+        *lock(&target.pending_reconnect) = Some(text.clone().unwrap_or_else(|_| "(no string)".to_owned()));
+        let endpoint = &text.map_err(|_| wrong_type("endpoint", "a string", &endpoint))?;
         let options = options?;
 
         let hosts = run.hosts()?;
