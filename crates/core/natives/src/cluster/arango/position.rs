@@ -58,26 +58,39 @@ impl Position {
         if compared.ptr_eq(&Arc::downgrade(&later)) {
             return is_elsewhere;
         }
-        let is_elsewhere = match self.connection.clone().or_else(|| first_connection(run)) {
-            Some(earlier) => membership::is_other_cluster(run, &earlier, &later),
+        // The target's other endpoints stand in for one that is down.
+        let mut earlier = Vec::from_iter(self.connection.clone());
+        if earlier.iter().all(|own| membership::is_made_for_target(run, own)) {
+            let is_new = |other: &Arc<Connection>| earlier.iter().all(|own| own.endpoint() != other.endpoint());
+            let others: Vec<_> = target_connections(run).into_iter().filter(is_new).collect();
+            earlier.extend(others);
+        }
+        let is_elsewhere = if earlier.is_empty() {
             // The run has started its target, or has none.
-            None => membership::is_running(run, Some(&later)),
+            membership::is_running(run, Some(&later))
+        } else {
+            earlier
+                .iter()
+                .any(|earlier| membership::is_other_cluster(run, earlier, &later))
         };
         *lock(&self.verdict) = (Arc::downgrade(&later), is_elsewhere);
         is_elsewhere
     }
 }
 
-/// Returns a connection to the first of the running servers that the user has named.
-fn first_connection(run: &Run) -> Option<Arc<Connection>> {
+/// Returns connections to the running servers that the user has named.
+fn target_connections(run: &Run) -> Vec<Arc<Connection>> {
     let target = run.extension::<TargetSettings>().options();
-    let options = ConnectionOptions {
-        database: run.extension::<ArangoTarget>().first_database.clone(),
-        access: target.access,
-        hosts: target.hosts,
-        ..ConnectionOptions::new(target.endpoints.first()?.clone())
-    };
-    Connection::new(options).ok().map(Arc::new)
+    let connections = target.endpoints.iter().filter_map(|endpoint| {
+        let options = ConnectionOptions {
+            database: run.extension::<ArangoTarget>().first_database.clone(),
+            access: target.access.clone(),
+            hosts: target.hosts.clone(),
+            ..ConnectionOptions::new(endpoint.clone())
+        };
+        Connection::new(options).ok()
+    });
+    connections.map(Arc::new).collect()
 }
 
 impl ArangoTarget {
