@@ -239,10 +239,14 @@ fn a_child_inherits_no_variable_that_leads_elsewhere() {
     );
 
     let with_copy = child.replace("`]))", "`], #{ env: env::all() }))");
-    assert_contains(
-        &run(&["eval", &format!("arango::reconnect(`{elsewhere}`); {with_copy}")]),
-        "[]",
-    );
+    let code = format!("arango::reconnect(`{elsewhere}`); {with_copy}");
+    let result = output_of(program().env("AGENCYSH_ENDPOINT", &target).args(["eval", &code]));
+    assert_contains(&result.stderr, "option 'env' names the target");
+
+    let code = format!("arango::reconnect(`{elsewhere}`); {child}");
+    let with_outage = format!("{UNREACHABLE},{target}");
+    let result = output_of(program().env("AGENCYSH_ENDPOINT", with_outage).args(["eval", &code]));
+    assert_contains(&result.stdout, "[]");
 
     let folder = Folder::new();
     folder.file(
@@ -434,4 +438,25 @@ fn a_client_tool_is_not_sent_past_its_configuration_file() {
             expected,
         );
     }
+}
+
+#[test]
+fn a_map_in_place_of_an_endpoint_is_not_quoted() {
+    let cluster = embedded(1, 1, 1);
+    let folder = Folder::new();
+    let code = "fn test_a() { arango::reconnect(#{ password: env::get(`WORD`) }); } fn test_b() { db::collections(); }";
+    let file = folder.file("a_test.rhai", code);
+    let args = [
+        "--endpoint",
+        &cluster.find("coordinator1").unwrap().url,
+        "test",
+        "--no-dump",
+        &file,
+    ];
+
+    let result = output_of(program().current_dir(folder.path()).env("WORD", "s3same").args(args));
+    assert!(
+        result.stdout.contains("has turned to") && !result.stdout.contains("s3same"),
+        "{result:?}"
+    );
 }

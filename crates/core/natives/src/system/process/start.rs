@@ -146,9 +146,9 @@ fn set_variable(environment: &mut BTreeMap<OsString, OsString>, name: &str, valu
 
 /// The inherited environment with the changes of option `env`.
 fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, OsString>> {
-    let mut environment = inherited_environment(run);
+    let mut environment = for_child(run, inherited_environment(run));
     let Some(changes) = options.value("env")? else {
-        return Ok(for_child(run, environment));
+        return Ok(environment);
     };
 
     if let Some(map) = changes.read_lock::<Map>() {
@@ -172,7 +172,14 @@ fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, Os
         return Err(wrong_type("option 'env'", "a map or an array", changes));
     }
 
-    Ok(for_child(run, environment))
+    // It may be a copy of the whole environment, or be meant so.
+    let count = environment.len();
+    let environment = for_child(run, environment);
+    ensure!(
+        environment.len() == count,
+        "option 'env' names the target, which arango has left; leave that variable out, or pass it on with env::set"
+    );
+    Ok(environment)
 }
 
 /// Target of a standard stream, as in the options `stdin`, `stdout` and `stderr`.
