@@ -69,11 +69,13 @@ impl ToolCall {
 
     /// Fails if a configuration file may name another server, which the endpoint of the cluster would replace.
     fn check_configuration(&self) -> Result<()> {
-        let mut words = self.arguments.iter().flat_map(|argument| argument.splitn(2, '='));
-        let file = words
-            .find(|word| ["-c", "--config", "--configuration"].contains(word))
-            .and_then(|_| words.next());
-        if file.is_none_or(|file| file == "none") || self.server.is_some() || self.has_argument("--server.endpoint") {
+        let words: Vec<&str> = self
+            .arguments
+            .iter()
+            .flat_map(|argument| argument.splitn(2, '='))
+            .collect();
+        let is_file = |pair: &[&str]| ["-c", "--config", "--configuration"].contains(&pair[0]) && pair[1] != "none";
+        if !words.windows(2).any(is_file) || self.server.is_some() || self.has_argument("--server.endpoint") {
             return Ok(());
         }
         Err(ClusterError::InvalidArgument(
