@@ -398,7 +398,10 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         let has_stayed = target.use_number() == uses && names_reconnect(&entry);
         let is_move = target.take_failed_reconnect() || has_stayed || is_meant_as_target(&entry);
         match next {
-            ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_move => break,
+            ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_move => {
+                output::note("note: the rest of the input is skipped, since it may be meant for another server");
+                break;
+            }
             ControlFlow::Continue(()) => {}
             // The command `exit` only ends the input, so earlier failures count.
             ControlFlow::Break(()) if ReplCommand::parse(&entry).is_some_and(|command| command.is_exit()) => break,
