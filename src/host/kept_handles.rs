@@ -94,7 +94,7 @@ pub(super) fn has_stayed_behind(run: &NativeContext, value: &Dynamic, has_left_t
     }
 }
 
-/// What is known about the modules that have run, by the addresses of their files.
+/// The records of the loaded modules, keyed by the pointers to their files.
 #[derive(Default)]
 struct ModuleRecords(Mutex<HashMap<usize, ModuleRecord>>);
 
@@ -131,10 +131,15 @@ impl ImportCheck for SameCluster {
     fn has_run(&self, resolver: &Resolver, file: &Arc<File>, begun: u32) {
         let run = &resolver.context;
         let target = run.extension::<ArangoTarget>();
+        let has_used_cluster = target.use_number() != begun;
         let record = ModuleRecord {
             _file: Arc::downgrade(file),
             selection: target.selection_number(),
-            position: (target.use_number() != begun).then(|| Position::current(run)),
+            position: if has_used_cluster {
+                Some(Position::current(run))
+            } else {
+                None
+            },
         };
         lock(&run.extension::<ModuleRecords>().0).insert(Arc::as_ptr(file).addr(), record);
     }

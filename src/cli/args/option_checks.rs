@@ -223,7 +223,10 @@ impl ParsedCommandLine<'_> {
                 .is_some_and(|file| file == Path::new("-") || file.exists()),
             _ => false,
         };
-        has_script.then(|| matches.get_raw("arguments").map_or(0, Iterator::count))
+        if !has_script {
+            return None;
+        }
+        Some(matches.get_raw("arguments").map_or(0, Iterator::count))
     }
 
     /// If `name` is a spelling of a protective option, returns it as a usage line has it, such as `--endpoint URL`. The

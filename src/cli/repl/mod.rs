@@ -420,7 +420,7 @@ fn is_meant_as_target(entry: &str) -> bool {
     })
 }
 
-/// Returns whether an entry has a method that changes the connection, perhaps misspelt.
+/// Returns whether an entry calls a method that changes the connection, perhaps misspelt.
 fn names_reconnect(entry: &str) -> bool {
     let mut methods = entry
         .split('.')

@@ -51,7 +51,7 @@ fn record_change_of_handle(name, value) {
     value
 }
 
-/// Returns the value of a member that lists servers. As in arangosh, an edit lasts, and `managed_cluster` checks it.
+/// Returns the value of a member that lists servers. An edit of it lasts, and `managed_cluster` checks it.
 ///
 /// `servers::member_list(member: string, present: List) -> List`
 fn member_list(member, present) {
