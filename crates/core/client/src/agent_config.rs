@@ -33,6 +33,12 @@ pub(crate) fn leader_id(config: &Value) -> Option<&str> {
         .filter(|id| !id.is_empty())
 }
 
+/// Returns the addresses of the agents that a coordinator or DB-server names in its `/_admin/status`.
+pub fn used_agents(status: &Value) -> impl Iterator<Item = &str> {
+    let used = status["agency"]["agencyComm"]["endpoints"].as_array();
+    used.into_iter().flatten().filter_map(Value::as_str)
+}
+
 /// Returns whether an agent's configuration lists all members. An agent that has lost its data knows only itself.
 pub fn has_complete_pool(config: &Value) -> bool {
     let size = config["configuration"]["agency size"].as_u64();

@@ -23,7 +23,7 @@ mod temporary;
 pub mod unsupported;
 
 pub use access::ServerAccess;
-pub use agent_config::{Agent, MAX_AGENTS, has_complete_pool, parse_agents};
+pub use agent_config::{Agent, MAX_AGENTS, has_complete_pool, parse_agents, used_agents};
 pub use async_transport::{AsyncTransport, BoxFuture};
 use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};

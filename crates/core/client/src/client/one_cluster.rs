@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::members::{REPORT_PATH, ServerList, reported_servers};
 use super::retry::ApiCall;
 use super::{AgencyClient, ClientAuth, ClientError, ClientOptions, Result, finish};
-use crate::agent_config::{Agent, CONFIG_PATH, has_complete_pool, parse_agents};
+use crate::agent_config::{Agent, CONFIG_PATH, has_complete_pool, parse_agents, used_agents};
 use crate::http::{Endpoint, HttpError, Request};
 
 /// How long an endpoint gets to show its cluster. Several are given so that a run outlasts one that hangs.
@@ -124,16 +124,11 @@ impl AgencyClient {
     /// A DB-server has no report, and only administrators get that of a coordinator. These agents have no ids.
     fn agents_used_at(&self, endpoint: &Endpoint) -> Result<ServerList> {
         let status = self.peek_at(endpoint, "/_admin/status")?;
-        let used = status["agency"]["agencyComm"]["endpoints"].as_array();
-        let agents = used
-            .into_iter()
-            .flatten()
-            .filter_map(Value::as_str)
-            .map(|address| Agent {
-                id: String::new(),
-                endpoint: address.to_owned(),
-                is_leader: false,
-            });
+        let agents = used_agents(&status).map(|address| Agent {
+            id: String::new(),
+            endpoint: address.to_owned(),
+            is_leader: false,
+        });
         Ok(ServerList {
             agents: agents.collect(),
             members: Vec::new(),

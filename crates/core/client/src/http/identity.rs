@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use super::record::decode;
 use super::{Auth, Endpoint, HttpError, Request, Response, Result, TlsOptions};
 use crate::ClientAuth;
-use crate::agent_config::{Agent, CONFIG_PATH, MAX_AGENTS, has_complete_pool, own_id, parse_agents};
+use crate::agent_config::{Agent, CONFIG_PATH, MAX_AGENTS, has_complete_pool, own_id, parse_agents, used_agents};
 use crate::temporary::is_temporary_status;
 
 const STATUS_PATH: &str = "/_admin/status";
@@ -111,7 +111,7 @@ impl ShownIdentity {
         let body = decode(&answer.body).unwrap_or_default();
         if let Identity::Server(_) | Identity::WithAgents { .. } = recipient.identity {
             shown.id = body["serverInfo"]["persistedId"].as_str().map(str::to_owned);
-            shown.used_agents = Vec::deserialize(&body["agency"]["agencyComm"]["endpoints"]).unwrap_or_default();
+            shown.used_agents = used_agents(&body).map(str::to_owned).collect();
             return shown;
         }
 
