@@ -144,7 +144,8 @@ fn bypasses_proxy(host: &str, port: u16, exceptions: &str) -> bool {
 ///
 /// An empty part on the left matches anything, and one on the right keeps the original. The `Host` header and the
 /// check of the certificate still use the original name.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("{from}:{to}")]
 pub struct ConnectTo {
     from: PartialAddress,
     to: PartialAddress,
@@ -176,6 +177,13 @@ impl FromStr for ConnectTo {
 struct PartialAddress {
     host: Option<String>,
     port: Option<u16>,
+}
+
+impl std::fmt::Display for PartialAddress {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let port = self.port.map(|port| port.to_string()).unwrap_or_default();
+        write!(formatter, "{}:{port}", self.host.as_deref().unwrap_or_default())
+    }
 }
 
 impl PartialAddress {

@@ -707,7 +707,7 @@ pub mod natives {
     /// `cluster.snapshot(options?: map) -> map`
     ///
     /// The keys are those of arangosh's instance manager, and `version` and `instanceCount`; `arangods` lists the
-    /// servers.
+    /// servers. A cluster with another route than the run's also has `connect_to`, and `proxy` without its login.
     /// Option `secrets: boolean = false`: includes secrets, which are masked otherwise.
     /// Errors: `cluster.start` (4) and others when the cluster does not start.
     /// arangosh equivalent: `instanceManager.getStructure()`, `instance.getStructure()`, `agencyMgr.getStructure()`.
@@ -720,9 +720,9 @@ pub mod natives {
     /// let again = cluster::adopt(taken);
     /// assert::equal(again.snapshot().arangods, taken.arangods);
     /// ```
-    fn snapshot(cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
+    fn snapshot(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
         let with_secrets = options.is_set("secrets")?;
-        Ok(from_json(snapshot::snapshot(cluster, with_secrets)?))
+        Ok(from_json(snapshot::snapshot(run, cluster, with_secrets)?))
     }
 
     /// Changes the configuration of all running agents.

@@ -9,6 +9,7 @@ use agencysh_logging::secrets::{DATA_MASK, mask_json};
 use agencysh_runtime::prelude::*;
 use serde_json::{Value, json};
 
+use super::target::TargetSettings;
 use super::{Cluster, Role, Server, State, port_of};
 use crate::cluster_error;
 use crate::system::fs::path_string;
@@ -17,7 +18,7 @@ use crate::system::fs::path_string;
 const VERSION: i64 = 2;
 
 /// Describes a cluster. Secrets are masked unless `with_secrets` is set.
-pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
+pub(super) fn snapshot(run: &Run, cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let backend = cluster.backend();
     let instances = cluster.servers_for_diagnosis().map_err(cluster_error)?;
     let options = backend.options();
@@ -77,6 +78,14 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     });
 
     let mut snapshot = merge(own, &common);
+    // Without the handle's own route, the same addresses may lead to another cluster.
+    let route = backend.access().map_err(cluster_error)?.routing;
+    if route.is_custom() && route != run.extension::<TargetSettings>().route {
+        snapshot["connect_to"] = route.connect_to().iter().map(ToString::to_string).collect();
+        if let Some(proxy) = route.proxy() {
+            snapshot["proxy"] = proxy.to_string().into();
+        }
+    }
     if !with_secrets {
         mask_json("", &mut snapshot, DATA_MASK);
     }
