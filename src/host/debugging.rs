@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::activity::Activity;
-use agencysh_natives::cluster::arango::Position;
+use agencysh_natives::cluster::arango::ClusterPosition;
 use agencysh_natives::testing::test::TestRegistry;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
@@ -99,7 +99,7 @@ impl Host {
             let output = context.replace_output(Arc::new(debugging.output));
             let captured = captured();
 
-            let position = Position::current(&context);
+            let position = ClusterPosition::current(&context);
             let session = ReplSession::with_names(host, names);
             let simulation = context.control.environment().simulation();
             let pause = Pause {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_natives::cluster::arango::{ArangoTarget, Position, TargetGuard, has_left_origin};
+use agencysh_natives::cluster::arango::{ArangoTarget, ClusterPosition, TargetGuard, has_left_origin};
 use agencysh_natives::cluster::target::TargetAccess;
 use agencysh_natives::handle::{is_left_behind, is_of_other_connection};
 use agencysh_natives::{NativeError, cell_content, cell_identity};
@@ -105,7 +105,7 @@ struct ModuleRecord {
     /// The [`ArangoTarget::selection_number`] at its last import.
     selection: u32,
     /// Set if its statements have chosen a server or asked for one. It may keep an address then, which is no handle.
-    position: Option<Position>,
+    position: Option<ClusterPosition>,
 }
 
 fn record_of(run: &NativeContext, file: &Arc<File>) -> Option<ModuleRecord> {
@@ -136,7 +136,7 @@ impl ImportCheck for SameCluster {
             _file: Arc::downgrade(file),
             selection: target.selection_number(),
             position: if has_used_cluster {
-                Some(Position::current(run))
+                Some(ClusterPosition::current(run))
             } else {
                 None
             },

@@ -375,7 +375,7 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         return Ok(runner.code);
     }
     let target = session.borrow().host().context.extension::<ArangoTarget>();
-    if target.take_failed_reconnect() {
+    if target.excursion().is_some() {
         return Err(UsageError::Other(
             "the startup file has failed to reconnect; pass --no-init to run this input on the target".to_owned(),
         ));
@@ -396,7 +396,7 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
 
         // It may have failed before the call, for example at an undefined password.
         let has_stayed = target.use_number() == uses && names_reconnect(&entry);
-        let is_move = target.take_failed_reconnect() || has_stayed || is_meant_as_target(&entry);
+        let is_move = target.excursion().is_some() || has_stayed || is_meant_as_target(&entry);
         match next {
             ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_move => {
                 output::note("note: the rest of the input is skipped, since it may be meant for another server");

@@ -11,7 +11,7 @@ use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
 
 use super::error::{to_script_error, to_transport_error};
-use super::{ArangoTarget, TargetGuard};
+use super::{ArangoTarget, TargetGuard, excursion};
 use crate::cluster::connection_settings::{self, settings_error};
 use crate::cluster::target::TargetAccess;
 
@@ -80,13 +80,16 @@ fn keeps_credentials(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> R
     }
     let current = connection(run)?;
     let is_local = current.endpoint().is_loopback() && endpoint.is_loopback();
-    if !options.is_set("arangosh_defaults")? || is_local || current.endpoint().has_same_host(endpoint) {
+    if !options.is_set("arangosh_defaults")? || current.endpoint() == endpoint {
         return Ok(true);
     }
 
     // A script for arangosh has merely left out the user, which is no wish to show a password to a stranger. On the way
     // back from one, the target gets its own credentials.
-    Ok(TargetAccess::lists(run, endpoint)? && TargetAccess::lists(run, current.endpoint())?)
+    if TargetAccess::lists(run, endpoint)? {
+        return TargetAccess::lists_alias(run, current.endpoint());
+    }
+    Ok(is_local || current.endpoint().has_same_host(endpoint))
 }
 
 /// The trust settings and the client certificate for credentials that are kept, unless options name others.
@@ -115,6 +118,45 @@ fn kept_tls(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &
         defaults.client_key.clone_from(&current.tls().client_key);
     }
     Ok(defaults)
+}
+
+/// Makes a server the current one, if it accepts the login.
+fn connect(run: &Run, endpoint: &Dynamic, options: Result<CallOptions>) -> Result<()> {
+    let target = target(run);
+    let text = endpoint.clone().into_string();
+    let endpoint = &text.map_err(|_| wrong_type("endpoint", "a string", endpoint))?;
+    let options = options?;
+
+    let hosts = run.hosts()?;
+    let warn = options.is_set("warn")?;
+    run.control.check()?;
+
+    let mut server = connection_options(run, endpoint, &options)?;
+    server.hosts = hosts;
+
+    let endpoint = server.configured_address.clone();
+    let auth = server.access.auth.clone();
+    // Switching before the first request keeps the new server current even if that request fails.
+    if options.is_set("force")? {
+        target.select(server.clone())?;
+        target.mark_reconnected();
+    }
+    if let Err(error) = target.connections.reconnect(server, &run.control) {
+        let mut error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
+        if error.code() == Some(401) && auth.depends_on_clock() {
+            error = error.with_context("likely_reason", auth.rejection_reason());
+        }
+
+        // A deadline or an interrupt says nothing about the server.
+        if warn && error.stop().is_none() {
+            let text = format!("cannot connect to '{endpoint}': {}", error.message());
+            log::log(run, LogLevel::Warning, GENERAL_TOPIC, &text.into())?;
+        }
+        return Err(error.with_context("endpoint", endpoint));
+    }
+
+    target.mark_reconnected();
+    Ok(())
 }
 
 #[natives("arango")]
@@ -407,6 +449,8 @@ pub mod natives {
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
     /// `arango.refused` with the server's message and its status as `code`; `argument.invalid`. Also
     /// `permission.network` (11); `deadline.script` (36). The previous connection stays current without `force`.
+    /// But if that leads to running servers, and `endpoint` may belong to another cluster, it is refused until the next
+    /// reconnect (`usage.target`), and so is the target.
     /// arangosh equivalent: `arango.reconnect(endpoint, database, username, password, warn, jwtSecret)`.
     ///
     /// ```rhai
@@ -414,44 +458,13 @@ pub mod natives {
     /// assert::equal(arango::user(), "root");
     /// ```
     fn reconnect(run: &Run, endpoint: Dynamic, options: Result<CallOptions>) -> Result<bool> {
-        // The runner has to learn of the attempt even if an argument is wrong, such as an unset variable.
-        let target = target(run);
-        let text = endpoint.clone().into_string();
-        // Any other value may hold a password.
-        *lock(&target.pending_reconnect) = Some(text.clone().unwrap_or_else(|_| "(no string)".to_owned()));
-        let endpoint = &text.map_err(|_| wrong_type("endpoint", "a string", &endpoint))?;
-        let options = options?;
-
-        let hosts = run.hosts()?;
-        let warn = options.is_set("warn")?;
-        run.control.check()?;
-
-        let mut server = connection_options(run, endpoint, &options)?;
-        server.hosts = hosts;
-
-        let endpoint = server.configured_address.clone();
-        let auth = server.access.auth.clone();
-        // Switching before the first request keeps the new server current even if that request fails.
-        if options.is_set("force")? {
-            target.select(server.clone())?;
-            target.mark_reconnected();
+        let selections = target(run).selection_count();
+        let result = connect(run, &endpoint, options);
+        // This includes a wrong argument, such as an unset variable.
+        if result.is_err() && target(run).selection_count() == selections {
+            excursion::record_failed_reconnect(run, endpoint.into_string().ok().as_deref());
         }
-        if let Err(error) = target.connections.reconnect(server, &run.control) {
-            let mut error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
-            if error.code() == Some(401) && auth.depends_on_clock() {
-                error = error.with_context("likely_reason", auth.rejection_reason());
-            }
-
-            // A deadline or an interrupt says nothing about the server.
-            if warn && error.stop().is_none() {
-                let text = format!("cannot connect to '{endpoint}': {}", error.message());
-                log::log(run, LogLevel::Warning, GENERAL_TOPIC, &text.into())?;
-            }
-            return Err(error.with_context("endpoint", endpoint));
-        }
-
-        target.mark_reconnected();
-        Ok(true)
+        result.map(|()| true)
     }
 
     /// Returns the handle of the current connection, by which it can be made current again.

@@ -1,7 +1,8 @@
-//! Refuses the connection after a test or hook that has turned to another cluster than it began on.
+//! Refuses the connection after a test or hook that has turned to another cluster than it began on, and after a
+//! reconnect that has failed to.
 //!
-//! The hooks and tests after it may mean either cluster, so neither staying nor returning would be safe. Nor may they
-//! rely on a hook to leave running servers: a filter, a skip or a failure would let them run there.
+//! The code after it may mean either cluster, so neither staying nor returning would be safe. Nor may tests rely on a
+//! hook to leave running servers: a filter, a skip or a failure would let them run there.
 
 use std::sync::Arc;
 
@@ -13,7 +14,8 @@ use agencysh_runtime::prelude::*;
 use super::{ArangoTarget, TargetGuard, membership};
 use crate::cluster::target::TargetAccess;
 
-/// A move to another cluster that has outlasted its test or hook. The next selection of a connection ends it.
+/// A move to another cluster that has failed, or outlasted its test or hook. The next selection of a connection
+/// ends it.
 #[derive(Clone)]
 pub(super) struct Excursion {
     /// The connection from before; `None` if the run had not used its first one.
@@ -34,61 +36,23 @@ pub(crate) fn watch_suite<T>(run: &Run, suite: impl FnOnce() -> T) -> T {
         target.refuse(None, current.endpoint().url());
     }
 
-    watch_step(run, suite, |_, _| moved_to_current(run))
+    watch_step(run, suite)
 }
 
-/// As [`watch_suite`], for a test that returns whether it has passed.
-pub(crate) fn watch_test(run: &Run, test: impl FnOnce() -> bool) {
-    watch_step(run, test, |has_passed, origin| any_move(run, *has_passed, origin));
-}
-
-/// As [`watch_test`]. A hook that `has_passed` may choose the cluster for its tests, unless it leaves running servers.
+/// As [`watch_step`]. A hook that `has_passed` may choose the cluster for its tests, unless it leaves running servers.
 pub(crate) fn watch_hook<T>(run: &Run, hook: impl FnOnce() -> T, has_passed: impl FnOnce(&T) -> bool) -> T {
-    watch_step(run, hook, |result, origin| {
-        if has_passed(result) && !membership::is_running(run, origin) {
-            return None;
-        }
-        // Its tests would run on those servers even if it has caught the failure of a reconnect.
-        any_move(run, false, origin)
+    watch(run, hook, |result, origin| {
+        has_passed(result) && !membership::is_running(run, origin)
     })
 }
 
-/// Where a step has taken the connection.
-enum Move {
-    To(Arc<Connection>),
-    /// A reconnect to this endpoint has failed.
-    Failed(String),
+/// Runs a test or a suite, which has to end in the cluster in which it began.
+pub(crate) fn watch_step<T>(run: &Run, step: impl FnOnce() -> T) -> T {
+    watch(run, step, |_, _| false)
 }
 
-fn moved_to_current(run: &Run) -> Option<Move> {
-    let target = run.extension::<ArangoTarget>();
-    target.existing().filter(|_| target.has_reconnected()).map(Move::To)
-}
-
-/// A step that has failed to leave running servers counts as having left them, since its cleanup is not for those.
-fn any_move(run: &Run, has_passed: bool, origin: Option<&Connection>) -> Option<Move> {
-    let pending = lock(&run.extension::<ArangoTarget>().pending_reconnect).take();
-    let Some(endpoint) = pending.filter(|_| !has_passed && membership::is_running(run, origin)) else {
-        return moved_to_current(run);
-    };
-
-    let is_known = Endpoint::parse(&endpoint).is_ok_and(|address| {
-        origin.is_some_and(|origin| origin.endpoint().url() == address.url())
-            || TargetAccess::lists_alias(run, &address).unwrap_or(false)
-    });
-    if is_known {
-        moved_to_current(run)
-    } else {
-        Some(Move::Failed(endpoint))
-    }
-}
-
-/// `find_move` gets the result of the step, and the connection on which it began.
-fn watch_step<T>(
-    run: &Run,
-    step: impl FnOnce() -> T,
-    find_move: impl FnOnce(&T, Option<&Connection>) -> Option<Move>,
-) -> T {
+/// `may_move` gets the result of the step, and the connection on which it began.
+fn watch<T>(run: &Run, step: impl FnOnce() -> T, may_move: impl FnOnce(&T, Option<&Connection>) -> bool) -> T {
     if membership::is_in_framework(run) {
         return step();
     }
@@ -98,26 +62,45 @@ fn watch_step<T>(
     let unfinished = lock(&target.excursion).clone();
     let origin = unfinished.map_or_else(|| target.existing(), |excursion| excursion.origin);
 
-    *lock(&target.pending_reconnect) = None;
     let result = step();
-    if lock(&target.excursion).is_some() {
+    let Some(current) = target.existing().filter(|_| target.has_reconnected()) else {
         return result;
+    };
+    // The step may have used up its time.
+    run.control.clean_up(|| {
+        if target.excursion().is_none()
+            && !may_move(&result, origin.as_deref())
+            && !membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false)
+        {
+            target.refuse(origin, current.endpoint().url());
+        }
+    });
+    result
+}
+
+/// Refuses running servers after a failure to leave them for `endpoint`, since a `catch` or a cleanup is not for those.
+pub(super) fn record_failed_reconnect(run: &Run, endpoint: Option<&str>) {
+    let target = run.extension::<ArangoTarget>();
+    let current = target.existing();
+    if target.excursion().is_some()
+        || membership::is_in_framework(run)
+        || !membership::is_running(run, current.as_deref())
+    {
+        return;
     }
 
-    // The step may have used up its time.
-    let destination = run.control.clean_up(|| match find_move(&result, origin.as_deref())? {
-        Move::To(current) => {
-            let has_stayed = membership::has_stayed(run, origin.as_deref(), &current).unwrap_or(false);
-            if has_stayed {
-                None
-            } else {
-                Some(current.endpoint().url())
-            }
-        }
-        Move::Failed(endpoint) => Some(endpoint),
+    let address = endpoint.and_then(|text| Endpoint::parse(text).ok());
+    let is_nearby = address.as_ref().is_some_and(|address| {
+        let current = current.as_deref();
+        let is_in_target = |current| membership::is_in_target(run, current).is_ok_and(|verdict| verdict == Some(true));
+        current.is_some_and(|current| current.endpoint().url() == address.url())
+            || (TargetAccess::lists_alias(run, address).unwrap_or(false) && current.is_none_or(is_in_target))
     });
-    *lock(&target.excursion) = destination.map(|destination| Excursion { origin, destination });
-    result
+    if !is_nearby {
+        // Any other value may hold a password.
+        let destination = address.map_or_else(|| "(no endpoint)".to_owned(), |address| address.url());
+        target.refuse(current, destination);
+    }
 }
 
 impl ArangoTarget {

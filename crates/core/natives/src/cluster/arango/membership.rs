@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSettings};
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_client::{AgencyClient, ClientOptions, used_agents};
 use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{BackendKind, Cluster, Role};
 use agencysh_model::copy;
@@ -72,8 +72,7 @@ pub(super) fn server_id(run: &Run, connection: &Connection) -> Option<ServerId> 
                 let pool = client_of(run, connection).ok()?.with_timeout(PROBE_TIMEOUT).agents();
                 endpoints(pool.iter().flatten().map(|agent| agent.endpoint.as_str()))
             } else {
-                let used = status["agency"]["agencyComm"]["endpoints"].as_array();
-                endpoints(used.into_iter().flatten().filter_map(|agent| agent.as_str()))
+                endpoints(used_agents(&status))
             };
             return Some(ServerId {
                 id: id.to_owned(),
@@ -125,13 +124,18 @@ pub(super) fn leads_to_target(run: &Run, connection: &Connection) -> Result<Opti
     Ok(is_member)
 }
 
-/// As [`leads_to_target`], but a server that shows no id, because it is down, counts by its address.
+/// As [`leads_to_target`], but a server that shows no id, because it is down, counts by its address. So does the
+/// target after a failover.
 ///
 /// # Errors
 /// The run has to end.
 pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<bool>> {
     Ok(match leads_to_target(run, connection)? {
         None if TargetAccess::lists_alias(run, connection.endpoint())? => Some(true),
+        None => {
+            let named = run.extension::<TargetSettings>().options().endpoints;
+            lists_any(&client_of(run, connection)?, &named).then_some(true)
+        }
         verdict => verdict,
     })
 }
@@ -169,12 +173,13 @@ pub(super) fn has_stayed(run: &Run, earlier: Option<&Connection>, later: &Connec
     // The earlier server may be down by now, and then only its address is known.
     Ok(is_same_cluster(run, earlier, None, later)?
         || (is_in_target(run, earlier)? == Some(true) && is_in_target(run, later)? == Some(true))
-        || lists_address(&client_of(run, later)?, earlier.endpoint()))
+        || lists_any(&client_of(run, later)?, std::slice::from_ref(earlier.endpoint())))
 }
 
-fn lists_address(client: &AgencyClient, address: &Endpoint) -> bool {
+fn lists_any(client: &AgencyClient, addresses: &[Endpoint]) -> bool {
     let list = client.clone().with_timeout(PROBE_TIMEOUT).servers().unwrap_or_default();
-    endpoints(list.members.iter().filter_map(|member| member.endpoint.as_deref())).contains(address)
+    let listed = endpoints(list.members.iter().filter_map(|member| member.endpoint.as_deref()));
+    addresses.iter().any(|address| listed.contains(address))
 }
 
 /// Returns whether two connections lead to one cluster. The server of `earlier` may be down if its id is known.

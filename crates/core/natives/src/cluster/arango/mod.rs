@@ -25,7 +25,7 @@ use agencysh_runtime::prelude::*;
 use error::to_script_error;
 
 pub use origin::has_left_origin;
-pub use position::Position;
+pub use position::ClusterPosition;
 pub use target_guard::TargetGuard;
 
 /// Returns the options of the run's first connection when a script first uses it.
@@ -46,10 +46,10 @@ pub struct ArangoTarget {
     /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
     excursion: Mutex<Option<excursion::Excursion>>,
-    /// The endpoint of a reconnect that has begun since the last selection of a connection.
-    pending_reconnect: Mutex<Option<String>>,
     /// How often the target has been replaced.
     replacements: AtomicU32,
+    /// How often a connection has been selected.
+    selections: AtomicU32,
     /// See [`Self::use_number`].
     uses: AtomicU32,
     /// How often another server has been selected, and the URL of the last one.
@@ -85,8 +85,8 @@ impl ArangoTarget {
             first_login: OnceLock::new(),
             has_reconnected: AtomicBool::new(false),
             excursion: Mutex::default(),
-            pending_reconnect: Mutex::default(),
             replacements: AtomicU32::new(0),
+            selections: AtomicU32::new(0),
             uses: AtomicU32::new(0),
             moves: Mutex::default(),
             selected: Mutex::default(),
@@ -128,11 +128,6 @@ impl ArangoTarget {
     /// Returns whether a script has selected a server itself, which need not belong to the run's target.
     pub fn has_reconnected(&self) -> bool {
         self.has_reconnected.load(Ordering::Relaxed)
-    }
-
-    /// Returns whether a reconnect has failed and left the former server current, and forgets that.
-    pub fn take_failed_reconnect(&self) -> bool {
-        lock(&self.pending_reconnect).take().is_some()
     }
 
     /// Returns a number that changes whenever a reconnect or a new target selects another server.
@@ -217,9 +212,13 @@ impl ArangoTarget {
         self.record_selection();
     }
 
+    fn selection_count(&self) -> u32 {
+        self.selections.load(Ordering::Relaxed)
+    }
+
     fn record_selection(&self) {
+        self.selections.fetch_add(1, Ordering::Relaxed);
         *lock(&self.excursion) = None;
-        *lock(&self.pending_reconnect) = None;
         let Some(current) = self.existing() else { return };
 
         let url = current.endpoint().url();

@@ -9,24 +9,24 @@ use agencysh_runtime::prelude::*;
 use super::{ArangoTarget, membership};
 use crate::cluster::target::TargetSettings;
 
-/// Where `arango` was at some time. The default is the target, whichever that is.
-#[derive(Clone, Default)]
-pub struct Position {
+/// Where `arango` was at some time.
+#[derive(Clone)]
+pub struct ClusterPosition {
     /// `None` for the target.
     connection: Option<Arc<Connection>>,
     /// How often the target had been replaced.
-    replacements: Option<u32>,
+    replacements: u32,
     /// The connection that was last compared with it, and whether that leads elsewhere.
     verdict: Arc<Mutex<(Weak<Connection>, bool)>>,
 }
 
-impl Position {
+impl ClusterPosition {
     /// Returns the present one.
     pub fn current(run: &Run) -> Self {
         let target = run.extension::<ArangoTarget>();
         Self {
             connection: target.existing(),
-            replacements: Some(target.replacements.load(Ordering::Relaxed)),
+            replacements: target.replacements.load(Ordering::Relaxed),
             verdict: Arc::default(),
         }
     }
@@ -45,8 +45,7 @@ impl Position {
     /// that is down is no evidence of that, since a failover looks the same.
     pub fn is_left(&self, run: &Run) -> bool {
         let target = run.extension::<ArangoTarget>();
-        let replacements = target.replacements.load(Ordering::Relaxed);
-        if self.replacements.is_some_and(|then| then != replacements) {
+        if self.replacements != target.replacements.load(Ordering::Relaxed) {
             return true;
         }
         let Some(later) = target.existing() else { return false };

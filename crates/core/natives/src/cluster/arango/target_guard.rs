@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, Weak};
 use agencysh_client::connection::Connection;
 use agencysh_runtime::prelude::*;
 
-use super::{ArangoTarget, Position, membership};
+use super::{ArangoTarget, membership};
 
 /// Has no effect until the command line or a session enables it.
 #[derive(Default)]
@@ -22,7 +22,6 @@ struct GuardState {
     examined: Weak<Connection>,
     /// The URL of the one that was last examined, unless it leads to the target.
     foreign_url: Option<String>,
-    target: Position,
 }
 
 impl TargetGuard {
@@ -42,7 +41,6 @@ impl TargetGuard {
             remedy,
             examined: current.as_ref().map(Arc::downgrade).unwrap_or_default(),
             foreign_url: None,
-            target: Position::default(),
         });
         true
     }
@@ -51,10 +49,9 @@ impl TargetGuard {
         lock(&run.extension::<Self>().0).is_some()
     }
 
-    /// Returns whether the target is guarded, and `arango` is known to be in another cluster.
+    /// Returns whether [`Self::check`] refuses the target.
     pub(crate) fn is_left(run: &Run) -> bool {
-        let state = lock(&run.extension::<Self>().0).clone();
-        state.is_some_and(|state| state.target.is_left(run))
+        Self::check(run).is_err()
     }
 
     /// Ends the effect of [`Self::enable`].

@@ -24,7 +24,7 @@ pub enum TestStep {
 pub fn run_test(run: &NativeContext, mut call: impl FnMut(TestStep) -> bool) {
     let steps = || {
         if excursion::watch_hook(run, || call(TestStep::SetUp), |has_passed| *has_passed) {
-            excursion::watch_test(run, || call(TestStep::Test));
+            excursion::watch_step(run, || call(TestStep::Test));
         }
         call(TestStep::TearDown)
     };
