@@ -13,7 +13,7 @@ use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard};
 use agencysh_natives::cluster::target::TargetSettings;
-use agencysh_natives::system::env::EnvironmentVariables;
+use agencysh_natives::system::env::{EnvironmentVariables, TARGET_VARIABLES};
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
@@ -27,7 +27,6 @@ use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt
 use super::kept_handles::{has_stayed_behind, reaches};
 use super::run::is_data;
 use super::target::first_connection;
-use super::target_choice::TARGET_VARIABLES;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
 use crate::parts::javascript::SessionNames;
 use crate::parts::{assigned_globals, own_manager};

@@ -21,12 +21,6 @@ use agencysh_client::http::Endpoint;
 use agencysh_cluster::BackendKind;
 use serde::{Deserialize, Serialize};
 
-pub(crate) const ENDPOINT_VARIABLE: &str = "AGENCYSH_ENDPOINT";
-pub(crate) const TOPOLOGY_VARIABLE: &str = "AGENCYSH_TOPOLOGY";
-
-/// The environment variables that name servers.
-pub(crate) const TARGET_VARIABLES: [&str; 2] = [ENDPOINT_VARIABLE, TOPOLOGY_VARIABLE];
-
 /// The server that arangosh connects to without `--server.endpoint`.
 const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
 

@@ -17,6 +17,7 @@ use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
 use agencysh_logging::secrets::mask_endpoint;
+use agencysh_natives::system::env::{ENDPOINT_VARIABLE, TARGET_VARIABLES, TOPOLOGY_VARIABLE};
 use agencysh_natives::with_causes;
 use agencysh_os::text::{decode, decode_document};
 use agencysh_runtime::lock;
@@ -32,8 +33,7 @@ use super::secrets::without_credentials;
 use crate::cli::parent;
 use crate::cli::{CommandResult, UsageError, output};
 use crate::host::target_choice::{
-    ArangoshUsage, ENDPOINT_VARIABLE, RunKind, Servers, SettingOrigin, TARGET_VARIABLES, TOPOLOGY_VARIABLE,
-    TargetChoice, TargetSetting, choose_target,
+    ArangoshUsage, RunKind, Servers, SettingOrigin, TargetChoice, TargetSetting, choose_target,
 };
 use crate::host::{Frontend, HostSettings, SettingsError, Target};
 

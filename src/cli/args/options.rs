@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use agencysh_control::{RunControl, Waits};
 use agencysh_natives::AdvisedOptions;
-use agencysh_natives::system::env::EnvironmentVariables;
+use agencysh_natives::system::env::{EnvironmentVariables, TARGET_VARIABLES};
 use agencysh_runtime::FinalSymlink;
 use agencysh_runtime::script::paths::is_javascript;
 use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
@@ -31,7 +31,7 @@ use crate::cli::output::report::Reporter;
 use crate::cli::output::{self, LogOutput, OutputFormat};
 use crate::cli::{CommandResult, UsageError};
 use crate::host::debugging::Debugging;
-use crate::host::target_choice::{RunKind, TARGET_VARIABLES};
+use crate::host::target_choice::RunKind;
 use crate::host::{Host, HostBuilder, Permissions, Target};
 
 #[derive(Debug, Args)]

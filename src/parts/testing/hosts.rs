@@ -10,7 +10,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_natives::agency::target_client;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::system::env::EnvironmentVariables;
+use agencysh_natives::system::env::{EnvironmentVariables, TARGET_VARIABLES};
 use agencysh_natives::testing::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
@@ -27,7 +27,6 @@ use super::runner::TestRunner;
 #[cfg(feature = "cli")]
 use crate::host::debugging::PausedFailures;
 use crate::host::run::{Callee, explainer};
-use crate::host::target_choice::TARGET_VARIABLES;
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 use crate::parts::CATALOGUE;
 

@@ -7,15 +7,20 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 use std::sync::Mutex;
 
+use agencysh_client::http::Endpoint;
 use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::argument::wrong_type;
 use agencysh_runtime::prelude::*;
 
 use crate::cluster::arango::TargetGuard;
+use crate::cluster::target::{TargetAccess, TargetSettings};
 
+/// The variable that names the endpoints of the target.
+pub const ENDPOINT_VARIABLE: &str = "AGENCYSH_ENDPOINT";
+/// The variable that names its topology file.
+pub const TOPOLOGY_VARIABLE: &str = "AGENCYSH_TOPOLOGY";
 /// The variables that name the servers for agencysh.
-pub(crate) const TARGET_VARIABLES: [&str; 2] = ["AGENCYSH_ENDPOINT", TOPOLOGY_VARIABLE];
-const TOPOLOGY_VARIABLE: &str = "AGENCYSH_TOPOLOGY";
+pub const TARGET_VARIABLES: [&str; 2] = [ENDPOINT_VARIABLE, TOPOLOGY_VARIABLE];
 
 /// The environment of a run: the process environment plus the script's changes.
 #[derive(Debug, Default)]
@@ -87,6 +92,35 @@ pub(crate) fn for_child(run: &Run, mut environment: BTreeMap<OsString, OsString>
     environment
 }
 
+/// Refuses to point a variable of the target at other servers, since the run would go on with its present ones.
+fn check_target_variable(run: &Run, name: &str, value: &str) -> Result<()> {
+    if !TARGET_VARIABLES.contains(&name)
+        || !TargetGuard::is_enabled(run)
+        || std::env::var_os(name).is_some_and(|own| own == value)
+    {
+        return Ok(());
+    }
+
+    let is_listed = |text: &str| {
+        Endpoint::parse(text.trim()).is_ok_and(|address| TargetAccess::lists_alias(run, &address).unwrap_or(false))
+    };
+    let is_target = if name == TOPOLOGY_VARIABLE {
+        let absolute = |path: &Path| std::path::absolute(path).ok();
+        let own = run.extension::<TargetSettings>().topology();
+        own.is_some_and(|own| absolute(&own) == absolute(Path::new(value)))
+    } else {
+        value.split(',').all(is_listed)
+    };
+    if is_target {
+        return Ok(());
+    }
+    let message = format!(
+        "setting {name} would not move this run from its target; connect to the other servers, or pass the variable only \
+         in the call that starts a program"
+    );
+    Err(NativeError::plain("usage.target", message))
+}
+
 /// The variables that a script may read and pass on. A child process could otherwise reveal the others.
 pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
@@ -137,7 +171,8 @@ pub(crate) mod natives {
     /// `value` is a string, number or boolean; `()` removes the variable. The environment of the process itself does
     /// not change.
     /// Errors: `argument.invalid` for an invalid name or a NUL in the value; `argument.type` for a value of another
-    /// type; `permission.environment`.
+    /// type; `usage.target` if `AGENCYSH_ENDPOINT` or `AGENCYSH_TOPOLOGY` would name other servers than the running
+    /// ones of the target; `permission.environment`.
     /// arangosh equivalent: `process.env.NAME = value`.
     ///
     /// ```rhai
@@ -165,6 +200,9 @@ pub(crate) mod natives {
             "an environment variable cannot hold a NUL character"
         );
 
+        if let Some(text) = &text {
+            check_target_variable(run, name, text)?;
+        }
         run.extension::<EnvironmentVariables>().set(name, text);
         Ok(())
     }
