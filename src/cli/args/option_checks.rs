@@ -6,7 +6,8 @@
 //!   if it is typed, but it can also come from an environment variable or a configuration file.
 //! * An option that restricts the run or selects its servers follows the script. In `agencysh fix.rhai --read-only`,
 //!   it would only be an argument of the script. Such options are called *protective*. A misspelt choice of servers,
-//!   or `--readonly`, is refused too if the script would then change running servers.
+//!   or `--readonly`, is refused too if the script would then change running servers, and so is an endpoint or a
+//!   topology file if a variable selects those.
 //! * An option takes the next one as its value, because a shell variable was empty.
 //! * A secret is given for servers that start without authentication.
 //!
@@ -16,6 +17,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use agencysh_client::http::Endpoint;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
@@ -25,6 +27,8 @@ use super::connection::ConnectionArgs;
 use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_protective};
 use super::tokens::{ArgToken, takes_next_word, words};
 use crate::cli::{CommandResult, UsageError, output};
+use crate::host::read_topology;
+use crate::host::target_choice::Servers;
 
 /// A command line at each stage of its parsing.
 pub(crate) struct ParsedCommandLine<'a> {
@@ -150,6 +154,35 @@ impl ParsedCommandLine<'_> {
                 return Err(UsageError::Other(format!(
                     "{name} after the script would be passed to the script, and have no effect on the run; put \
                      `{option}` before {place} to apply it, or after `--` to pass it on"
+                )));
+            }
+        }
+
+        let arguments = words.iter().take_while(|word| *word != "--").skip(first_argument);
+        self.check_named_servers(arguments)
+    }
+
+    /// Refuses an argument that names servers, while only a variable, which is easily forgotten, selects the target.
+    fn check_named_servers<'a>(&self, arguments: impl Iterator<Item = &'a OsString>) -> CommandResult<()> {
+        let Some(assignment) = self.connection.target_variable() else {
+            return Ok(());
+        };
+        for (number, argument) in (1..).zip(arguments) {
+            let argument = argument.to_string_lossy();
+            let option = argument.split_once('=').filter(|(name, _)| !name.contains("://"));
+            let value = option.map_or(&*argument, |(_, value)| value);
+
+            let (option, servers) = if value.contains("://") && Endpoint::parse(value).is_ok() {
+                ("--endpoint", Servers::Endpoints(vec![value.to_owned()]))
+            } else if is_topology_file(Path::new(value)) {
+                ("--topology", Servers::Topology(value.into()))
+            } else {
+                continue;
+            };
+            if self.connection.needs_guard()? && !servers.is_same_as(&self.connection.named_servers()) {
+                return Err(UsageError::Other(format!(
+                    "argument {number} of the script names servers, but its target would be {assignment}; name the \
+                     target with {option} before the script, or put the argument after `--`"
                 )));
             }
         }
@@ -355,4 +388,9 @@ fn sets_endpoint(file: &Path) -> bool {
     config
         .read(names)
         .is_ok_and(|options| options.iter().any(|option| option.name == "server.endpoint"))
+}
+
+/// Reading a pipe would take its data from the script.
+fn is_topology_file(path: &Path) -> bool {
+    path.is_file() && read_topology(path).is_ok()
 }

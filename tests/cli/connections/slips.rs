@@ -460,3 +460,125 @@ fn a_map_in_place_of_an_endpoint_is_not_quoted() {
         "{result:?}"
     );
 }
+
+#[test]
+fn servers_among_the_arguments_do_not_leave_the_choice_to_a_variable() {
+    let folder = Folder::new();
+    folder.file(
+        "staging.json",
+        r#"{"agents": [{"name": "agent1", "endpoint": "tcp://127.0.0.1:2"}]}"#,
+    );
+    folder.file("data.json", r#"{"orders": []}"#);
+    let run = |args: &[&str]| {
+        let mut shell = program();
+        shell.current_dir(folder.path()).env("AGENCYSH_ENDPOINT", UNREACHABLE);
+        output_of(shell.args(args))
+    };
+
+    for argument in [
+        "http://127.0.0.1:2",
+        "--host=tcp://127.0.0.1:2",
+        "staging.json",
+        "--topo=staging.json",
+    ] {
+        assert_exit(
+            &run(&["eval", "1", "word", argument]),
+            2,
+            "argument 2 of the script names servers",
+        );
+        assert_eq!(run(&["eval", "1", "--", argument]).stdout, "1\n");
+        assert_eq!(run(&["--endpoint", UNREACHABLE, "eval", "1", argument]).stdout, "1\n");
+    }
+    for argument in [
+        "http://127.0.0.1:1",
+        "https://127.0.0.1:2/hooks/a?b=c",
+        "data.json",
+        "a:1",
+    ] {
+        assert_eq!(run(&["eval", "1", argument]).stdout, "1\n", "{argument}");
+    }
+}
+
+#[test]
+fn a_script_cannot_point_the_variable_of_its_target_elsewhere() {
+    let run = |code: &str| output_of(program().env("AGENCYSH_ENDPOINT", UNREACHABLE).args(["eval", code]));
+
+    for code in [
+        "env::set(`AGENCYSH_ENDPOINT`, `tcp://127.0.0.1:2`)",
+        "env::set(`AGENCYSH_TOPOLOGY`, `a.json`)",
+    ] {
+        assert_exit(&run(code), 2, "would not move this run");
+    }
+    let harmless = "env::set(`AGENCYSH_ENDPOINT`, `http://127.0.0.1:1`); env::remove(`AGENCYSH_ENDPOINT`); 1";
+    assert_eq!(run(harmless).stdout, "1\n");
+}
+
+#[test]
+fn code_after_a_failed_reconnect_does_not_change_the_target() {
+    let cluster = embedded(1, 1, 1);
+    let target = cluster.find("coordinator1").unwrap().url;
+    let folder = Folder::new();
+    let run = |name: &str, code: &str| {
+        folder.file(name, code);
+        agencysh_in(&folder, &["--endpoint", &target, name])
+    };
+
+    for endpoint in [
+        "`tcp://127.0.0.1:1`",
+        "`tpc://ann:hunter22@127.0.0.1:1`",
+        "env::get(`NOT_SET`)",
+    ] {
+        for write in ["db::create(`orders`)", "agency::set(`Mark`, 1)"] {
+            let code = format!("try {{ arango::reconnect({endpoint}, #{{ warn: false }}); }} catch {{}}\n{write}");
+            let result = run("a.rhai", &code);
+            assert_contains(&result.stderr, "has turned to");
+            assert!(!result.stderr.contains("hunter22"), "{result:?}");
+        }
+    }
+    let cleanup = "try { arango.reconnect(process.env.NOT_SET, '_system'); } finally { db._create('orders'); }";
+    assert_contains(&run("a.js", cleanup).stderr, "has turned to");
+    assert_eq!(cluster.agency().unwrap().get("Mark").unwrap(), None);
+
+    // A failure within the cluster, or a return to it, leaves no doubt.
+    let within = "let own = arango::endpoint();
+        try { arango::reconnect(cluster::find(`dbserver1`).endpoint, #{ user: 1 }); } catch {}
+        agency::set(`Mark`, 1);
+        try { arango::reconnect(`tcp://127.0.0.1:1`); } catch { arango::reconnect(own); }
+        print(db::collection(`orders`))";
+    assert_contains(&run("a.rhai", within).stderr, "orders");
+    assert_eq!(cluster.agency().unwrap().get("Mark").unwrap(), Some(1.into()));
+}
+
+#[test]
+fn a_snapshot_keeps_the_route_of_its_cluster() {
+    let clusters = [embedded(1, 0, 0), embedded(1, 0, 0)];
+    let [named, reached] = clusters.each_ref().map(|cluster| cluster.find("agent1").unwrap().url);
+    let route = format!("{named}:{reached}").replace("http://", "");
+
+    let code = format!(
+        "let routed = cluster::adopt(#{{ agents: [`{named}`], connect_to: [`{route}`] }});
+        cluster::adopt(routed.snapshot()).agency().set(`Mark`, 1);"
+    );
+    assert_exit(&output_of(program().args(["--endpoint", "none", "eval", &code])), 0, "");
+    let marks = clusters.map(|cluster| cluster.agency().unwrap().get("Mark").unwrap());
+    assert_eq!(marks, [None, Some(1.into())]);
+}
+
+#[test]
+fn the_login_for_a_visit_does_not_go_to_the_target() {
+    let clusters = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, visited] = clusters
+        .each_ref()
+        .map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let code = format!(
+        "arango.reconnect('{visited}', '_system');
+        require('@arangodb/users').save('clerk', 'secret');
+        require('@arangodb/users').grantDatabase('clerk', '_system');
+        arango.reconnect('{visited}', '_system', 'clerk', 'secret');
+        instanceManager.reconnect();
+        print(arango.connectedUser());"
+    );
+    folder.file("a.js", code);
+    assert_prints(&agencysh_in(&folder, &["--endpoint", &target, "a.js"]), "root\n");
+}
