@@ -191,13 +191,17 @@ impl ExportedParameters {
                 // Scripts pass a map, which is optional if the documented signature says so.
                 ty if is_options_type(ty) => {
                     let is_optional = comment_of(&function.attrs).contains("options?: ");
-                    let map_type = if is_optional { quote!(Option<Map>) } else { quote!(Map) };
-                    exported.parameters.push(parse_quote!(#name: #map_type));
-                    let unwrap = if is_named(ty, "Result") { quote!() } else { quote!(?) };
+                    let (given, options) = if is_named(ty, "Result") {
+                        (quote!(Dynamic), quote!(of_any(#name, DECLARED.clone())))
+                    } else {
+                        (quote!(Map), quote!(new(#name, DECLARED.clone())?))
+                    };
+                    let given = if is_optional { quote!(Option<#given>) } else { given };
+                    exported.parameters.push(parse_quote!(#name: #given));
                     parse_quote!({
                         static DECLARED: ::std::sync::LazyLock<::agencysh_runtime::options::Declarations> =
                             ::std::sync::LazyLock::new(|| crate::LIBRARY.options(#full_name));
-                        ::agencysh_runtime::CallOptions::new(#name, DECLARED.clone()) #unwrap
+                        ::agencysh_runtime::CallOptions::#options
                     })
                 }
                 ty if *ty == parse_quote!(Option<&str>) => {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use agencysh_control::RunControl;
 
 use super::{Declaration, Declarations, convert_handles, wrong_type};
-use crate::argument::{as_float, as_integer, duration};
+use crate::argument::{self, as_float, as_integer, duration};
 use crate::did_you_mean;
 use crate::prelude::*;
 
@@ -31,6 +31,19 @@ pub struct CallOptions {
 }
 
 impl CallOptions {
+    /// As [`Self::new`], for an argument whose type has not been checked.
+    ///
+    /// # Errors
+    /// As [`Self::new`].
+    pub fn of_any(value: impl Into<Option<Dynamic>>, declared: Declarations) -> Result<Self> {
+        let to_map = |value: Dynamic| {
+            value
+                .try_cast_result()
+                .map_err(|other| argument::wrong_type("options", "a map", &other))
+        };
+        Self::new(value.into().map(to_map).transpose()?, declared)
+    }
+
     /// Checks a map against the declaration of its function, and adds the defaults.
     ///
     /// # Errors
