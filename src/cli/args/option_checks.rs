@@ -128,6 +128,17 @@ impl ParsedCommandLine<'_> {
 
     /// Refuses a protective option among the arguments of a script, unless `--` precedes it.
     fn check_script_arguments(&self) -> CommandResult<()> {
+        // Among the arguments of `--javascript.execute`, options have their effect.
+        if !self.rewritten.steps.is_empty() {
+            let all = &self.rewritten.script_args;
+            let separated = words(self.tokens)
+                .iter()
+                .skip_while(|word| *word != "--")
+                .skip(1)
+                .count();
+            return self.check_hidden_choice(&all[..all.len().saturating_sub(separated)]);
+        }
+
         let Some(argument_count) = self.script_argument_count() else {
             return Ok(());
         };
@@ -144,7 +155,6 @@ impl ParsedCommandLine<'_> {
                 Some(file) => ArgToken::new(format!("-c={file}")),
                 None => ArgToken::new(word),
             };
-            self.check_misspelling(&word.to_string_lossy())?;
             let name = token.option;
             let value = token.value.map(PathBuf::from);
             let value = value.or_else(|| words.get(index + 1).map(PathBuf::from));
@@ -159,21 +169,34 @@ impl ParsedCommandLine<'_> {
         }
 
         let arguments = words.iter().take_while(|word| *word != "--").skip(first_argument);
+        self.check_hidden_choice(&Vec::from_iter(
+            arguments.map(|word| word.to_string_lossy().into_owned()),
+        ))
+    }
+
+    /// Refuses arguments of a script that seem to be meant as the choice of its servers.
+    fn check_hidden_choice(&self, arguments: &[String]) -> CommandResult<()> {
+        for argument in arguments {
+            self.check_misspelling(argument)?;
+        }
         self.check_named_servers(arguments)
     }
 
     /// Refuses an argument that names servers, while only a variable, which is easily forgotten, selects the target.
-    fn check_named_servers<'a>(&self, arguments: impl Iterator<Item = &'a OsString>) -> CommandResult<()> {
+    fn check_named_servers(&self, arguments: &[String]) -> CommandResult<()> {
         let Some(assignment) = self.connection.target_variable() else {
             return Ok(());
         };
         for (number, argument) in (1..).zip(arguments) {
-            let argument = argument.to_string_lossy();
             let option = argument.split_once('=').filter(|(name, _)| !name.contains("://"));
-            let value = option.map_or(&*argument, |(_, value)| value);
+            let value = option.map_or(argument.as_str(), |(_, value)| value);
 
-            let (option, servers) = if value.contains("://") && Endpoint::parse(value).is_ok() {
-                ("--endpoint", Servers::Endpoints(vec![value.to_owned()]))
+            let is_endpoint = |text: &str| text.contains("://") && Endpoint::parse(text).is_ok();
+            let (option, servers) = if value.split(',').all(is_endpoint) {
+                (
+                    "--endpoint",
+                    Servers::Endpoints(value.split(',').map(str::to_owned).collect()),
+                )
             } else if is_topology_file(Path::new(value)) {
                 ("--topology", Servers::Topology(value.into()))
             } else {

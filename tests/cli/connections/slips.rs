@@ -478,6 +478,7 @@ fn servers_among_the_arguments_do_not_leave_the_choice_to_a_variable() {
     for argument in [
         "http://127.0.0.1:2",
         "--host=tcp://127.0.0.1:2",
+        "http://127.0.0.1:2,http://127.0.0.1:3",
         "staging.json",
         "--topo=staging.json",
     ] {
@@ -489,6 +490,10 @@ fn servers_among_the_arguments_do_not_leave_the_choice_to_a_variable() {
         assert_eq!(run(&["eval", "1", "--", argument]).stdout, "1\n");
         assert_eq!(run(&["--endpoint", UNREACHABLE, "eval", "1", argument]).stdout, "1\n");
     }
+    let execute = |arguments: &[&str]| run(&[&["--javascript.execute-string", "print(1)"], arguments].concat());
+    assert_exit(&execute(&["staging.json"]), 2, "argument 1 of the script names servers");
+    assert_exit(&execute(&["–server.endpoint", "x"]), 2, "if you mean that");
+    assert_eq!(execute(&["word", "--", "staging.json"]).stdout, "1\n");
     for argument in [
         "http://127.0.0.1:1",
         "https://127.0.0.1:2/hooks/a?b=c",
@@ -535,6 +540,8 @@ fn code_after_a_failed_reconnect_does_not_change_the_target() {
             assert!(!result.stderr.contains("hunter22"), "{result:?}");
         }
     }
+    let as_in_arangosh = "try { arango::reconnect(`tcp://127.0.0.1:1`, `_system`); } catch {}\ndb::create(`orders`)";
+    assert_contains(&run("a.rhai", as_in_arangosh).stderr, "has turned to");
     let cleanup = "try { arango.reconnect(process.env.NOT_SET, '_system'); } finally { db._create('orders'); }";
     assert_contains(&run("a.js", cleanup).stderr, "has turned to");
     assert_eq!(cluster.agency().unwrap().get("Mark").unwrap(), None);
