@@ -47,6 +47,8 @@ pub(super) struct LogEngine {
     logs: BTreeMap<LogName, RunningLog>,
     /// The agency's tree at the last check.
     tree: Tree,
+    /// A log index that `tree` has reached.
+    tree_index: u64,
     /// The reboot id with which this server's participants run; 0 until the first tree has been adopted.
     reboot_id: u64,
     /// The reboot ids of all servers according to `tree`.
@@ -77,6 +79,7 @@ impl LogEngine {
             commands,
             logs: BTreeMap::new(),
             tree: Tree::default(),
+            tree_index: 0,
             reboot_id: 0,
             reboot_ids: BTreeMap::new(),
             dirty: BTreeSet::new(),

@@ -21,9 +21,10 @@ use crate::dbserver::store::ReplicatedLogRecord;
 impl LogEngine {
     /// Adopts the latest tree and handles its changes.
     pub(super) fn apply_tree_changes(&mut self, now: Instant) {
+        self.tree_index = self.member.view.index();
         let tree = self.member.view.tree();
         // Without a tree, every log would seem to be dropped; without a reboot id, none can start.
-        if self.member.view.index() == 0 || self.member.reboot_id() == 0 {
+        if self.tree_index == 0 || self.member.reboot_id() == 0 {
             return;
         }
 

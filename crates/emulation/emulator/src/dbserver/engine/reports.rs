@@ -15,12 +15,17 @@ use crate::environment;
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 impl LogEngine {
-    /// Writes a report. Calls `handle` when the local tree has it, or after a delay if it was not applied.
+    /// Writes a report. Calls `handle` when the local tree has it, or when another attempt may succeed.
     fn write_report(&mut self, report: Transaction, handle: impl FnOnce(&mut Self) + Send + 'static) {
         let member = self.member.clone();
+        let next_index = self.tree_index + 1;
         environment::spawn_in(&mut self.tasks, async move {
             match member.agency.write(report).await {
                 Ok(Outcome::Applied { index }) => member.view.catch_up(index).await,
+                // The report rests on an outdated tree, so a newer one is all that the next attempt needs.
+                Ok(Outcome::PreconditionFailed) => {
+                    let _ = tokio::time::timeout(RETRY_DELAY, member.view.wait_for_index(next_index)).await;
+                }
                 failure => {
                     tracing::debug!(?failure, "the agency did not apply a report");
                     tokio::time::sleep(RETRY_DELAY).await;
