@@ -55,7 +55,7 @@ pub struct Cluster {
     /// Set if this handle keeps the servers running.
     share: Option<Arc<Ownership>>,
     number: i64,
-    owner: OwnerProcess,
+    owner: Arc<Owner>,
     control: RunControl,
     /// Timeout of one operation on the agency; defaults to the client's timeout.
     operation_timeout: Option<Duration>,
@@ -91,9 +91,15 @@ impl Drop for Ownership {
     }
 }
 
-impl Drop for Cluster {
+/// The process that has created a cluster. All handles share it, since each question about it is a system call.
+struct Owner {
+    process: OwnerProcess,
+    backend: Arc<dyn Backend>,
+}
+
+impl Drop for Owner {
     fn drop(&mut self) {
-        if !self.owner.is_current() {
+        if !self.process.is_current() {
             // The servers belong to the parent process, so a reference is leaked to keep them from being stopped.
             std::mem::forget(Arc::clone(&self.backend));
         }
@@ -118,12 +124,16 @@ impl Cluster {
             backend: Arc::downgrade(&backend),
             process: OwnerProcess::default(),
         });
+        let owner = Arc::new(Owner {
+            process: OwnerProcess::default(),
+            backend: Arc::clone(&backend),
+        });
         Self {
             backend,
             ownership: Arc::downgrade(&ownership),
             share: Some(ownership),
             number,
-            owner: OwnerProcess::default(),
+            owner,
             control,
             operation_timeout: None,
             hosts: None,
@@ -250,7 +260,7 @@ impl Cluster {
     /// # Errors
     /// [`ClusterError::Forked`].
     pub fn check_owner(&self) -> Result<()> {
-        Ok(self.owner.check()?)
+        Ok(self.owner.process.check()?)
     }
 
     /// Client of its agency; always the same one.
@@ -829,7 +839,7 @@ impl Cluster {
     /// Sends no request. The result is empty for real ArangoDB servers, and for servers known only by their endpoints.
     pub fn unsupported_since(&self, start: SystemTime) -> BTreeSet<String> {
         let mut entries = BTreeSet::new();
-        if !self.owner.is_current() {
+        if !self.owner.process.is_current() {
             return entries;
         }
 
