@@ -33,7 +33,8 @@ fn take_segment<'a>(path: &mut &'a str) -> Option<&'a str> {
 /// The absolute path; relative ones start at `/arango`. Removes repeated and trailing slashes.
 pub fn absolute_path(path: &str) -> String {
     let root = if path.starts_with('/') { "" } else { "/arango" };
-    let full = segments(path).fold(root.to_owned(), |path, key| path + "/" + key);
+    let start = String::with_capacity(root.len() + 1 + path.len()) + root;
+    let full = segments(path).fold(start, |path, key| path + "/" + key);
     if full.is_empty() { "/".to_owned() } else { full }
 }
 

@@ -116,9 +116,15 @@ fn handles_of(cluster: &Cluster, collection: &Collection<'_>) -> Vec<Shard> {
     let logs = collection.tree().shard_logs(collection.database, collection.id);
     let log_ids: HashMap<&str, u64> = logs.into_iter().rev().collect();
 
+    let unnamed = shard_handle(cluster, collection, "", None);
+    let handle = |name: &str| Shard {
+        name: name.to_owned(),
+        log_id: log_ids.get(name).copied(),
+        ..unnamed.clone()
+    };
     let names = collection.shard_names().into_iter();
     names
-        .filter_map(|name| collection.shard(name))
-        .map(|shard| shard_handle(cluster, collection, shard.name, log_ids.get(shard.name).copied()))
+        .filter(|name| collection.shard(name).is_some())
+        .map(handle)
         .collect()
 }
