@@ -164,15 +164,17 @@ impl<'a, const N: usize> Callback<'a, N> {
         } = *self;
         let index = Dynamic::from_int(INT::try_from(index).unwrap_or(INT::MAX));
 
-        // Rhai reports a data race if a captured variable is locked, as in `list.map(|x| list.len())`
-        let is_locked = item.is_locked() || pointer.iter_curry().chain(&leading).any(Dynamic::is_locked);
+        // Cloning a shared value copies nothing. A constant is still copied, because getters may refuse one.
+        let lends = self.only_reads && item.is_map() && !item.is_shared() && !item.is_read_only();
+
+        // Rhai reports a data race if a captured variable is locked, as in `list.map(|x| list.len())`. Of an element
+        // that is lent, it checks the members that the closure passes on, which saves a search through all of it.
+        let is_locked = (!lends && item.is_locked()) || pointer.iter_curry().chain(&leading).any(Dynamic::is_locked);
         let arity = match self.arity {
             Some(arity) if !is_locked => arity,
             _ => return pointer.call_raw_with_extra_args(caller, ctx, Some(item), leading, [index], Some(N)),
         };
 
-        // Cloning a shared value copies nothing. A constant is still copied, because getters may refuse one.
-        let lends = self.only_reads && item.is_map() && !item.is_shared() && !item.is_read_only();
         if lends {
             *item = item.take().into_shared();
         }
