@@ -1,5 +1,6 @@
 //! Conversion to Python objects.
 
+use std::collections::HashMap;
 use std::time::Instant;
 
 use agencysh::unstable::handle::HandleType;
@@ -13,8 +14,41 @@ use super::MAX_DEPTH;
 use super::from_python::ConversionError;
 use crate::handles::Handles;
 
+/// Keys beyond this number are data, such as ids, and rarely occur again.
+const MAX_SHARED_KEYS: usize = 1024;
+
+/// The keys of the dicts of one conversion. Sharing them, as Python's `json` does, saves their memory and hashing.
+struct Keys<'py> {
+    py: Python<'py>,
+    known: HashMap<Box<str>, Bound<'py, PyString>, foldhash::fast::RandomState>,
+}
+
+impl<'py> Keys<'py> {
+    fn new(py: Python<'py>) -> Self {
+        let known = HashMap::default();
+        Self { py, known }
+    }
+
+    fn get(&mut self, key: &str) -> Bound<'py, PyString> {
+        if let Some(known) = self.known.get(key) {
+            return known.clone();
+        }
+        if self.known.len() >= MAX_SHARED_KEYS {
+            self.known.clear();
+        }
+        let new = PyString::new(self.py, key);
+        self.known.insert(key.into(), new.clone());
+        new
+    }
+}
+
 /// Converts JSON.
 pub(crate) fn from_json<'py>(py: Python<'py>, value: &Value) -> PyResult<Bound<'py, PyAny>> {
+    convert_json(&mut Keys::new(py), value)
+}
+
+fn convert_json<'py>(keys: &mut Keys<'py>, value: &Value) -> PyResult<Bound<'py, PyAny>> {
+    let py = keys.py;
     Ok(match value {
         Value::Null => py.None().into_bound(py),
         Value::Bool(flag) => PyBool::new(py, *flag).to_owned().into_any(),
@@ -27,14 +61,14 @@ pub(crate) fn from_json<'py>(py: Python<'py>, value: &Value) -> PyResult<Bound<'
         Value::Array(items) => {
             let list = PyList::empty(py);
             for item in items {
-                list.append(from_json(py, item)?)?;
+                list.append(convert_json(keys, item)?)?;
             }
             list.into_any()
         }
         Value::Object(members) => {
             let dict = PyDict::new(py);
             for (key, value) in members {
-                dict.set_item(key, from_json(py, value)?)?;
+                dict.set_item(keys.get(key), convert_json(keys, value)?)?;
             }
             dict.into_any()
         }
@@ -51,17 +85,19 @@ pub(crate) fn from_dynamic<'py>(
     handles: &Handles,
     deadline: Option<Instant>,
 ) -> PyResult<Bound<'py, PyAny>> {
-    convert(py, value, handles, deadline, MAX_DEPTH).map_err(|error| error.into_error("the script's value"))
+    convert(&mut Keys::new(py), value, handles, deadline, MAX_DEPTH)
+        .map_err(|error| error.into_error("the script's value"))
 }
 
 /// `levels` is the nesting that is still allowed.
 fn convert<'py>(
-    py: Python<'py>,
+    keys: &mut Keys<'py>,
     value: &Dynamic,
     handles: &Handles,
     deadline: Option<Instant>,
     levels: usize,
 ) -> Result<Bound<'py, PyAny>, ConversionError> {
+    let py = keys.py;
     if let Ok(number) = value.as_int() {
         return Ok(PyInt::new(py, number).into_any());
     }
@@ -92,7 +128,7 @@ fn convert<'py>(
     if let Some(items) = value.read_lock::<Array>() {
         let list = PyList::empty(py);
         for (index, item) in items.iter().enumerate() {
-            let item = convert(py, item, handles, deadline, inner_levels).map_err(|error| error.at(index))?;
+            let item = convert(keys, item, handles, deadline, inner_levels).map_err(|error| error.at(index))?;
             list.append(item)?;
         }
         return Ok(list.into_any());
@@ -102,8 +138,8 @@ fn convert<'py>(
         let dict = PyDict::new(py);
         for (key, value) in members.iter() {
             let key = key.as_str();
-            let value = convert(py, value, handles, deadline, inner_levels).map_err(|error| error.at(key))?;
-            dict.set_item(key, value)?;
+            let value = convert(keys, value, handles, deadline, inner_levels).map_err(|error| error.at(key))?;
+            dict.set_item(keys.get(key), value)?;
         }
         return Ok(dict.into_any());
     }
@@ -116,7 +152,7 @@ fn convert<'py>(
         return Err(ConversionError::unsupported(problem));
     }
     if value.is::<DataHandle>() || of_tree(value).is_some() {
-        return convert(py, &to_plain(value), handles, deadline, inner_levels);
+        return convert(keys, &to_plain(value), handles, deadline, inner_levels);
     }
     if let Some(handle_type) = HandleType::of(value) {
         return Ok(handles.wrap(py, handle_type, value.flatten_clone(), deadline)?);
