@@ -18,6 +18,7 @@ fn add_copies(collection, count) {
 let records = json::read("records.json");
 agency::set("Bench/small", ["item"]);
 agency::set("Bench/large", records);
+agency::set("Bench/named", records.map(|record| [record.name, record.rank]).to_map());
 
 let stored = db::create("stored", #{ replicationFactor: 2 });
 stored.insert(records);
@@ -31,3 +32,6 @@ agency::set("Bench/log", logs::create(#{ writeConcern: 2 }, #{ database: "logs" 
 
 add_copies(stored, records.len());
 cluster::current().wait_until_healthy(#{ timeout: 900 });
+
+// `doctor --fix` has to find this lock of a job that does not exist.
+agency::set(`Supervision/Shards/${stored.shards()[0].name}`, "2");

@@ -5,7 +5,7 @@
 use std::env;
 use std::error::Error;
 use std::path::PathBuf;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use agencysh::{Host, Permissions, RunningServers, Script, TestOptions, Verdict};
 use serde_json::{Value, json};
@@ -56,6 +56,14 @@ fn prepare<'a>(host: &'a Host, feature: &str) -> Result<Call<'a>> {
             let transactions = read_json("transaction.json")?;
             call(host.agency()?, move |agency| Ok(agency.write(&transactions[0])?.into()))
         }
+        "wait" => call(host.agency()?, |agency| {
+            let exists = |value: Option<&Value>| Result::Ok(value.is_some());
+            Ok(length(agency.wait_until(
+                "Bench/large",
+                Duration::from_secs(30),
+                exists,
+            )?))
+        }),
         "filter-plan" => call(host.agency()?, |agency| {
             Ok(count_items(agency.get("Plan/Collections/_system")?))
         }),

@@ -21,6 +21,25 @@ fn write_records(size) {
     fs::write("text.txt", text);
 }
 
+/// The messages of an editor that opens a script, and asks for its outline.
+fn editor_session(script) {
+    let document = #{ uri: "untitled:script.rhai" };
+    let opened = document + #{ languageId: "rhai", version: 1, text: script };
+    let session = "";
+    for message in [
+        #{ id: 1, method: "initialize", params: #{ capabilities: #{} } },
+        #{ method: "initialized", params: #{} },
+        #{ method: "textDocument/didOpen", params: #{ textDocument: opened } },
+        #{ id: 2, method: "textDocument/documentSymbol", params: #{ textDocument: document } },
+        #{ id: 3, method: "shutdown" },
+        #{ method: "exit" },
+    ] {
+        let body = json::stringify(message + #{ jsonrpc: "2.0" });
+        session += "Content-Length: " + body.len() + "\r\n\r\n" + body;
+    }
+    session
+}
+
 fn write_scripts(size) {
     let script = "";
     let source = "";
@@ -35,6 +54,7 @@ fn write_scripts(size) {
 
     fs::write("script.rhai", script);
     fs::write("mistake.rhai", script + "print(missing);\n");
+    fs::write("editor.txt", editor_session(script));
     fs::write("source.js", source);
     fs::write("sums_test.rhai", tests);
 }

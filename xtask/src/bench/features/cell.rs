@@ -67,8 +67,6 @@ pub(super) struct Setup<'a> {
     folder: &'a Path,
     pub(super) size: usize,
     agency: Option<&'a Agency>,
-    /// The start-up time of a command, including its connection if there is a cluster.
-    start_seconds: f64,
 }
 
 /// The calls of one cell.
@@ -86,26 +84,23 @@ struct Finished {
 }
 
 impl<'a> Setup<'a> {
-    pub(super) fn new(bench: &'a Bench, folder: &'a Path, size: usize, agency: Option<&'a Agency>) -> Result<Self> {
-        let mut setup = Self {
+    pub(super) fn new(bench: &'a Bench, folder: &'a Path, size: usize, agency: Option<&'a Agency>) -> Self {
+        Self {
             bench,
             folder,
             size,
             agency,
-            start_seconds: 0.0,
-        };
+        }
+    }
 
-        let start = CommandLine {
-            arguments: if agency.is_some() {
-                "eval agency::exists(`Bench`)"
-            } else {
-                "--version"
-            },
-            counted: "",
-            arguments_from: None,
+    /// Times the start of a command, including its connection if there is a cluster.
+    fn start_seconds(&self) -> Result<f64> {
+        let mut start = self.process(&self.bench.program);
+        match self.agency {
+            Some(_) => start.args(["eval", "agency::exists(`Bench`)"]),
+            None => start.arg("--version"),
         };
-        setup.start_seconds = median(setup.call_command(&start)?.durations);
-        Ok(setup)
+        Ok(finish(start)?.seconds)
     }
 
     pub(super) fn measure(&self, feature: &Feature, interface: Interface, program: &Path) -> Result<Cell> {
@@ -123,9 +118,8 @@ impl<'a> Setup<'a> {
 
         let seconds = median(calls.durations);
         Ok(match command {
-            Some(_) if seconds < self.start_seconds + MIN_COMMAND_SECONDS => Cell::WithinStart,
-            Some(_) => Cell::Seconds(seconds - self.start_seconds),
-            None => Cell::Seconds(seconds),
+            Some(_) if seconds < MIN_COMMAND_SECONDS => Cell::WithinStart,
+            _ => Cell::Seconds(seconds),
         })
     }
 
@@ -158,15 +152,19 @@ impl<'a> Setup<'a> {
         Ok(self.agency.context("the feature has no cluster")?.addresses()[0])
     }
 
-    /// Repeats a command by the same rule as the drivers repeat their calls.
+    /// Repeats a command by the same rule as the drivers repeat their calls. Each duration is less that of a start just
+    /// before it, since the load of the machine changes.
     fn call_command(&self, line: &CommandLine) -> Result<Calls> {
         let budget = self.bench.size.feature_seconds;
         let mut durations = Vec::new();
+        let mut total = 0.0;
         loop {
-            let finished = finish(self.command(line)?)?;
-            durations.push(finished.seconds);
+            let command = self.command(line)?;
+            let start_seconds = self.start_seconds()?;
+            let finished = finish(command)?;
+            durations.push(finished.seconds - start_seconds);
 
-            let total: f64 = durations.iter().sum();
+            total += finished.seconds;
             if total >= 10.0 * budget || (total >= budget && durations.len() >= 3) {
                 let count = [&finished.stdout, &finished.stderr].map(|text| text.matches(line.counted).count());
                 return Ok(Calls {

@@ -81,7 +81,7 @@ pub(super) fn run(bench: &Bench, options: &super::Options) -> Result<()> {
 
         // These come first, so that no servers compete for the cores.
         measure(
-            &Setup::new(bench, &folder, size, None)?,
+            &Setup::new(bench, &folder, size, None),
             &without_cluster,
             &programs,
             &mut report,
@@ -94,7 +94,7 @@ pub(super) fn run(bench: &Bench, options: &super::Options) -> Result<()> {
             generate(bench, &folder, seed, "cluster.rhai", &["--topology", &topology], size)?;
 
             measure(
-                &Setup::new(bench, &folder, size, Some(&agency))?,
+                &Setup::new(bench, &folder, size, Some(&agency)),
                 &with_cluster,
                 &programs,
                 &mut report,
