@@ -80,16 +80,13 @@ fn keeps_credentials(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> R
     }
     let current = connection(run)?;
     let is_local = current.endpoint().is_loopback() && endpoint.is_loopback();
-    if !options.is_set("arangosh_defaults")? || current.endpoint() == endpoint {
+    if !options.is_set("arangosh_defaults")? || is_local || current.endpoint().has_same_host(endpoint) {
         return Ok(true);
     }
 
     // A script for arangosh has merely left out the user, which is no wish to show a password to a stranger. On the way
     // back from one, the target gets its own credentials.
-    if TargetAccess::lists(run, endpoint)? {
-        return TargetAccess::lists_alias(run, current.endpoint());
-    }
-    Ok(is_local || current.endpoint().has_same_host(endpoint))
+    Ok(TargetAccess::lists(run, endpoint)? && TargetAccess::lists(run, current.endpoint())?)
 }
 
 /// The trust settings and the client certificate for credentials that are kept, unless options name others.

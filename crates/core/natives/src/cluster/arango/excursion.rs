@@ -12,7 +12,6 @@ use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, TargetGuard, membership};
-use crate::cluster::target::TargetAccess;
 
 /// A move to another cluster that has failed, or outlasted its test or hook. The next selection of a connection
 /// ends it.
@@ -81,22 +80,17 @@ fn watch<T>(run: &Run, step: impl FnOnce() -> T, may_move: impl FnOnce(&T, Optio
 /// Refuses running servers after a failure to leave them for `endpoint`, since a `catch` or a cleanup is not for those.
 pub(super) fn record_failed_reconnect(run: &Run, endpoint: Option<&str>) {
     let target = run.extension::<ArangoTarget>();
-    let current = target.existing();
     if target.excursion().is_some()
         || membership::is_in_framework(run)
-        || !membership::is_running(run, current.as_deref())
+        || !membership::is_running(run, target.existing().as_deref())
     {
         return;
     }
 
+    let current = target.current(&run.control).ok();
     let address = endpoint.and_then(|text| Endpoint::parse(text).ok());
-    let is_nearby = address.as_ref().is_some_and(|address| {
-        let current = current.as_deref();
-        let is_in_target = |current| membership::is_in_target(run, current).is_ok_and(|verdict| verdict == Some(true));
-        current.is_some_and(|current| current.endpoint().url() == address.url())
-            || (TargetAccess::lists_alias(run, address).unwrap_or(false) && current.is_none_or(is_in_target))
-    });
-    if !is_nearby {
+    let pair = current.as_deref().zip(address.as_ref());
+    if !pair.is_some_and(|(current, address)| membership::has_address(run, current, address)) {
         // Any other value may hold a password.
         let destination = address.map_or_else(|| "(no endpoint)".to_owned(), |address| address.url());
         target.refuse(current, destination);
@@ -109,7 +103,7 @@ impl ArangoTarget {
         *lock(&self.excursion) = Some(Excursion { origin, destination });
     }
 
-    /// Returns the endpoint to which a test or hook has turned, if the connection is refused for that reason.
+    /// Returns the endpoint to which code has turned, or failed to, if the connection is refused for that reason.
     pub fn excursion(&self) -> Option<String> {
         lock(&self.excursion).clone().map(|excursion| excursion.destination)
     }
@@ -126,12 +120,13 @@ impl ArangoTarget {
     /// # Errors
     /// `usage.target` after an [`Excursion`].
     pub(super) fn check_excursion(&self) -> Result<()> {
-        let Some(destination) = self.excursion() else {
+        let Some(Excursion { origin, destination }) = lock(&self.excursion).clone() else {
             return Ok(());
         };
+        let former = origin.map_or_else(|| "the target".to_owned(), |origin| origin.endpoint().url());
         let message = format!(
-            "an earlier test, hook or statement has turned to '{destination}', which may be another cluster; reconnect \
-             first, or make that the target"
+            "an earlier test, hook or statement has turned to '{destination}', or failed to, and that may be another \
+             cluster; reconnect first, there or to {former}, or make it the target"
         );
         Err(NativeError::plain("usage.target", message))
     }

@@ -176,6 +176,17 @@ pub(super) fn has_stayed(run: &Run, earlier: Option<&Connection>, later: &Connec
         || lists_any(&client_of(run, later)?, std::slice::from_ref(earlier.endpoint())))
 }
 
+/// Returns whether the cluster of a connection is known to have a server at an address.
+pub(super) fn has_address(run: &Run, connection: &Connection, address: &Endpoint) -> bool {
+    let is_of_target = || {
+        TargetAccess::lists_alias(run, address).unwrap_or(false)
+            && is_in_target(run, connection).is_ok_and(|verdict| verdict == Some(true))
+    };
+    connection.endpoint().url() == address.url()
+        || is_of_target()
+        || client_of(run, connection).is_ok_and(|client| lists_any(&client, std::slice::from_ref(address)))
+}
+
 fn lists_any(client: &AgencyClient, addresses: &[Endpoint]) -> bool {
     let list = client.clone().with_timeout(PROBE_TIMEOUT).servers().unwrap_or_default();
     let listed = endpoints(list.members.iter().filter_map(|member| member.endpoint.as_deref()));
