@@ -191,7 +191,10 @@ impl ParsedCommandLine<'_> {
             let option = argument.split_once('=').filter(|(name, _)| !name.contains("://"));
             let value = option.map_or(argument.as_str(), |(_, value)| value);
 
-            let is_endpoint = |text: &str| text.contains("://") && Endpoint::parse(text).is_ok();
+            let is_endpoint = |text: &str| {
+                let address = text.split_once("://").map(|(_, rest)| rest.trim_end_matches('/'));
+                address.is_some_and(|address| !address.contains('/')) && Endpoint::parse(text).is_ok()
+            };
             let (option, servers) = if value.split(',').all(is_endpoint) {
                 (
                     "--endpoint",
@@ -202,7 +205,11 @@ impl ParsedCommandLine<'_> {
             } else {
                 continue;
             };
-            if self.connection.needs_guard()? && !servers.is_same_as(&self.connection.named_servers()) {
+            let is_target = match self.connection.named_servers() {
+                Servers::Topology(file) => agencysh_os::is_same_path(&file, Path::new(value)),
+                named => servers.is_same_as(&named),
+            };
+            if !is_target && self.connection.needs_guard()? {
                 return Err(UsageError::Other(format!(
                     "argument {number} of the script names servers, but its target would be {assignment}; name the \
                      target with {option} before the script, or put the argument after `--`"

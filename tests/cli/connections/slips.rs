@@ -490,6 +490,12 @@ fn servers_among_the_arguments_do_not_leave_the_choice_to_a_variable() {
         assert_eq!(run(&["eval", "1", "--", argument]).stdout, "1\n");
         assert_eq!(run(&["--endpoint", UNREACHABLE, "eval", "1", argument]).stdout, "1\n");
     }
+    let mut shell = program();
+    shell
+        .current_dir(folder.path())
+        .env("AGENCYSH_TOPOLOGY", folder.path().join("staging.json"));
+    assert_eq!(output_of(shell.args(["eval", "1", "staging.json"])).stdout, "1\n");
+
     let execute = |arguments: &[&str]| run(&[&["--javascript.execute-string", "print(1)"], arguments].concat());
     assert_exit(&execute(&["staging.json"]), 2, "argument 1 of the script names servers");
     assert_exit(&execute(&["–server.endpoint", "x"]), 2, "if you mean that");
@@ -497,6 +503,7 @@ fn servers_among_the_arguments_do_not_leave_the_choice_to_a_variable() {
     for argument in [
         "http://127.0.0.1:1",
         "https://127.0.0.1:2/hooks/a?b=c",
+        "http://127.0.0.1:2/hook",
         "data.json",
         "a:1",
     ] {
@@ -514,7 +521,7 @@ fn a_script_cannot_point_the_variable_of_its_target_elsewhere() {
     ] {
         assert_exit(&run(code), 2, "would not move this run");
     }
-    let harmless = "env::set(`AGENCYSH_ENDPOINT`, `http://127.0.0.1:1`); env::remove(`AGENCYSH_ENDPOINT`); 1";
+    let harmless = "env::set(`AGENCYSH_ENDPOINT`, ``); env::set(`AGENCYSH_ENDPOINT`, `http://127.0.0.1:1`); 1";
     assert_eq!(run(harmless).stdout, "1\n");
 }
 
@@ -572,20 +579,30 @@ fn a_snapshot_keeps_the_route_of_its_cluster() {
 }
 
 #[test]
-fn the_login_for_a_visit_does_not_go_to_the_target() {
-    let clusters = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let [target, visited] = clusters
-        .each_ref()
-        .map(|cluster| cluster.find("coordinator1").unwrap().url);
+fn a_failover_keeps_the_user_of_a_script() {
+    let cluster = embedded(1, 1, 2);
+    let [first, second] = ["coordinator1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
     let folder = Folder::new();
     let code = format!(
-        "arango.reconnect('{visited}', '_system');
-        require('@arangodb/users').save('clerk', 'secret');
+        "require('@arangodb/users').save('clerk', 'secret');
         require('@arangodb/users').grantDatabase('clerk', '_system');
-        arango.reconnect('{visited}', '_system', 'clerk', 'secret');
-        instanceManager.reconnect();
+        arango.reconnect('{first}', '_system', 'clerk', 'secret');
+        try {{ arango.reconnect('{UNREACHABLE}', '_system', undefined, undefined, false); }} catch (error) {{}}
+        arango.reconnect('{second}', '_system');
         print(arango.connectedUser());"
     );
     folder.file("a.js", code);
-    assert_prints(&agencysh_in(&folder, &["--endpoint", &target, "a.js"]), "root\n");
+    assert_prints(&agencysh_in(&folder, &["--endpoint", &first, "a.js"]), "clerk\n");
+}
+
+#[test]
+fn a_failed_reconnect_within_a_visited_cluster_leaves_no_doubt() {
+    let cluster = embedded(1, 1, 2);
+    let [first, second] = ["coordinator1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
+    let code = format!(
+        "arango::reconnect(`{first}`);
+        assert::throws(|| arango::reconnect(`{second}`, #{{ database: `missing`, warn: false }}));
+        db::create(`orders`).count()"
+    );
+    assert_prints(&output_of(program().args(["--endpoint", "none", "eval", &code])), "0\n");
 }

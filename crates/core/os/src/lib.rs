@@ -21,6 +21,7 @@ pub mod termination;
 pub mod text;
 pub mod user_cache;
 
+use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -29,6 +30,11 @@ pub use owner::{ForkedError, OwnerProcess};
 
 /// Maximum time between two checks of the `RunControl` in a blocking call.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Returns whether two paths lead to one existing file.
+pub fn is_same_path(first: &Path, second: &Path) -> bool {
+    matches!((first.canonicalize(), second.canonicalize()), (Ok(first), Ok(second)) if first == second)
+}
 
 /// Locks a mutex, even if a thread panicked while holding it.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

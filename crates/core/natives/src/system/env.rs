@@ -95,7 +95,9 @@ pub(crate) fn for_child(run: &Run, mut environment: BTreeMap<OsString, OsString>
 /// Refuses to point a variable of the target at other servers, since the run would go on with its present ones.
 fn check_target_variable(run: &Run, name: &str, value: &str) -> Result<()> {
     if !TARGET_VARIABLES.contains(&name)
+        || value.is_empty()
         || !TargetGuard::is_enabled(run)
+        || TargetGuard::is_left(run)
         || std::env::var_os(name).is_some_and(|own| own == value)
     {
         return Ok(());
@@ -105,9 +107,8 @@ fn check_target_variable(run: &Run, name: &str, value: &str) -> Result<()> {
         Endpoint::parse(text.trim()).is_ok_and(|address| TargetAccess::lists_alias(run, &address).unwrap_or(false))
     };
     let is_target = if name == TOPOLOGY_VARIABLE {
-        let absolute = |path: &Path| std::path::absolute(path).ok();
         let own = run.extension::<TargetSettings>().topology();
-        own.is_some_and(|own| absolute(&own) == absolute(Path::new(value)))
+        own.is_some_and(|own| agencysh_os::is_same_path(&own, Path::new(value)))
     } else {
         value.split(',').all(is_listed)
     };
