@@ -57,7 +57,7 @@ fn prepare<'a>(host: &'a Host, feature: &str) -> Result<Call<'a>> {
             call(host.agency()?, move |agency| Ok(agency.write(&transactions[0])?.into()))
         }
         "wait" => call(host.agency()?, |agency| {
-            let exists = |value: Option<&Value>| Result::Ok(value.is_some());
+            let exists = |value: Option<&Value>| value.is_some();
             Ok(length(agency.wait_until(
                 "Bench/large",
                 Duration::from_secs(30),
