@@ -65,14 +65,17 @@ impl Cluster {
         self.observe_where(|server| are_all_given || server.is_of_harness())
     }
 
-    /// Asks the coordinators for the id of a collection. Returns `None` unless one of them names it promptly.
+    /// Asks the coordinators for the properties of a collection. Returns `None` unless one of them responds promptly.
     ///
-    /// A coordinator may lag behind the agency, so the caller has to check the id against the Plan.
+    /// A coordinator may lag behind the agency, so the caller has to check them against the Plan.
     ///
     /// # Errors
     /// As [`Self::servers`].
-    pub fn probe_collection_id(&self, database: &str, name: &str) -> Result<Option<String>> {
-        let path = format!("/_api/collection/{}", utf8_percent_encode(name, PATH_SEGMENT));
+    pub fn probe_collection(&self, database: &str, name: &str) -> Result<Option<Value>> {
+        let path = format!(
+            "/_api/collection/{}/properties",
+            utf8_percent_encode(name, PATH_SEGMENT)
+        );
         let path = with_database(database, &path);
 
         for coordinator in self.likely_coordinators()?.iter().take(MAX_ASKED_COORDINATORS) {
@@ -82,8 +85,7 @@ impl Cluster {
             if let Ok(response) = self.send_to(coordinator, Request::new("GET", &path).timeout(timeout))
                 && response.status < 500
             {
-                let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
-                return Ok(body["id"].as_str().map(str::to_owned));
+                return Ok(serde_json::from_slice(&response.body).ok());
             }
         }
         Ok(None)

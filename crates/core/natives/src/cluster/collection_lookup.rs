@@ -86,16 +86,16 @@ pub(super) fn shards_of(
         }
     }
 
-    let likely_id = if may_guess {
-        cluster
-            .probe_collection_id(database, collection)
-            .map_err(cluster_error)?
+    let properties = if may_guess {
+        cluster.probe_collection(database, collection).map_err(cluster_error)?
     } else {
         None
     };
-    let scope = likely_id.as_ref().map(|id| collection_scope(database, id, None));
+    let properties = properties.unwrap_or_default();
+    let likely_id = properties["id"].as_str();
+    let scope = likely_id.map(|id| collection_scope(database, id, properties["groupId"].as_u64()));
     let shards = agency.evaluate_from(scope.unwrap_or_default(), |tree| {
-        let likely = likely_id.as_ref().and_then(|id| tree.collection(database, id));
+        let likely = likely_id.and_then(|id| tree.collection(database, id));
         let planned = likely
             .filter(is_wanted)
             .or_else(|| tree.collections_of(database).find(is_wanted))?;
