@@ -27,7 +27,7 @@ import "<stdlib>/agency/support/terms" as terms;
 fn logs_of(collection) { logs_of(collection, #{}) }
 fn logs_of(collection, options) {
     let options = errors::check_options(options, #{ database: "string", cluster: "Cluster", timeout: "seconds" });
-    operation::read(`the logs of ${collection}`, options, || shards_of(collection, options).map(|shard| log_of(shard)))
+    operation::read(`the logs of ${collection}`, options, || logs_in(shards_of(collection, options)))
 }
 
 /// Starts an election in each log of a collection, and waits until the winners have recovered their shards.
@@ -54,7 +54,7 @@ fn recover(collection, options) {
     terms::start(`the logs of ${collection}`, options, || {
         let shards = shards_of(collection, options);
         #{
-            logs: shards.map(|shard| log_of(shard)),
+            logs: logs_in(shards),
             related: [`Plan/Collections/${shards[0].database}/${shards[0].collection_id}`],
         }
     })
@@ -80,5 +80,7 @@ private fn shards_of(collection, options) {
     shards
 }
 
-/// The shard has just been read, so `of_shard` is needed only to say why it has no log.
-private fn log_of(shard) { store::log_handle(shard.cluster, shard.database, shard.log_id ?? logs::of_shard(shard).id) }
+/// The shards have just been read, so `of_shard` is needed only to say why one has no log.
+private fn logs_in(shards) {
+    shards.map(|shard| store::log_handle(shard.cluster, shard.database, shard.log_id ?? logs::of_shard(shard).id))
+}
