@@ -2,9 +2,10 @@
 //!
 //! A `Map` is a B-tree. Copying one and replacing its values needs no sorting, and is faster than building it anew.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::mem::{swap, take};
 
+use foldhash::HashMap;
 use rhai::Identifier;
 
 use crate::prelude::*;
