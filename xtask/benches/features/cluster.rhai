@@ -32,6 +32,3 @@ agency::set("Bench/log", logs::create(#{ writeConcern: 2 }, #{ database: "logs" 
 
 add_copies(stored, records.len());
 cluster::current().wait_until_healthy(#{ timeout: 900 });
-
-// `doctor --fix` has to find this lock of a job that does not exist.
-agency::set(`Supervision/Shards/${stored.shards()[0].name}`, "2");

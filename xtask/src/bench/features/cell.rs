@@ -41,6 +41,16 @@ pub(super) enum Cell {
 }
 
 impl Cell {
+    /// The quicker of two rounds, unless one has failed.
+    pub(super) fn best(self, other: Self) -> Self {
+        match (self, other) {
+            (Self::Seconds(first), Self::Seconds(second)) => Self::Seconds(first.min(second)),
+            (failure @ (Self::TimedOut | Self::Failed), _) | (_, failure @ (Self::TimedOut | Self::Failed)) => failure,
+            // A slow start hides the time of a command, so a round with a time says more.
+            (Self::WithinStart, other) | (other, Self::WithinStart) => other,
+        }
+    }
+
     pub(super) fn from_error(error: &anyhow::Error) -> Self {
         if error.is::<TimedOut>() {
             Self::TimedOut
@@ -91,6 +101,10 @@ impl<'a> Setup<'a> {
             size,
             agency,
         }
+    }
+
+    pub(super) fn rounds(&self) -> usize {
+        self.bench.size.rounds
     }
 
     /// Times the start of a command, including its connection if there is a cluster.

@@ -13,6 +13,9 @@ const MOVE_ARGUMENTS: &str = r#"
     let leader = shard.leader();
     `${shard.name} ${leader.id} ${cluster::servers("dbserver").find(|server| server != leader).id}`"#;
 
+/// Adds the lock of a job that does not exist, and prints nothing.
+const STALE_LOCK: &str = r#"agency::set(`Supervision/Shards/${db::collection("stored").shards()[0].name}`, "2"); ()"#;
+
 /// The features that use the cluster of `cluster.rhai`.
 #[rustfmt::skip]
 pub(super) fn with_cluster() -> Vec<Feature> {
@@ -36,7 +39,6 @@ pub(super) fn with_cluster() -> Vec<Feature> {
         row("recover", MANAGER, one),
         row("maintenance", MANAGER, one),
         row("resign", &[], one).command("server resign --dry-run DBServer0001", "would add"),
-        row("fix", &[], one).command("doctor --fix lock-stale --dry-run", "would remove"),
         row("move-shard", MANAGER, one).command("shard move --yes", "moved s").arguments_from(MOVE_ARGUMENTS),
         row("live-status", &[], one).command("status", "3 of 3 GOOD"),
         row("dump", &[Rhai, Python, Rust], one).command("dump --output dumps/", ".zip"),
@@ -46,6 +48,8 @@ pub(super) fn with_cluster() -> Vec<Feature> {
         row("document", MANAGER, one),
         row("query", MANAGER, all),
         row("insert", MANAGER, all),
+        // This is last, since it leaves a problem in the cluster.
+        row("fix", &[], one).command("doctor --fix lock-stale --dry-run", "the lock of job").arguments_from(STALE_LOCK),
     ]
 }
 

@@ -15,6 +15,7 @@ mod report;
 
 use std::hash::{BuildHasher, RandomState};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use cell::{Cell, Setup};
@@ -28,6 +29,9 @@ use super::stores::Agency;
 use crate::workspace;
 
 pub(super) const NAME: &str = "features";
+
+/// After this time, a feature gets no further round.
+const TIME_FOR_ROUNDS: Duration = Duration::from_secs(10);
 
 const RUST_DRIVER: &str = "bench_driver";
 
@@ -74,31 +78,35 @@ pub(super) fn run(bench: &Bench, options: &super::Options) -> Result<()> {
     let sizes = [bench.size.feature_size, 10 * bench.size.feature_size];
     let mut report = Report::new(sizes);
 
-    for size in sizes {
-        let name = format!("{NAME}{size}");
-        let folder = bench.sh.create_dir(bench.folder.join(&name))?;
-        generate(bench, &folder, seed, "files.rhai", &["--endpoint", "none"], size)?;
+    let inputs = sizes.map(|size| (size, bench.folder.join(format!("{NAME}{size}"))));
+    for (size, folder) in &inputs {
+        bench.sh.create_dir(folder)?;
+        generate(bench, folder, seed, "files.rhai", &["--endpoint", "none"], *size)?;
+    }
 
-        // These come first, so that no servers compete for the cores.
-        measure(
-            &Setup::new(bench, &folder, size, None),
-            &without_cluster,
-            &programs,
-            &mut report,
-        );
+    // These come first, so that no servers compete for the cores.
+    let setups = inputs
+        .each_ref()
+        .map(|(size, folder)| Setup::new(bench, folder, *size, None));
+    for feature in &without_cluster {
+        measure(&setups, feature, &programs, &mut report);
+    }
 
-        if !with_cluster.is_empty() {
+    if !with_cluster.is_empty() {
+        let mut agencies = Vec::new();
+        for (size, folder) in &inputs {
             let servers = ["--agents", "1", "--dbservers", "3", "--coordinators", "1"];
-            let agency = Agency::start(bench, &format!("{name}/cluster"), &servers)?;
+            let agency = Agency::start(bench, &format!("{NAME}{size}/cluster"), &servers)?;
             let topology = agency.cluster.topology_file.to_string_lossy();
-            generate(bench, &folder, seed, "cluster.rhai", &["--topology", &topology], size)?;
+            generate(bench, folder, seed, "cluster.rhai", &["--topology", &topology], *size)?;
+            agencies.push(agency);
+        }
 
-            measure(
-                &Setup::new(bench, &folder, size, Some(&agency)),
-                &with_cluster,
-                &programs,
-                &mut report,
-            );
+        let setups = inputs.iter().zip(&agencies);
+        let setups =
+            Vec::from_iter(setups.map(|((size, folder), agency)| Setup::new(bench, folder, *size, Some(agency))));
+        for feature in &with_cluster {
+            measure(&setups, feature, &programs, &mut report);
         }
     }
 
@@ -154,18 +162,30 @@ fn generate(bench: &Bench, folder: &Path, seed: u32, script: &str, target: &[&st
     Ok(cmd!(sh, "{program} run --seed {seed} {target...} {script} {size}").run()?)
 }
 
-fn measure(setup: &Setup, features: &[Feature], programs: &Programs, report: &mut Report) {
-    for feature in features {
-        for (interface, program) in programs {
-            if !feature.is_offered_by(*interface) {
-                continue;
-            }
-
-            let cell = setup.measure(feature, *interface, program).unwrap_or_else(|error| {
+/// Measures all cells of a feature in turn, and keeps the best round of each. The speed of a machine changes by more
+/// within minutes than the cells differ.
+fn measure(setups: &[Setup], feature: &Feature, programs: &Programs, report: &mut Report) {
+    let offered = programs
+        .iter()
+        .filter(|(interface, _)| feature.is_offered_by(*interface));
+    let cases = Vec::from_iter(offered.flat_map(|program| setups.iter().map(move |setup| (program, setup))));
+    let round = || {
+        cases.iter().map(|((interface, program), setup)| {
+            setup.measure(feature, *interface, program).unwrap_or_else(|error| {
                 eprintln!("{}, {interface:?}, size {}: {error:#}", feature.name, setup.size);
                 Cell::from_error(&error)
-            });
-            report.add(feature.name, *interface, cell);
+            })
+        })
+    };
+
+    let start = Instant::now();
+    let mut best = Vec::from_iter(round());
+    for _ in 1..setups[0].rounds() {
+        if start.elapsed() < TIME_FOR_ROUNDS {
+            best = Vec::from_iter(best.into_iter().zip(round()).map(|(earlier, cell)| earlier.best(cell)));
         }
+    }
+    for (((interface, _), _), cell) in cases.iter().zip(best) {
+        report.add(feature.name, *interface, cell);
     }
 }
