@@ -606,3 +606,22 @@ fn a_failed_reconnect_within_a_visited_cluster_leaves_no_doubt() {
     );
     assert_prints(&output_of(program().args(["--endpoint", "none", "eval", &code])), "0\n");
 }
+
+#[test]
+fn the_manager_does_not_take_the_login_for_a_visit_to_the_target() {
+    let clusters = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, visited] = clusters
+        .each_ref()
+        .map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let code = format!(
+        "arango.reconnect('{visited}', '_system');
+        require('@arangodb/users').save('clerk', 'secret');
+        require('@arangodb/users').grantDatabase('clerk', '_system');
+        arango.reconnect('{visited}', '_system', 'clerk', 'secret');
+        instanceManager.reconnect();
+        print(arango.connectedUser());"
+    );
+    folder.file("a.js", code);
+    assert_prints(&agencysh_in(&folder, &["--endpoint", &target, "a.js"]), "root\n");
+}

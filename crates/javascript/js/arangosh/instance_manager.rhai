@@ -89,10 +89,10 @@ fn getTypeToUrlsMap() {
 /// `instance_manager::findEndpoint() -> string`
 fn findEndpoint() { js::require("arangosh/instance_manager").endpoint }
 
-/// Makes the server at `endpoint` the current one, in the database `_system`.
+/// Makes the server at `endpoint` the current one, in the database `_system`, with the credentials of the target.
 ///
 /// `instance_manager::reconnect() -> boolean`
-fn reconnect() { arango::reconnect(findEndpoint(), #{ keep_credentials: true, arangosh_defaults: true }) }
+fn reconnect() { arango::reconnect(findEndpoint()) }
 
 /// Saves the current connection and database, and changes to the database `_system`.
 ///
