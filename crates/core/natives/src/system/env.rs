@@ -116,8 +116,8 @@ fn check_target_variable(run: &Run, name: &str, value: &str) -> Result<()> {
         return Ok(());
     }
     let message = format!(
-        "setting {name} would not move this run from its target; connect to the other servers, or pass the variable only \
-         in the call that starts a program"
+        "setting {name} would not move this run from its target; connect to the other servers, or pass the variable \
+         only in the call that starts a program"
     );
     Err(NativeError::plain("usage.target", message))
 }

@@ -27,6 +27,9 @@ const STATUS_PATHS: [&str; 2] = ["/_db/_system/_admin/status", "/_admin/status"]
 /// The longest wait for an id, or for a list of servers. While an agent hangs, a coordinator needs 5 s for the list.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The wait for a list that only saves a reconnect. The server may hang, which is why the script wants to leave it.
+const BRIEF_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// Identifies a server. The copy of a data directory has the same ids, but its agents are at other addresses.
 #[derive(Clone)]
 pub(super) struct ServerId {
@@ -134,7 +137,7 @@ pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<
         None if TargetAccess::lists_alias(run, connection.endpoint())? => Some(true),
         None => {
             let named = run.extension::<TargetSettings>().options().endpoints;
-            lists_any(&client_of(run, connection)?, &named).then_some(true)
+            lists_any(client_of(run, connection)?, &named, PROBE_TIMEOUT).then_some(true)
         }
         verdict => verdict,
     })
@@ -173,7 +176,11 @@ pub(super) fn has_stayed(run: &Run, earlier: Option<&Connection>, later: &Connec
     // The earlier server may be down by now, and then only its address is known.
     Ok(is_same_cluster(run, earlier, None, later)?
         || (is_in_target(run, earlier)? == Some(true) && is_in_target(run, later)? == Some(true))
-        || lists_any(&client_of(run, later)?, std::slice::from_ref(earlier.endpoint())))
+        || lists_any(
+            client_of(run, later)?,
+            std::slice::from_ref(earlier.endpoint()),
+            PROBE_TIMEOUT,
+        ))
 }
 
 /// Returns whether the cluster of a connection is known to have a server at an address.
@@ -184,11 +191,12 @@ pub(super) fn has_address(run: &Run, connection: &Connection, address: &Endpoint
     };
     connection.endpoint().url() == address.url()
         || is_of_target()
-        || client_of(run, connection).is_ok_and(|client| lists_any(&client, std::slice::from_ref(address)))
+        || client_of(run, connection)
+            .is_ok_and(|client| lists_any(client, std::slice::from_ref(address), BRIEF_TIMEOUT))
 }
 
-fn lists_any(client: &AgencyClient, addresses: &[Endpoint]) -> bool {
-    let list = client.clone().with_timeout(PROBE_TIMEOUT).servers().unwrap_or_default();
+fn lists_any(client: AgencyClient, addresses: &[Endpoint], timeout: Duration) -> bool {
+    let list = client.with_timeout(timeout).servers().unwrap_or_default();
     let listed = endpoints(list.members.iter().filter_map(|member| member.endpoint.as_deref()));
     addresses.iter().any(|address| listed.contains(address))
 }
