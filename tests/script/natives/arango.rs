@@ -289,11 +289,12 @@ fn a_request_is_retried_only_before_it_was_sent() {
 
 /// Spec: A6
 #[test]
-fn a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
+fn a_reconnect_to_an_unreachable_endpoint_raises_10_and_keeps_the_former_connection() {
     let server = server(|_| respond_json(200, r#"{"here":1}"#));
     let resetting = MockServer::start(|_| MockResponse::Reset);
     let rejecting = MockServer::start(|_| respond_json(503, r#"{"errorMessage":"starting up"}"#));
     let engine = connected_engine(&server);
+    let handle = engine.eval("arango::handle()");
     let refused = format!("failed with #{}", nix::errno::Errno::ECONNREFUSED as i32);
 
     for (url, text) in [
@@ -320,7 +321,11 @@ fn a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
         assert_eq!(engine.error_num(script), 10, "{script}");
     }
 
-    engine.assert_true("arango::get(`/x`).here == 1 && arango::database() == `_system`");
+    assert_eq!(engine.error("arango::get(`/x`)")["kind"].to_string(), "usage.target");
+    engine.assert_true(&format!(
+        "arango::database() == `_system` && arango::use_handle(`{handle}`)"
+    ));
+    engine.assert_true("arango::get(`/x`).here == 1");
 }
 
 /// Spec: A6

@@ -30,7 +30,7 @@ fn arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
         "response(`PATCH`, `/x`, 1)",
         "response(`OPTIONS`, `/x`, 1)",
         "send_file(`/x`, `/etc/hostname`)",
-        "reconnect(`tcp://127.0.0.1:1`)",
+        &format!("reconnect(`{}`)", server.url),
         "timeout()",
         "set_timeout(1)",
         "is_connected()",

@@ -125,8 +125,8 @@ impl ArangoTarget {
         };
         let former = origin.map_or_else(|| "the target".to_owned(), |origin| origin.endpoint().url());
         let message = format!(
-            "an earlier test, hook or statement has turned to '{destination}', or failed to, and that may be another \
-             cluster; reconnect first, there or to {former}, or make it the target"
+            "an earlier test, hook or statement has turned to '{destination}', which may be another cluster, or has \
+             failed to; reconnect first, there or to {former}, or make it the target"
         );
         Err(NativeError::plain("usage.target", message))
     }
