@@ -455,10 +455,10 @@ pub mod natives {
     /// assert::equal(arango::user(), "root");
     /// ```
     fn reconnect(run: &Run, endpoint: Dynamic, options: Result<CallOptions>) -> Result<bool> {
-        let selections = target(run).selection_count();
+        let before = target(run).selection_number();
         let result = connect(run, &endpoint, options);
         // This includes a wrong argument, such as an unset variable.
-        if result.is_err() && target(run).selection_count() == selections {
+        if result.is_err() && target(run).selection_number() == before {
             excursion::record_failed_reconnect(run, endpoint.into_string().ok().as_deref());
         }
         result.map(|()| true)

@@ -62,7 +62,10 @@ fn watch<T>(run: &Run, step: impl FnOnce() -> T, may_move: impl FnOnce(&T, Optio
     let origin = unfinished.map_or_else(|| target.existing(), |excursion| excursion.origin);
 
     let result = step();
-    let Some(current) = target.existing().filter(|_| target.has_reconnected()) else {
+    if !target.has_reconnected() {
+        return result;
+    }
+    let Some(current) = target.existing() else {
         return result;
     };
     // The step may have used up its time.

@@ -137,7 +137,8 @@ pub(super) fn is_in_target(run: &Run, connection: &Connection) -> Result<Option<
         None if TargetAccess::lists_alias(run, connection.endpoint())? => Some(true),
         None => {
             let named = run.extension::<TargetSettings>().options().endpoints;
-            lists_any(client_of(run, connection)?, &named, PROBE_TIMEOUT).then_some(true)
+            let lists_target = lists_any(client_of(run, connection)?, &named, PROBE_TIMEOUT);
+            if lists_target { Some(true) } else { None }
         }
         verdict => verdict,
     })

@@ -48,8 +48,6 @@ pub struct ArangoTarget {
     excursion: Mutex<Option<excursion::Excursion>>,
     /// How often the target has been replaced.
     replacements: AtomicU32,
-    /// How often a connection has been selected.
-    selections: AtomicU32,
     /// See [`Self::use_number`].
     uses: AtomicU32,
     /// How often another server has been selected, and the URL of the last one.
@@ -86,7 +84,6 @@ impl ArangoTarget {
             has_reconnected: AtomicBool::new(false),
             excursion: Mutex::default(),
             replacements: AtomicU32::new(0),
-            selections: AtomicU32::new(0),
             uses: AtomicU32::new(0),
             moves: Mutex::default(),
             selected: Mutex::default(),
@@ -212,12 +209,7 @@ impl ArangoTarget {
         self.record_selection();
     }
 
-    fn selection_count(&self) -> u32 {
-        self.selections.load(Ordering::Relaxed)
-    }
-
     fn record_selection(&self) {
-        self.selections.fetch_add(1, Ordering::Relaxed);
         *lock(&self.excursion) = None;
         let Some(current) = self.existing() else { return };
 
