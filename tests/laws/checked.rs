@@ -272,7 +272,9 @@ fn a_clean_out_is_not_queued_beside_a_job_that_has_started_since_its_last_read()
     let requests = world.requests_of(&clean_out);
     let last_write = requests.iter().rposition(|request| request.is_write).unwrap();
 
-    let rival = r#"agency.set("Target/Pending/7", #{ type: "resignLeadership", jobId: "7", server: server.id })"#;
+    // A job on the spare server itself would be refused for another reason, and the seed decides which one that is.
+    let rival = r#"let other = cluster.servers("dbserver").find(|each| each != spare);
+        agency.set("Target/Pending/7", #{ type: "resignLeadership", jobId: "7", server: other.id })"#;
     let (ending, error) = race(&mut world, &clean_out, rival, RivalTurn::BeforeRequest(last_write));
     // The supervision is in maintenance, so the call does not wait for that job.
     let error = error.unwrap();
