@@ -226,6 +226,9 @@ fn test_hashes_and_tokens() {
     let token = hashes::jwtEncode("secret", js::object(#{ iss: "arangodb", absent: () }));
     same(hashes::jwtDecode("wrong", token, true), #{ iss: "arangodb" });
     same(error_of(|| hashes::jwtDecode("wrong", token)).kind, "jwt.bad_signature");
+
+    let unsorted = `{"z":1,"a":[{"y":null,"b":1.5}]}`;
+    same(js::serialize(hashes::jwtDecode("secret", hashes::jwtEncode("secret", js::parse(unsorted)))), unsorted);
 }
 
 fn test_versions_are_ordered() {

@@ -71,13 +71,7 @@ fn jwtEncode(key, claims, algorithm) {
 ///
 /// Errors: those of `jwt::decode`.
 fn jwtDecode(key, token) { jwtDecode(key, token, ()) }
-fn jwtDecode(key, token, noVerify) {
-    // This throws for an invalid token; the result is not needed.
-    if js::truthy(noVerify) { jwt::decode_unverified(token) } else { jwt::decode(key, token) };
-
-    // The map that those functions return loses the order of the claims.
-    js::parse(js::buffer(token.split(".")[1], "base64").toString())
-}
+fn jwtDecode(key, token, noVerify) { js::value(jwt::ordered_claims(key, token, !js::truthy(noVerify))) }
 
 /// Returns the canonical name of a JWT algorithm, such as `HS256`.
 ///

@@ -3,6 +3,7 @@
 use agencysh_client::auth::{JwtKey, JwtSecret, is_der_public_key, is_pem};
 use agencysh_client::auth::{create_signature, is_valid_signature};
 use agencysh_runtime::argument::bytes;
+use agencysh_runtime::convert::OrderedJson;
 use agencysh_runtime::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -178,6 +179,41 @@ fn split(token: &str) -> Result<DecodedToken<'_>> {
     })
 }
 
+/// Returns the claims of a token that is signed with `key`, and with `algorithm` if that is given.
+fn verified_claims(key: &Dynamic, token: &str, algorithm: Option<&str>) -> Result<Value> {
+    let key = ScriptKey::parse(&bytes(key, "the key")?)?;
+    let token = split(token)?;
+
+    // A missing `alg` is rejected like any unknown algorithm.
+    let named = token.header["alg"].as_str().unwrap_or_default();
+    let signed_with = self::algorithm(named)?;
+    let name = signed_with.name;
+    let allowed = match algorithm {
+        Some(expected) => self::algorithm(expected)?.name == name,
+        // Anybody can create an unsigned token, so `none` is accepted only on request.
+        None => signed_with.algorithm.is_some(),
+    };
+    if !allowed {
+        let message = format!("the token uses {name}, which is not accepted");
+        return Err(error("wrong_algorithm", message));
+    }
+    key.check_algorithm(signed_with)?;
+
+    let genuine = match signed_with.algorithm {
+        None => token.signature.is_empty(),
+        Some(algorithm) => {
+            let keys = key.verifying()?;
+            let content = token.content.as_bytes();
+            keys.iter()
+                .any(|key| is_valid_signature(token.signature, content, key, algorithm))
+        }
+    };
+    if !genuine {
+        return Err(error("bad_signature", "the token is not signed with this key"));
+    }
+    Ok(token.claims)
+}
+
 #[natives("jwt")]
 pub(crate) mod natives {
     /// Signs claims and returns a compact JWT.
@@ -222,37 +258,27 @@ pub(crate) mod natives {
     /// assert::equal(jwt::decode("secret", token, "HS512").user, "root");
     /// ```
     fn decode(key: Dynamic, token: &str, algorithm: Option<&str>) -> Result<Dynamic> {
-        let key = ScriptKey::parse(&bytes(&key, "the key")?)?;
-        let token = split(token)?;
+        verified_claims(&key, token, algorithm).map(from_json)
+    }
 
-        // A missing `alg` is rejected like any unknown algorithm.
-        let named = token.header["alg"].as_str().unwrap_or_default();
-        let signed_with = self::algorithm(named)?;
-        let name = signed_with.name;
-        let allowed = match algorithm {
-            Some(expected) => self::algorithm(expected)?.name == name,
-            // Anybody can create an unsigned token, so `none` is accepted only on request.
-            None => signed_with.algorithm.is_some(),
+    /// Returns the claims of a JWT for `js::value`, which keeps their order.
+    ///
+    /// `jwt::ordered_claims(key: string | blob, token: string, verify: boolean) -> any`
+    ///
+    /// Internal: arangosh's `crypto.jwtDecode` calls it.
+    /// Errors: those of `jwt::decode`.
+    ///
+    /// ```rhai
+    /// let token = jwt::encode("secret", #{ user: "root" });
+    /// assert::throws(|| jwt::ordered_claims("other", token, true), "jwt.bad_signature");
+    /// ```
+    fn ordered_claims(key: Dynamic, token: &str, verify: bool) -> Result<Dynamic> {
+        let claims = if verify {
+            verified_claims(&key, token, None)?
+        } else {
+            split(token)?.claims
         };
-        if !allowed {
-            let message = format!("the token uses {name}, which is not accepted");
-            return Err(error("wrong_algorithm", message));
-        }
-        key.check_algorithm(signed_with)?;
-
-        let genuine = match signed_with.algorithm {
-            None => token.signature.is_empty(),
-            Some(algorithm) => {
-                let keys = key.verifying()?;
-                let content = token.content.as_bytes();
-                keys.iter()
-                    .any(|key| is_valid_signature(token.signature, content, key, algorithm))
-            }
-        };
-        if !genuine {
-            return Err(error("bad_signature", "the token is not signed with this key"));
-        }
-        Ok(from_json(token.claims))
+        Ok(Dynamic::from(OrderedJson(claims.into())))
     }
 
     /// Decodes a JWT without verifying its signature.
