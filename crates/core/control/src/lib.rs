@@ -10,12 +10,14 @@ mod environment;
 mod run_control;
 mod run_lock;
 mod seconds;
+mod stop;
 mod waits;
 
 pub use backoff::Backoff;
 pub use cancel::{CancelToken, OnCancel, is_work_cancelled};
 pub use environment::{Environment, Simulation, long_random_seed, random_seed};
-pub use run_control::{INTERRUPT_REASON, RunControl, Stop, TIMEOUT_REASON, WAIT_HOOK_INTERVAL};
+pub use run_control::{RunControl, WAIT_HOOK_INTERVAL};
 pub use run_lock::{RunGuard, RunLock};
 pub use seconds::positive_seconds;
+pub use stop::{INTERRUPT_REASON, Stop, TIMEOUT_REASON};
 pub use waits::{WaitGuard, Waits};
