@@ -33,7 +33,9 @@ use system::fs::{io_error, with_errno};
 
 pub use agency::advice::{AdvisedOptions, advice_target, dump_advice_target, input_word};
 pub use agency::dump::note_gaps;
-pub use agency::model::{Model, TargetOption, is_dump_name, open_source, refusal_error};
+pub use agency::model::Model;
+pub use agency::model::apply::refusal_error;
+pub use agency::model::source::{TargetOption, is_dump_name, open_source};
 pub use agencysh_runtime::printing::{escape_control_characters, escape_within_lines};
 pub use agencysh_runtime::tree::{of_tree, open_tree};
 pub use agencysh_runtime::{
@@ -66,9 +68,15 @@ pub static LIBRARY: Library = Library {
         agency::writing::natives::FUNCTIONS,
         agency::dump::natives::FUNCTIONS,
         agency::dump::create::natives::FUNCTIONS,
-        agency::model::natives::FUNCTIONS,
+        agency::model::apply::natives::FUNCTIONS,
+        agency::model::queries::natives::FUNCTIONS,
+        agency::model::read::natives::FUNCTIONS,
+        agency::model::source::natives::FUNCTIONS,
         cluster::natives::FUNCTIONS,
-        cluster::methods::natives::FUNCTIONS,
+        cluster::methods::agent_settings::natives::FUNCTIONS,
+        cluster::methods::faults::natives::FUNCTIONS,
+        cluster::methods::lifecycle::natives::FUNCTIONS,
+        cluster::methods::lookup::natives::FUNCTIONS,
         cluster::tools::natives::FUNCTIONS,
         cluster::arango::connections::natives::FUNCTIONS,
         cluster::arango::origin::natives::FUNCTIONS,
