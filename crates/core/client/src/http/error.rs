@@ -6,6 +6,8 @@ use agencysh_store::json::MAX_VALUES;
 
 use agencysh_control::Stop;
 
+use super::{current_request, tls};
+
 /// Phase of a request that timed out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HttpPhase {
@@ -243,5 +245,62 @@ impl HttpError {
             Self::Timeout { phase, .. } => *phase != HttpPhase::Connect,
             _ => !self.is_permanent(),
         }
+    }
+}
+
+/// Converts an error of ureq.
+pub(super) fn error_from_ureq(error: ureq::Error, url: &str) -> HttpError {
+    let endpoint = current_request::endpoint_name();
+    match error {
+        // Errors of our own connector and transport come back as `Other`.
+        ureq::Error::Other(inner) => match inner.downcast::<HttpError>() {
+            Ok(ours) => *ours,
+            Err(other) => HttpError::Protocol {
+                endpoint,
+                reason: other.to_string(),
+            },
+        },
+        ureq::Error::Io(source) => error_from_io(source, endpoint),
+        ureq::Error::BadUri(reason) => HttpError::BadUrl {
+            url: url.to_owned(),
+            reason,
+        },
+        ureq::Error::Http(reason) => HttpError::BadRequest {
+            url: url.to_owned(),
+            reason: reason.to_string(),
+        },
+        ureq::Error::BodyExceedsLimit(limit) => HttpError::TooLarge { endpoint, limit },
+        ureq::Error::Rustls(error) => tls::error_from_rustls(&error, endpoint),
+        ureq::Error::Tls(reason) => HttpError::Tls {
+            endpoint,
+            reason: reason.to_owned(),
+        },
+        _ if current_request::is_tls_only() => HttpError::TlsOnly { endpoint },
+        other => HttpError::Protocol {
+            endpoint,
+            reason: other.to_string(),
+        },
+    }
+}
+
+/// Converts an I/O error, which may also wrap an error of rustls or come from a decompressor.
+fn error_from_io(source: std::io::Error, endpoint: String) -> HttpError {
+    use std::io::ErrorKind;
+    if let Some(error) = source.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
+        return tls::error_from_rustls(error, endpoint);
+    }
+
+    match source.kind() {
+        ErrorKind::UnexpectedEof if current_request::has_received() => HttpError::Truncated { endpoint },
+        ErrorKind::UnexpectedEof => HttpError::Closed { endpoint },
+        ErrorKind::InvalidData | ErrorKind::InvalidInput => HttpError::Protocol {
+            endpoint,
+            reason: source.to_string(),
+        },
+        _ => HttpError::Broken {
+            endpoint,
+            phase: HttpPhase::Read,
+            source,
+        },
     }
 }

@@ -8,6 +8,7 @@
 //! `client` follows redirects, and asks a server for its id where `identity` requires that. It takes its connections
 //! from `pool`. `connect` opens them on the way that `routing` chooses, which may lead through a `proxy`.
 
+mod body;
 mod client;
 mod connect;
 mod current_request;
@@ -16,12 +17,14 @@ mod error;
 mod hosts;
 mod http2;
 mod identity;
+mod identity_request;
 mod message;
 mod options;
 mod pem;
 mod pool;
 mod proxy;
 mod record;
+mod redirect;
 mod routing;
 mod tls;
 mod transport;
