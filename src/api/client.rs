@@ -34,50 +34,50 @@ impl AgencyClient {
 
     /// Returns the value at a path, or `None` if the key does not exist.
     pub fn get(&self, path: &str) -> Result<Option<Value>, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.get(path)?)
     }
 
     /// Returns whether a key exists, even with the value null.
     pub fn exists(&self, path: &str) -> Result<bool, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.exists(path)?)
     }
 
     /// Reads several paths at one moment, and returns one tree that begins at the root of the agency.
     pub fn read(&self, paths: &[&str]) -> Result<Value, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         let paths = Vec::from_iter(paths.iter().map(|path| absolute_path(path)));
         Ok(self.0.read(&Vec::from_iter(paths.iter().map(String::as_str)))?)
     }
 
     /// Appends to the array at a path, and returns the log index of the write.
     pub fn push(&self, path: &str, value: Value) -> Result<u64, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.push(path, value)?)
     }
 
     /// Replaces the value at a path, and returns the log index of the write.
     pub fn set(&self, path: &str, value: Value) -> Result<u64, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.set(path, value)?)
     }
 
     /// Deletes the value at a path if there is one, and returns the log index of the write.
     pub fn remove(&self, path: &str) -> Result<u64, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.remove(path)?)
     }
 
     /// Adds `step` to the integer at a path, and returns the new value. A missing key and null count as 0.
     pub fn increment(&self, path: &str, step: i64) -> Result<i64, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.increment(path, step)?)
     }
 
     /// Replaces `old` with `new`, and returns false if the key has another value. `None` stands for a missing key.
     pub fn cas(&self, path: &str, old: Option<Value>, new: Option<Value>) -> Result<bool, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.cas(path, old, new)?)
     }
 
@@ -88,14 +88,14 @@ impl AgencyClient {
         path: &str,
         mut change: impl FnMut(Option<&Value>) -> Option<Value>,
     ) -> Result<Option<Value>, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         self.0.update(path, |old| Ok(change(old)))
     }
 
     /// Applies a transaction in the agency's own form, `[operations, preconditions]`, of which the preconditions are
     /// optional. Returns its log index, or `None` if a precondition has failed.
     pub fn write(&self, transaction: &Value) -> Result<Option<u64>, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         let parsed = agencysh_client::AgencyClient::parse_transaction(transaction)?;
         let paths = || Vec::from_iter(parsed.operations().keys().map(String::as_str)).join(", ");
         match self.0.write(std::slice::from_ref(&parsed))?.outcome(0) {
@@ -109,7 +109,7 @@ impl AgencyClient {
     /// Runs transactions, as for [`Self::write`], and lists of paths, as for [`Self::read`], in order and in one
     /// request. Returns the tree of each read and the log index of each write, or `None` for a rejected write.
     pub fn transact(&self, items: &[Value]) -> Result<Vec<Option<Value>>, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         let parsed = items
             .iter()
             .map(agencysh_client::AgencyClient::parse_transact_request_item);
@@ -134,7 +134,7 @@ impl AgencyClient {
         timeout: Duration,
         mut changed: impl FnMut(Option<&Value>) -> ControlFlow<()>,
     ) -> Result<bool, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         self.0.watch(path, timeout, |value| Ok(changed(value)))
     }
 
@@ -146,19 +146,19 @@ impl AgencyClient {
         timeout: Duration,
         mut predicate: impl FnMut(Option<&Value>) -> bool,
     ) -> Result<Option<Value>, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         self.0.wait_until(path, timeout, |value| Ok(predicate(value)))
     }
 
     /// Returns the leader, and waits for one during an election.
     pub fn leader(&self) -> Result<Agent, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.leader()?)
     }
 
     /// Returns all agents, as the leader knows them.
     pub fn agents(&self) -> Result<Vec<Agent>, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.agents()?)
     }
 

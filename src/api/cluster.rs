@@ -73,7 +73,7 @@ impl Cluster {
             .control()
             .obey_cancellation(agencysh_control::OnCancel::FailCall);
         if let Ok(access) = cluster.backend().access() {
-            let _secrets = cluster.control().credentials().enter();
+            let _secrets = cluster.control().services().credentials().enter();
             access.auth.register_secret();
         }
         Self(cluster)
@@ -131,7 +131,7 @@ impl Cluster {
 
     /// Returns a client of its agency, with an interrupt handle of its own.
     pub fn agency(&self) -> Result<AgencyClient, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(AgencyClient::new(
             self.0.agency()?.with_control(self.0.control().independent()),
         ))
@@ -147,13 +147,13 @@ impl Cluster {
     /// # Ok::<(), agencysh::HostError>(())
     /// ```
     pub fn sleep(&self, duration: Duration) -> Result<(), HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.control().sleep(duration)?)
     }
 
     /// Returns its agents, DB-servers and coordinators, each in the order in which they were started.
     pub fn servers(&self) -> Result<Vec<Server>, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         let servers = self.0.observed_servers()?.into_iter().map(|server| Server {
             name: server.name,
             role: server.role,
@@ -166,25 +166,25 @@ impl Cluster {
 
     /// Kills, stops, restarts, suspends or resumes a server, and waits until that is done.
     pub fn act(&self, server: &str, action: &Action) -> Result<(), HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.act(server, action)?)
     }
 
     /// Begins a fault of the network, or ends all of them. The servers have to be embedded or simulated.
     pub fn inject(&self, fault: Fault) -> Result<(), HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.inject(fault)?)
     }
 
     /// Writes a dump of all agents that respond to a zip archive in `folder`, and returns its path.
     pub fn dump(&self, folder: impl Into<PathBuf>) -> Result<PathBuf, HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.dump(folder)?)
     }
 
     /// Stops all servers of a launched cluster, and kills those that still run after ten seconds.
     pub fn shutdown(&self) -> Result<(), HostError> {
-        let _secrets = self.0.control().credentials().enter();
+        let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.shutdown()?)
     }
 }

@@ -224,7 +224,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
 
     let control = RunControl::after(options.deadline);
     if let Some(waits) = options.shown_waits() {
-        control.report_waits(waits);
+        control.services().report_waits(waits);
     }
     let handle = control.clone();
     crate::cli::interrupt::on_signal(move |_| handle.interrupt());

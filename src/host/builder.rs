@@ -374,8 +374,8 @@ impl HostBuilder {
         let mut builder = self.clone().permissions(permissions.clone().into());
         let exit = Arc::new(ExitRequest::default());
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
-        control.share_credentials(builder.credentials.get_or_insert_default().clone());
-        let _secrets = control.credentials().enter();
+        control.services().share_credentials(builder.credentials.get_or_insert_default().clone());
+        let _secrets = control.services().credentials().enter();
         self.target.register_secrets();
 
         // The remaining steps use up the configuration in `self`.
@@ -435,10 +435,10 @@ impl HostBuilder {
         permissions: &Permissions,
         exit: &Arc<ExitRequest>,
     ) -> Result<Arc<NativeContext>, HostError> {
-        control.set_backoff(self.backoff);
+        control.services().set_backoff(self.backoff);
         control.obey_cancellation(agencysh_control::OnCancel::EndRun);
         if let Some(waits) = self.waits {
-            control.report_waits(waits);
+            control.services().report_waits(waits);
         }
         if let Some(hook) = self.while_waiting {
             control.set_wait_hook(hook);

@@ -257,7 +257,7 @@ impl Host {
             }
         };
         agencysh_runtime::log::log_on_this_thread(&self.context);
-        Ok((guard, self.context.control.credentials().enter()))
+        Ok((guard, self.context.control.services().credentials().enter()))
     }
 
     fn last_script(&self) -> Option<Arc<rhai::AST>> {

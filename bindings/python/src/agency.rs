@@ -82,7 +82,7 @@ impl Agency {
             control.set_run_timeout(remaining(self.clients.environment(), self.value.deadline));
         }
 
-        let _secrets = control.credentials().enter();
+        let _secrets = control.services().credentials().enter();
         let handle = control.clone();
         let limited = || match timeout {
             Some(timeout) => control.with_timeout(timeout, || work(&client.clone().with_timeout(timeout))),

@@ -168,7 +168,7 @@ impl RecordingHost {
             host.context.extension::<EnvironmentVariables>().set(name, None);
         }
         Ok(Self {
-            _secrets: host.context.control.credentials().enter(),
+            _secrets: host.context.control.services().credentials().enter(),
             host,
             output,
             origin: None,

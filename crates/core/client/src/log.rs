@@ -9,7 +9,7 @@ use agencysh_logging::queue::{LogTopic, QueuedLine};
 
 /// Returns whether a topic is logged at the level `debug`.
 pub(crate) fn is_enabled(control: &RunControl, topic: LogTopic) -> bool {
-    match control.log() {
+    match control.services().log() {
         Some(log) => log.is_enabled(topic, LogLevel::Debug),
         None => tracing::enabled!(tracing::Level::DEBUG),
     }
@@ -32,7 +32,7 @@ pub(crate) fn http(control: &RunControl, level: LogLevel, text: impl Fn() -> Str
 
 /// Calls `text` only if the line is logged.
 fn write(control: &RunControl, topic: LogTopic, level: LogLevel, text: impl Fn() -> String) {
-    match control.log() {
+    match control.services().log() {
         Some(log) if log.is_enabled(topic, level) => {
             log.push(QueuedLine {
                 time: control.environment().system_now(),

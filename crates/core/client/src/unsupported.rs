@@ -36,7 +36,7 @@ struct RunEntries(Mutex<BTreeSet<String>>);
 
 /// Records that a run has encountered an unsupported feature.
 pub fn add(control: &RunControl, entry: String) {
-    let entries = control.extension::<RunEntries>();
+    let entries = control.services().extension::<RunEntries>();
     let mut entries = lock(&entries.0);
     if entries.len() < MAX_ENTRIES {
         entries.insert(entry);
@@ -45,7 +45,7 @@ pub fn add(control: &RunControl, entry: String) {
 
 /// Takes the entries that a run has encountered since the last call.
 pub fn take(control: &RunControl) -> BTreeSet<String> {
-    std::mem::take(&mut lock(&control.extension::<RunEntries>().0))
+    std::mem::take(&mut lock(&control.services().extension::<RunEntries>().0))
 }
 
 /// The unsupported features that were requested from one server.

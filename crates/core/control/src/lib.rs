@@ -2,7 +2,7 @@
 //!
 //! A *run* is one execution of a script, a test or a command. Everything that waits or computes for it holds a clone of
 //! its [`RunControl`], and checks it regularly. The control also carries the run's [`Environment`], so that the same
-//! code waits in real time or in the virtual time of a simulation.
+//! code waits in real time or in the virtual time of a simulation, and its [`RunServices`], such as the log.
 
 mod backoff;
 mod cancel;
@@ -10,6 +10,7 @@ mod environment;
 mod run_control;
 mod run_lock;
 mod seconds;
+mod services;
 mod stop;
 mod waits;
 
@@ -19,5 +20,6 @@ pub use environment::{Environment, Simulation, long_random_seed, random_seed};
 pub use run_control::{RunControl, WAIT_HOOK_INTERVAL};
 pub use run_lock::{RunGuard, RunLock};
 pub use seconds::positive_seconds;
+pub use services::RunServices;
 pub use stop::{INTERRUPT_REASON, Stop, TIMEOUT_REASON};
 pub use waits::{WaitGuard, Waits};

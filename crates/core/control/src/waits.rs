@@ -9,7 +9,7 @@ use agencysh_os::lock;
 /// A wait that ends sooner is not shown, since its line would only flicker.
 const MIN_SHOWN_DURATION: Duration = Duration::from_secs(2);
 
-/// The waits of all runs that [report](crate::RunControl::report_waits) to it. Its times are those of the system.
+/// The waits of all runs that [report](crate::RunServices::report_waits) to it. Its times are those of the system.
 pub struct Waits {
     /// In the order in which they began. So within one run, each is a step of the one before.
     entries: Mutex<Vec<WaitEntry>>,
@@ -101,26 +101,26 @@ mod tests {
     fn a_long_wait_is_described_with_its_own_step() {
         static WAITS: Waits = Waits::new(|| {});
         let [run, other] = [(); 2].map(|()| RunControl::default());
-        run.report_waits(&WAITS);
-        other.report_waits(&WAITS);
+        run.services().report_waits(&WAITS);
+        other.services().report_waits(&WAITS);
         let before = Instant::now();
         let after_an_hour = || {
             let text = WAITS.description(Instant::now() + Duration::from_secs(3600))?;
             Some(text.split_once(" s for ")?.1.to_owned())
         };
 
-        let restart = run.begin_wait("the restart");
+        let restart = run.services().begin_wait("the restart");
         assert_eq!(WAITS.description(before), None);
         assert_eq!(after_an_hour().unwrap(), "the restart");
 
-        let step = run.begin_wait("agent1 to be healthy");
-        let unrelated = other.begin_wait("a job");
-        run.note_seen(|| "no leader".to_owned());
-        other.note_seen(|| "ToDo".to_owned());
+        let step = run.services().begin_wait("agent1 to be healthy");
+        let unrelated = other.services().begin_wait("a job");
+        run.services().note_seen(|| "no leader".to_owned());
+        other.services().note_seen(|| "ToDo".to_owned());
         let expected = "the restart, now for agent1 to be healthy; last seen: no leader";
         assert_eq!(after_an_hour().unwrap(), expected);
 
-        let prompt = run.hide_waits();
+        let prompt = run.services().hide_waits();
         assert_eq!(after_an_hour(), None);
 
         drop((prompt, step, restart));
@@ -133,8 +133,8 @@ mod tests {
     fn work_in_the_background_is_not_reported() {
         static WAITS: Waits = Waits::new(|| {});
         let run = RunControl::default();
-        run.report_waits(&WAITS);
+        run.services().report_waits(&WAITS);
 
-        assert!(run.independent().begin_wait("the agency").is_none());
+        assert!(run.independent().services().begin_wait("the agency").is_none());
     }
 }

@@ -278,7 +278,7 @@ impl<'a> ForeignCall<'a> {
         }
         Self {
             context,
-            _secrets: context.control.credentials().enter(),
+            _secrets: context.control.services().credentials().enter(),
         }
     }
 }

@@ -98,7 +98,7 @@ impl StopCause {
             Self::ScriptDeadline => drop(control.set_script_timeout(Some(STOP_AFTER))),
             Self::Interrupt | Self::InterruptAsDeadline => {
                 // A control keeps its first hook, so all its calls share one interrupter.
-                let interrupter = control.extension::<Interrupter>();
+                let interrupter = control.services().extension::<Interrupter>();
                 let interrupted = control.clone();
                 interrupter.arm(move || interrupted.interrupt());
                 control.set_wait_hook(Arc::new(interrupter.hook()));

@@ -306,9 +306,9 @@ impl Running {
         let agency = AgencyClient::new(options, control.clone())?;
 
         let start = control.environment().now();
-        let _wait = control.begin_wait("the servers to start");
+        let _wait = control.services().begin_wait("the servers to start");
         while let Some(problem) = problem(&agency) {
-            control.note_seen(|| problem.clone());
+            control.services().note_seen(|| problem.clone());
             control.sleep(self.ready_poll_interval)?;
             if control.environment().since(start) >= READY_TIMEOUT {
                 return Err(ClusterError::NotReady {

@@ -116,14 +116,14 @@ fn download(
     dump_options: &DumpOptions,
     control: &RunControl,
 ) -> Result<CompletedDump, DumpError> {
-    let wait = control.begin_wait("the dump");
+    let wait = control.services().begin_wait("the dump");
     let check = || control.check();
     let dump = dump_agency(client, agents, dump_options, &check, &mut |state| {
-        control.note_seen(|| received_amounts(state))
+        control.services().note_seen(|| received_amounts(state))
     });
     drop(wait);
     // The agents were read by other threads, whose log lines are still queued.
-    if let Some(log) = control.log() {
+    if let Some(log) = control.services().log() {
         log.flush();
     }
 

@@ -39,7 +39,7 @@ impl Runtime<'_> {
 
     pub(super) fn backoff(self) -> Backoff {
         match self {
-            Self::Blocking(control) => control.backoff(),
+            Self::Blocking(control) => control.services().backoff(),
             Self::Async(_) => Backoff::default(),
         }
     }

@@ -33,7 +33,7 @@ struct RequestListener(OnceLock<Box<dyn Fn(RequestRecord) + Send + Sync>>);
 /// Sets the function that is called at the end of each request of a run; a second one is ignored.
 pub fn set_request_listener(control: &RunControl, listener: impl Fn(RequestRecord) + Send + Sync + 'static) {
     control
-        .extension::<RequestListener>()
+        .services().extension::<RequestListener>()
         .0
         .get_or_init(|| Box::new(listener));
 }
@@ -52,7 +52,7 @@ pub fn add_request_observer(
     control: &RunControl,
     observer: impl Fn(&Request) -> Option<AfterRequest> + Send + Sync + 'static,
 ) {
-    lock(&control.extension::<RequestObservers>().0).push(Arc::new(observer));
+    lock(&control.services().extension::<RequestObservers>().0).push(Arc::new(observer));
 }
 
 impl Request {
@@ -195,7 +195,7 @@ pub(super) fn recorded(
 ) -> Result<Response> {
     control.check().map_err(HttpError::Stopped)?;
     // An observer may send requests itself, so the lock is not held.
-    let observers = lock(&control.extension::<RequestObservers>().0).clone();
+    let observers = lock(&control.services().extension::<RequestObservers>().0).clone();
     let callbacks: Vec<_> = observers.iter().filter_map(|observer| observer(&request)).collect();
     let send = |request| {
         let result = send_and_log(request, control, send);
@@ -205,7 +205,7 @@ pub(super) fn recorded(
         result
     };
 
-    let listener = control.extension::<RequestListener>();
+    let listener = control.services().extension::<RequestListener>();
     let Some(listener) = listener.0.get() else {
         return send(request);
     };

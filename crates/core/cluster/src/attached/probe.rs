@@ -60,7 +60,7 @@ impl HarnessProbe {
 
     /// Waits until each listed server is ready or known to be down, and sets their ids. Returns their cluster.
     pub(super) fn wait_for_start(&self, listed: &mut [Server]) -> Result<DiscoveredCluster> {
-        let _wait = self.cluster.control().begin_wait("the servers to start");
+        let _wait = self.cluster.control().services().begin_wait("the servers to start");
         let start = Instant::now();
         match listed {
             [single] if single.role == Role::Single => self.wait(single, start, || self.check_serving(single))?,
@@ -285,7 +285,7 @@ impl HarnessProbe {
                 }
                 Err(problem) => {
                     let control = self.cluster.control();
-                    control.note_seen(|| format!("{} {problem}", server.name));
+                    control.services().note_seen(|| format!("{} {problem}", server.name));
                     control.sleep(POLL_INTERVAL)?;
                 }
             }

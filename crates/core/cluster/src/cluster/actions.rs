@@ -47,7 +47,7 @@ impl Cluster {
 
         let _wait = self
             .control
-            .begin_wait(format_args!("{} to {}", server.name, action.name()));
+            .services().begin_wait(format_args!("{} to {}", server.name, action.name()));
         self.act_watched(&server, action)
     }
 
@@ -178,7 +178,7 @@ impl Cluster {
     /// It does not start, or the backend cannot do this.
     pub fn add_dbserver(&self) -> Result<Server> {
         let _turn = self.take_turn()?;
-        let _wait = self.control.begin_wait("a DB-server to start");
+        let _wait = self.control.services().begin_wait("a DB-server to start");
         self.find(&self.backend.add_dbserver(&self.control)?)
     }
 }

@@ -49,7 +49,7 @@ impl ProcessCluster {
     /// # Errors
     /// Fails with a [`ProcessClusterError`], after stopping all servers.
     pub(super) fn start(options: ClusterOptions, requests: Sender<PendingRequest>, run: &RunControl) -> Result<Self> {
-        let _wait = run.begin_wait("the servers to start");
+        let _wait = run.services().begin_wait("the servers to start");
         let mut cluster = Self::prepare(options, requests)?;
         cluster.inspect_arangod(run)?;
         if cluster.options.launch.single {
@@ -344,7 +344,7 @@ impl ProcessCluster {
                     return Err(ProcessClusterError::NotReady { seconds, problem });
                 }
                 Some(problem) => {
-                    run.note_seen(|| problem);
+                    run.services().note_seen(|| problem);
                     std::thread::sleep(POLL_INTERVAL);
                 }
             }

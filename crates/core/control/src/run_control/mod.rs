@@ -9,23 +9,19 @@
 mod deadlines;
 mod limits;
 
-use std::any::Any;
 use std::cell::Cell;
-use std::fmt::Display;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use agencysh_logging::credentials::Credentials;
-use agencysh_logging::queue::LogQueue;
 use agencysh_os::detached::run_detached;
 use agencysh_os::memory::MemoryMeter;
 use agencysh_os::{POLL_INTERVAL, lock};
 
 use self::deadlines::RunState;
 use crate::cancel::{OnCancel, is_work_cancellable, is_work_cancelled};
-use crate::{Backoff, Environment, Stop, WaitGuard, Waits};
+use crate::{Environment, RunServices, Stop};
 
 /// Maximum time between two calls to the hook set with [`RunControl::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
@@ -50,20 +46,16 @@ struct ControlInner {
     /// Wakes sleeping threads when `state` has changed.
     changed: Condvar,
     environment: Environment,
-    backoff: Mutex<Backoff>,
     /// Whether the state has a reason to end the run; read without a lock.
     stopped: AtomicBool,
     /// Operations of the script in this run.
     operations: AtomicU64,
     max_operations: OnceLock<u64>,
     real_limit: OnceLock<Instant>,
-    log: OnceLock<Arc<LogQueue>>,
-    credentials: OnceLock<Credentials>,
     memory: OnceLock<MemoryMeter>,
     on_cancel: OnceLock<OnCancel>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
-    waits: OnceLock<&'static Waits>,
-    extensions: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
+    services: RunServices,
 }
 
 impl RunControl {
@@ -90,33 +82,6 @@ impl RunControl {
         self.inner.wait_hook.get_or_init(|| hook);
     }
 
-    /// Makes [`Self::begin_wait`] report to a list; a second list is ignored. An [independent](Self::independent)
-    /// control does not inherit this, because nobody waits for work in the background.
-    pub fn report_waits(&self, waits: &'static Waits) {
-        self.inner.waits.get_or_init(|| waits);
-    }
-
-    /// Reports a wait until the result is dropped, if there is a list for that. `goal` completes "waiting for …".
-    #[must_use = "the wait ends when this is dropped"]
-    pub fn begin_wait(&self, goal: impl Display) -> Option<WaitGuard> {
-        let waits = self.inner.waits.get()?;
-        Some(waits.begin(Arc::as_ptr(&self.inner).addr(), Some(goal.to_string())))
-    }
-
-    /// Keeps all waits from being shown until the result is dropped, since the user or another program may write to the
-    /// terminal meanwhile.
-    #[must_use = "the waits are shown again when this is dropped"]
-    pub fn hide_waits(&self) -> Option<WaitGuard> {
-        Some(self.inner.waits.get()?.begin(Arc::as_ptr(&self.inner).addr(), None))
-    }
-
-    /// Reports why the innermost wait is not over yet. `seen` is only called if there is a list for that.
-    pub fn note_seen(&self, seen: impl FnOnce() -> String) {
-        if let Some(waits) = self.inner.waits.get() {
-            waits.note_seen(Arc::as_ptr(&self.inner).addr(), seen());
-        }
-    }
-
     /// Makes this control obey the [`CancelToken`](crate::CancelToken) of the thread that checks it; a second call is
     /// ignored. An [independent](Self::independent) control does not inherit this, because cleanups use those.
     pub fn obey_cancellation(&self, on_cancel: OnCancel) {
@@ -130,11 +95,9 @@ impl RunControl {
         let wait_hook = self.inner.wait_hook.clone();
         Self {
             inner: Arc::new(ControlInner {
-                log: self.inner.log.clone(),
-                credentials: self.credentials().clone().into(),
                 environment,
                 wait_hook,
-                backoff: self.backoff().into(),
+                services: self.services().inherited(),
                 ..ControlInner::default()
             }),
         }
@@ -148,36 +111,6 @@ impl RunControl {
         control
     }
 
-    /// Sets the log of the clients that use this control or an independent one; a second log is ignored.
-    pub fn set_log(&self, log: Arc<LogQueue>) {
-        self.inner.log.get_or_init(|| log);
-    }
-
-    /// The log of the host that this control belongs to.
-    pub fn log(&self) -> Option<&LogQueue> {
-        self.inner.log.get().map(Arc::as_ref)
-    }
-
-    /// The credentials of the host that this control belongs to.
-    pub fn credentials(&self) -> &Credentials {
-        self.inner.credentials.get_or_init(Credentials::default)
-    }
-
-    /// Uses the credentials of another host. This has no effect once [`Self::credentials`] has been called.
-    pub fn share_credentials(&self, credentials: Credentials) {
-        self.inner.credentials.get_or_init(|| credentials);
-    }
-
-    /// The policy for the pauses of all retries and waits under this control.
-    pub fn backoff(&self) -> Backoff {
-        *lock(&self.inner.backoff)
-    }
-
-    /// Replaces the [backoff policy](Self::backoff), also for later runs.
-    pub fn set_backoff(&self, backoff: Backoff) {
-        *lock(&self.inner.backoff) = backoff;
-    }
-
     /// Calls the hook set with [`RunControl::set_wait_hook`], if there is one.
     pub fn run_wait_hook(&self) {
         if let Some(hook) = self.inner.wait_hook.get() {
@@ -185,17 +118,9 @@ impl RunControl {
         }
     }
 
-    /// Returns the state of type `T` that a higher layer keeps for this run, and creates it on first use. An
-    /// [independent](Self::independent) control has its own.
-    pub fn extension<T: Any + Default + Send + Sync>(&self) -> Arc<T> {
-        let mut extensions = lock(&self.inner.extensions);
-        if let Some(known) = extensions.iter().find_map(|known| Arc::clone(known).downcast().ok()) {
-            return known;
-        }
-
-        let new = Arc::new(T::default());
-        extensions.push(Arc::clone(&new) as _);
-        new
+    /// The log, the credentials and the rest of what the work of this run shares.
+    pub fn services(&self) -> &RunServices {
+        &self.inner.services
     }
 
     /// The environment in which the waits and requests of this run take place.

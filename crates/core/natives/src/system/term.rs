@@ -72,7 +72,7 @@ fn read_input(run: &Run, buffer: &mut [u8]) -> Result<usize> {
 /// # Errors
 /// `term.unreadable` if the input cannot be read, and `term.invalid_text`. Also fails if the deadline passes.
 pub fn next_line(run: &Run) -> Result<Option<String>> {
-    let _typing = run.control.hide_waits();
+    let _typing = run.control.services().hide_waits();
     let mut line = String::new();
     // An invalid line is read to its end, or its rest would pass for the next line.
     let mut validity = Ok(());
@@ -99,7 +99,7 @@ pub fn next_line(run: &Run) -> Result<Option<String>> {
 
 /// Reads the standard input to its end, in blocks.
 fn remaining_bytes(run: &Run) -> Result<Vec<u8>> {
-    let _typing = run.control.hide_waits();
+    let _typing = run.control.services().hide_waits();
     let mut bytes = Vec::new();
     let mut block = vec![0; BLOCK_BYTES];
     loop {

@@ -214,7 +214,7 @@ impl Wait {
             timeout: options.timeout()?.unwrap_or(DEFAULT_TIMEOUT),
             max_attempts: u32::MAX,
             attempts: 0,
-            backoff: run.control.backoff(),
+            backoff: run.control.services().backoff(),
             kinds: Vec::new(),
             changes: None,
         })
@@ -238,7 +238,7 @@ impl Wait {
         attempt: impl FnMut() -> Result<WaitAttempt<T>>,
     ) -> Result<T> {
         let start = run.control.environment().now();
-        let _shown = run.control.begin_wait(&self.label);
+        let _shown = run.control.services().begin_wait(&self.label);
         let mut obstacle = None;
         let result = run
             .control
@@ -314,7 +314,7 @@ impl Wait {
             }
 
             let latest = obstacle.insert(latest);
-            control.note_seen(|| latest.text());
+            control.services().note_seen(|| latest.text());
             if is_last {
                 break;
             }

@@ -155,8 +155,8 @@ pub mod natives {
     /// assert::equal(wait::set_backoff(former).max, 2.0);
     /// ```
     fn set_backoff(run: &Run, options: CallOptions) -> Result<Map> {
-        let former = run.control.backoff();
-        run.control.set_backoff(changed_backoff(former, options.into_map())?);
+        let former = run.control.services().backoff();
+        run.control.services().set_backoff(changed_backoff(former, options.into_map())?);
         Ok(map_of([
             ("initial", former.initial.as_secs_f64().into()),
             ("factor", former.factor.into()),
