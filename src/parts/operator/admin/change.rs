@@ -3,21 +3,21 @@
 //! The cluster keeps running while the user reads the preview. What the decision has read therefore becomes the
 //! preconditions of the transaction, and the agency rejects it if any of that has changed.
 
-use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::path::PathBuf;
+use std::time::Duration;
 
-use agencysh_client::{AgencyClient, ClientError, CommitResult, Mirror};
+use agencysh_client::{AgencyClient, ClientError, Mirror};
 use agencysh_control::Stop;
 use agencysh_model::repair::Decision;
-use agencysh_model::words::{path_word, shown};
-use agencysh_model::{Advice, AdviceTarget, Change, Edit, Refusal, Scope, Snapshot, Step, Transaction, advice, paths};
+use agencysh_model::words::shown;
+use agencysh_model::{Advice, AdviceTarget, Change, Edit, Refusal, Scope, Snapshot, Step, advice, paths};
 use agencysh_natives::{self as natives, NativeError, NativeResult, Permission};
-use agencysh_os::atomic_file;
 use clap::Args;
 use serde_json::json;
 
+use super::confirmed::{ChangeSource, ConfirmedChange};
 use super::progress::{self, JobEnd};
-use super::{CommandContext, ExitCode, usage_error};
+use super::{CommandContext, ExitCode};
 
 /// Number of steps, and of changed paths, that a preview lists.
 const MAX_PREVIEW_LINES: usize = 30;
@@ -81,8 +81,6 @@ pub(crate) enum ChangeOutcome {
     Declined,
     /// The data on which the decision was based has changed since it was read.
     Outdated,
-    /// Another client has queued a job, so the change has to be decided again. Nothing has been reported yet.
-    Overtaken,
     /// The agency has applied the change. Any jobs that it creates may still be running.
     Applied,
 }
@@ -92,7 +90,7 @@ impl ChangeOutcome {
         match self {
             Self::Unneeded | Self::Shown | Self::Applied => ExitCode::OK,
             Self::Declined => ExitCode::FAILED,
-            Self::Outdated | Self::Overtaken => ExitCode::PRECONDITION_FAILED,
+            Self::Outdated => ExitCode::PRECONDITION_FAILED,
         }
     }
 }
@@ -126,19 +124,11 @@ impl CommandContext<'_> {
         confirm: impl FnOnce(&AgencyClient) -> NativeResult<bool>,
     ) -> NativeResult<ExitCode> {
         let client = self.client_with_quorum()?;
-        let change = loop {
-            let Some(change) = self.decide_when_possible(&client, options, &decide)? else {
-                return Ok(ChangeOutcome::Shown.exit_code());
-            };
-            let outcome = match change.job() {
-                Some(job) if change.transaction().is_none() => self.report_existing_job(job, options)?,
-                _ => self.apply(&client, &change, options)?,
-            };
-            match outcome {
-                ChangeOutcome::Applied => break change,
-                ChangeOutcome::Overtaken => self.note("another client has just queued a job; deciding again"),
-                _ => return Ok(outcome.exit_code()),
-            }
+        let decide_again = || self.decide_when_possible(&client, options, &decide);
+        let (outcome, change) =
+            ConfirmedChange::new(self, &client, options, ChangeSource::Cluster(&decide_again)).commit()?;
+        let (ChangeOutcome::Applied, Some(change)) = (outcome, change) else {
+            return Ok(outcome.exit_code());
         };
 
         if let Some(job) = change.job() {
@@ -205,68 +195,14 @@ impl CommandContext<'_> {
         }
     }
 
-    /// Reports a job that is already making the change, for example after an interrupted command. Except in a dry run,
-    /// the change counts as applied, so that the job is followed as if it were new.
-    fn report_existing_job(&self, job: &str, options: &ChangeOptions) -> NativeResult<ChangeOutcome> {
-        self.say(format!("job {job} is already doing this"));
-        self.emit(json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }))?;
-        if options.dry_run {
-            Ok(ChangeOutcome::Shown)
-        } else {
-            Ok(ChangeOutcome::Applied)
-        }
-    }
-
-    /// Shows a change, asks, and sends it.
+    /// Shows a change, asks, and sends it. It is never decided again.
     pub(crate) fn apply(
         &self,
         client: &AgencyClient,
         change: &Change,
         options: &ChangeOptions,
     ) -> NativeResult<ChangeOutcome> {
-        let Some(transaction) = change.transaction() else {
-            self.say("nothing to change");
-            self.emit(json!({ "applied": false, "actions": [], "changes": [] }))?;
-            return Ok(ChangeOutcome::Unneeded);
-        };
-
-        // Nothing can be written through a coordinator. This request detects one before the user is asked.
-        if !options.dry_run {
-            client.config(None)?;
-        }
-
-        let undo = change.undo();
-        let undo_path = if undo.is_ok() {
-            Some(self.new_undo_path(options)?)
-        } else {
-            None
-        };
-        let undo_file = match (&undo, &undo_path) {
-            (Ok(transaction), Some(path)) => Some(UndoFile { transaction, path }),
-            _ => None,
-        };
-
-        self.preview(change, options, undo.as_ref().err().copied());
-        let outcome = match self.ask(options)? {
-            Some(outcome) => outcome,
-            None => self.send_with_undo(client, change, undo_file)?,
-        };
-        if outcome == ChangeOutcome::Overtaken {
-            return Ok(outcome);
-        }
-
-        let is_applied = outcome == ChangeOutcome::Applied;
-        let kept_undo_path = if is_applied { undo_path } else { None };
-        self.emit(json!({
-            "applied": is_applied,
-            "actions": change.steps().iter().map(Step::action).collect::<Vec<_>>(),
-            "warnings": change.steps().iter().flat_map(|step| &step.warnings).collect::<Vec<_>>(),
-            "jobs": change.steps().iter().filter_map(|step| step.job.as_ref()).collect::<Vec<_>>(),
-            "changes": change.edits(),
-            "transaction": [transaction.to_value()],
-            "irreversible": undo.as_ref().err(),
-            "undo_file": kept_undo_path,
-        }))?;
+        let (outcome, _) = ConfirmedChange::new(self, client, options, ChangeSource::Decided(change)).commit()?;
         Ok(outcome)
     }
 
@@ -286,7 +222,7 @@ impl CommandContext<'_> {
     }
 
     /// Prints steps, changed paths and warnings. `irreversible` is the reason why there is no undo file.
-    fn preview(&self, change: &Change, options: &ChangeOptions, irreversible: Option<&str>) {
+    pub(super) fn preview(&self, change: &Change, options: &ChangeOptions, irreversible: Option<&str>) {
         self.say_some(
             change.steps().iter().map(|step| options.announce(&step.action())),
             "steps",
@@ -335,75 +271,6 @@ impl CommandContext<'_> {
         self.note("nothing is changed; --yes applies the change without asking");
         Ok(Some(ChangeOutcome::Declined))
     }
-
-    /// Returns the path for the undo file. It must not exist: an old file may be the only way to undo a change.
-    fn new_undo_path(&self, options: &ChangeOptions) -> NativeResult<PathBuf> {
-        let millis = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
-        let path = options
-            .undo
-            .clone()
-            .unwrap_or_else(|| format!("undo_{millis}.json").into());
-
-        if !options.dry_run && path.symlink_metadata().is_ok() {
-            return Err(usage_error(
-                "undo",
-                format!(
-                    "nothing is changed: '{}' exists; choose another --undo file",
-                    path.display()
-                ),
-            ));
-        }
-
-        Ok(path)
-    }
-
-    /// Sends a change, with the undo file for it if there is one, and reports a failed precondition.
-    fn send_with_undo(
-        &self,
-        client: &AgencyClient,
-        change: &Change,
-        undo: Option<UndoFile<'_>>,
-    ) -> NativeResult<ChangeOutcome> {
-        // The file is written first, so that it exists whatever happens to this process.
-        if let Some(undo) = &undo {
-            undo.create()?;
-        }
-
-        let mut result = client.commit(change);
-        for _ in 1..MAX_ATTEMPTS {
-            if !matches!(result, Ok(CommitResult::QueueChanged(_))) {
-                break;
-            }
-            result = client.commit(change);
-        }
-
-        let may_be_applied = matches!(
-            result,
-            Ok(CommitResult::Applied) | Err(ClientError::UnknownOutcome { .. } | ClientError::Stopped(_))
-        );
-        if let Some(UndoFile { path, .. }) = undo {
-            if may_be_applied {
-                self.note(advice![
-                    "to undo: ",
-                    Advice::command(format!("txn {}", path_word(path)))
-                ]);
-            } else {
-                // If the file cannot be removed, it does no harm, because its preconditions do not hold.
-                let _ = std::fs::remove_file(path);
-            }
-        }
-
-        let failed_paths = match result? {
-            CommitResult::Applied => return Ok(ChangeOutcome::Applied),
-            CommitResult::Overtaken => return Ok(ChangeOutcome::Overtaken),
-            CommitResult::QueueChanged(list) => vec![list],
-            CommitResult::Outdated(paths) => paths,
-        };
-        let changed = failed_paths.first().map_or("the cluster", |path| paths::short(path));
-        self.note(format!("precondition failed: {changed} has changed since it was read"));
-        self.note("nothing is changed; run the command again");
-        Ok(ChangeOutcome::Outdated)
-    }
 }
 
 /// Fails if too few agents respond to elect a leader. Succeeds if the members of the agency cannot be determined.
@@ -424,25 +291,6 @@ fn check_quorum(client: &AgencyClient) -> NativeResult<()> {
         agencysh_store::ErrorCode::HttpServiceUnavailable,
         message,
     ))
-}
-
-/// The transaction that reverts a change, and where to save it for `agencysh txn`.
-struct UndoFile<'a> {
-    transaction: &'a Transaction,
-    path: &'a Path,
-}
-
-impl UndoFile<'_> {
-    fn create(&self) -> NativeResult<()> {
-        let text = format!("{:#}\n", json!([self.transaction.to_value()]));
-        atomic_file::create(self.path, text, atomic_file::OWNER_ONLY).map_err(|error| {
-            let problem = format!("cannot write '{}': {error}", self.path.display());
-            usage_error(
-                "undo",
-                format!("nothing is changed: {problem}; choose another --undo file"),
-            )
-        })
-    }
 }
 
 /// The change of a path as an action, such as `add PATH: VALUE`.

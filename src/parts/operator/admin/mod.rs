@@ -5,6 +5,7 @@
 //! * `shard`, `server`, `settings`: the commands
 
 pub(crate) mod change;
+mod confirmed;
 mod progress;
 mod server;
 mod settings;

@@ -8,12 +8,12 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, CommitResult, Mirror};
+use agencysh_client::{AgencyClient, ChangeDecider, CommitFailure, Mirror};
 use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_model::repair::shard;
 use agencysh_model::words::{count, names, server_with_state};
 use agencysh_model::{Advice, Change, Comparison, Scope, Shard, Snapshot, advice, paths};
-use agencysh_natives::{NativeResult, source_error};
+use agencysh_natives::{NativeError, NativeResult, source_error};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
@@ -423,42 +423,28 @@ impl MoveQueue<'_> {
     }
 
     /// Creates the jobs for a batch in one transaction. Moves that are no longer allowed count as failed.
-    ///
-    /// If a precondition fails, the batch is decided again on a new snapshot. The whole batch counts as failed after
-    /// `MAX_ATTEMPTS`, or if the endpoints now lead to another cluster.
-    fn start(&mut self, batch: &[Move]) -> NativeResult<()> {
-        for _ in 0..MAX_ATTEMPTS {
-            let snapshot = self.client.snapshot_of_tree()?;
-            if snapshot.tree.string(paths::CLUSTER_ID) != self.cluster_id.as_deref() {
-                break;
-            }
-
-            let mut change = Change::new(&snapshot);
-            let mut refusals = Vec::new();
-            for Move { shard, from, to, .. } in batch {
-                if let Err(refusal) = change.add(|snapshot| shard::move_replica(snapshot, shard, from, to)) {
-                    refusals.push(advice![format!("{shard} is not moved: "), refusal.advice()]);
-                }
-            }
-
-            if self.client.commit(&change)? != CommitResult::Applied {
-                continue;
-            }
-
-            self.running
-                .extend(change.steps().iter().filter_map(|step| step.job.clone()));
-            self.failed += refusals.len();
-            for refusal in &refusals {
-                self.context.note(refusal);
-            }
+    fn start(&mut self, moves: &[Move]) -> NativeResult<()> {
+        let mut batch = Batch {
+            queue: self,
+            moves,
+            attempts: 0,
+            refusals: Vec::new(),
+        };
+        let Some(change) = self.client.commit(&mut batch)? else {
+            let left_out = count(moves.len(), "move");
+            self.context
+                .note(format!("{left_out} left out: the cluster keeps changing"));
+            self.failed += moves.len();
             return Ok(());
-        }
+        };
 
-        self.context.note(format!(
-            "{} left out: the cluster keeps changing",
-            count(batch.len(), "move")
-        ));
-        self.failed += batch.len();
+        let refusals = batch.refusals;
+        self.running
+            .extend(change.steps().iter().filter_map(|step| step.job.clone()));
+        self.failed += refusals.len();
+        for refusal in &refusals {
+            self.context.note(refusal);
+        }
         Ok(())
     }
 
@@ -486,5 +472,44 @@ impl MoveQueue<'_> {
             ));
         }
         Ok(running < before)
+    }
+}
+
+/// The moves that start together. If a precondition fails, they are decided again on a new snapshot. They are given up
+/// after `MAX_ATTEMPTS`, or if the endpoints now lead to another cluster.
+struct Batch<'a> {
+    queue: &'a MoveQueue<'a>,
+    moves: &'a [Move],
+    attempts: usize,
+    /// Why the latest decision has left moves out.
+    refusals: Vec<Advice>,
+}
+
+impl ChangeDecider for Batch<'_> {
+    type Error = NativeError;
+
+    fn decide(&mut self) -> NativeResult<Option<Change>> {
+        let snapshot = self.queue.client.snapshot_of_tree()?;
+        if snapshot.tree.string(paths::CLUSTER_ID) != self.queue.cluster_id.as_deref() {
+            return Ok(None);
+        }
+
+        let mut change = Change::new(&snapshot);
+        self.refusals.clear();
+        for Move { shard, from, to, .. } in self.moves {
+            if let Err(refusal) = change.add(|snapshot| shard::move_replica(snapshot, shard, from, to)) {
+                self.refusals
+                    .push(advice![format!("{shard} is not moved: "), refusal.advice()]);
+            }
+        }
+        Ok(Some(change))
+    }
+
+    fn retry(&mut self, _: &Change, failure: CommitFailure) -> NativeResult<bool> {
+        if let CommitFailure::Error(error) = failure {
+            return Err(error.into());
+        }
+        self.attempts += 1;
+        Ok(self.attempts < MAX_ATTEMPTS)
     }
 }

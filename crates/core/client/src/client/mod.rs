@@ -79,7 +79,7 @@ use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 pub use asynchronous::AsyncAgencyClient;
 pub use changes::ChangeSubscription;
 pub use checked_write::CheckedWrite;
-pub use commit::CommitResult;
+pub use commit::{ChangeDecider, CommitFailure};
 pub use error::ClientError;
 pub use members::{Member, ServerList};
 pub use mirror::Mirror;

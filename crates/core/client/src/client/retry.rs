@@ -258,7 +258,9 @@ impl AgencyClient {
             // A long poll is expected to take its time, even after it has been repeated.
             if call.poll_until.is_none() {
                 wait.get_or_insert_with(|| self.control().services().begin_wait("the agency"));
-                self.control().services().note_seen(|| format!("{reason} at {}", endpoint.url()));
+                self.control()
+                    .services()
+                    .note_seen(|| format!("{reason} at {}", endpoint.url()));
             }
             if selector.is_hopeless(self.inner.options.connect_timeout) || !budget.backoff().await? {
                 return Err(self.give_up(selector.into_error(), budget));

@@ -33,7 +33,8 @@ struct RequestListener(OnceLock<Box<dyn Fn(RequestRecord) + Send + Sync>>);
 /// Sets the function that is called at the end of each request of a run; a second one is ignored.
 pub fn set_request_listener(control: &RunControl, listener: impl Fn(RequestRecord) + Send + Sync + 'static) {
     control
-        .services().extension::<RequestListener>()
+        .services()
+        .extension::<RequestListener>()
         .0
         .get_or_init(|| Box::new(listener));
 }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::{AgencyClient, CheckedWrite, CommitResult, Mirror};
+use agencysh_client::{AgencyClient, ChangeDecider, CheckedWrite, CommitFailure, Mirror};
 use agencysh_model::repair::{self, Decision};
 use agencysh_model::{AdviceTarget, Change, JobState, Refusal, Scope, Snapshot, paths};
 use agencysh_runtime::prelude::*;
@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use crate::advice_target;
 use crate::agency::{During, to_int};
-use crate::system::wait::{CONFLICT_KIND, Wait, WaitAttempt};
+use crate::system::wait::{Attempts, CONFLICT_KIND, Wait, WaitAttempt};
 
 /// Converts the refusal of a change, for commands and scripts alike.
 pub fn refusal_error(refusal: &Refusal, target: &AdviceTarget) -> NativeError {
@@ -96,41 +96,62 @@ impl ChangeRequest {
     }
 }
 
-/// The attempts of one call of `model::apply`.
-struct ChangeAttempts<'a> {
+/// One call of `model::apply`. It waits while its change is refused, and decides again after a conflict.
+struct ScriptChange<'a, 'w> {
+    run: &'a Run,
     agency: &'a AgencyClient,
     request: ChangeRequest,
     reserved_id: Option<u64>,
+    waits_while_refused: bool,
     mirror: Mirror,
     scope: Scope,
-    /// A decision that still holds, although its write has failed.
-    kept: Option<Change>,
+    attempts: &'a mut Attempts<'w>,
 }
 
-impl ChangeAttempts<'_> {
-    /// Makes one attempt at the change, and returns the id of its job.
-    fn next(&mut self) -> Result<Result<Option<String>, Refusal>> {
-        let decided = match self.kept.take() {
-            Some(change) => Ok(change),
-            None => self.decide()?,
-        };
-        let change = match decided {
-            Ok(change) => change,
-            Err(refusal) => return Ok(Err(refusal)),
-        };
+impl ChangeDecider for ScriptChange<'_, '_> {
+    type Error = NativeError;
 
-        match self.agency.commit(&change)? {
-            CommitResult::Applied => Ok(Ok(change.job().map(str::to_owned))),
-            CommitResult::QueueChanged(list) => {
-                self.kept = Some(change);
-                Err(conflict(&[list]))
+    fn decide(&mut self) -> Result<Option<Change>> {
+        loop {
+            let outcome = self.read_and_decide().and_then(|decided| self.attempt_of(decided));
+            if let Some(change) = self.attempts.end(outcome)? {
+                return Ok(Some(change));
             }
-            CommitResult::Overtaken => Err(conflict(&change.required_job_lists())),
-            CommitResult::Outdated(paths) => Err(conflict(&paths)),
+            if !self.attempts.begin() {
+                return Ok(None);
+            }
         }
     }
 
-    fn decide(&mut self) -> Result<Result<Change, Refusal>> {
+    fn retry(&mut self, change: &Change, failure: CommitFailure) -> Result<bool> {
+        let error = match failure {
+            CommitFailure::QueueChanged(list) => conflict(&[list]),
+            CommitFailure::Overtaken => conflict(&change.required_job_lists()),
+            CommitFailure::Outdated(paths) => conflict(&paths),
+            CommitFailure::Error(error) => error.into(),
+        };
+        self.attempts.end::<()>(Err(error))?;
+        Ok(self.attempts.begin())
+    }
+}
+
+impl ScriptChange<'_, '_> {
+    /// Says whether to send a change, to wait, or to fail.
+    fn attempt_of(&self, decided: Result<Change, Refusal>) -> Result<WaitAttempt<Change>> {
+        let refused = |refusal| refusal_error(&refusal, &advice_target(self.run, self.agency));
+        match decided {
+            Ok(change) => Ok(WaitAttempt::Done(change)),
+            Err(Refusal::NotYet { until, .. }) => {
+                Ok(WaitAttempt::NotYet(format!("it has to wait until {until}").into()))
+            }
+            Err(refusal @ Refusal::WrongState(_)) if self.waits_while_refused => {
+                Ok(WaitAttempt::NotYet(refused(refusal).message().into()))
+            }
+            Err(refusal) => Err(refused(refusal)),
+        }
+    }
+
+    fn read_and_decide(&mut self) -> Result<Result<Change, Refusal>> {
         let mut now = None;
         self.mirror.evaluate(self.agency, &mut self.scope, |tree| {
             // The time comes after the first read, which has found an agent that responds.
@@ -217,26 +238,23 @@ pub mod natives {
             scope.add(JobState::ALL.map(|state| paths::job(state, id)));
         }
 
-        let mut attempts = ChangeAttempts {
-            agency: &agency,
-            request,
-            reserved_id: job_id,
-            mirror: Mirror::default(),
-            scope,
-            kept: None,
-        };
-        let refused = |refusal| refusal_error(&refusal, &advice_target(run, &agency));
-        let job = wait.until(run, || match attempts.next()? {
-            Ok(job) => Ok(WaitAttempt::Done(job)),
-            Err(Refusal::NotYet { until, .. }) => {
-                Ok(WaitAttempt::NotYet(format!("it has to wait until {until}").into()))
+        let sleep = |pause| run.control.sleep(pause);
+        let change = wait.with_attempts(run, sleep, |attempts| {
+            if !attempts.begin() {
+                return Ok(None);
             }
-            Err(refusal @ Refusal::WrongState(_)) if waits_while_refused => {
-                Ok(WaitAttempt::NotYet(refused(refusal).message().into()))
-            }
-            Err(refusal) => Err(refused(refusal)),
+            agency.commit(&mut ScriptChange {
+                run,
+                agency: &agency,
+                request,
+                reserved_id: job_id,
+                waits_while_refused,
+                mirror: Mirror::default(),
+                scope,
+                attempts,
+            })
         })?;
-        Ok(job.map_or(Dynamic::UNIT, Dynamic::from))
+        Ok(change.job().map_or(Dynamic::UNIT, |job| job.to_owned().into()))
     }
 
     /// Sends one transaction, unless it would destroy an array or a map by accident.

@@ -4,7 +4,7 @@
 //! temporary, or the time or the attempts are used up. It remembers the *obstacle*: why the latest attempt has not
 //! succeeded. That lets the error of a timeout say what was seen last.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agencysh_client::{ChangeSubscription, is_temporary};
 use agencysh_control::{Backoff, RunControl, Stop};
@@ -232,17 +232,48 @@ impl Wait {
 
     /// As [`Self::until`], but each pause is a call of `sleep`, which may end it early.
     pub(crate) fn until_with<T>(
-        mut self,
+        self,
         run: &Run,
         sleep: impl FnMut(Duration) -> Result<(), Stop>,
-        attempt: impl FnMut() -> Result<WaitAttempt<T>>,
+        mut attempt: impl FnMut() -> Result<WaitAttempt<T>>,
+    ) -> Result<T> {
+        self.with_attempts(run, sleep, |attempts| {
+            while attempts.begin() {
+                if let Some(result) = attempts.end(attempt())? {
+                    return Ok(Some(result));
+                }
+            }
+            Ok(None)
+        })
+    }
+
+    /// As [`Self::until_with`], for `work` that has a loop of its own. It returns `None` once no attempt can begin.
+    pub(crate) fn with_attempts<T>(
+        mut self,
+        run: &Run,
+        mut sleep: impl FnMut(Duration) -> Result<(), Stop>,
+        work: impl FnOnce(&mut Attempts<'_>) -> Result<Option<T>>,
     ) -> Result<T> {
         let start = run.control.environment().now();
         let _shown = run.control.services().begin_wait(&self.label);
-        let mut obstacle = None;
-        let result = run
-            .control
-            .with_timeout(self.timeout, || self.repeat(run, sleep, attempt, &mut obstacle));
+        let timeout = self.timeout;
+        let mut attempts = Attempts {
+            wait: &mut self,
+            run,
+            sleep: &mut sleep,
+            obstacle: None,
+            start,
+            earlier_reads: SecretReads::count(run),
+            is_over: false,
+        };
+        let result = run.control.with_timeout(timeout, || {
+            let result = work(&mut attempts)?;
+            if result.is_none() {
+                run.control.check_run()?;
+            }
+            Ok(result)
+        });
+        let obstacle = attempts.obstacle;
 
         // A single attempt only sets a timeout, and must not hide the wait inside it.
         if run.control.is_stopped() && self.max_attempts > 1 {
@@ -266,66 +297,6 @@ impl Wait {
             });
         }
         result?.ok_or_else(|| self.give_up(run, run.control.environment().since(start), obstacle))
-    }
-
-    /// Makes the attempts, and keeps `obstacle` up to date. Returns `None` when the time or the attempts are used up.
-    ///
-    /// The last attempt may fail merely because the timeout has cut it off. The previous obstacle is then kept, since
-    /// it explains more.
-    fn repeat<T>(
-        &mut self,
-        run: &Run,
-        mut sleep: impl FnMut(Duration) -> Result<(), Stop>,
-        mut attempt: impl FnMut() -> Result<WaitAttempt<T>>,
-        obstacle: &mut Option<WaitObstacle>,
-    ) -> Result<Option<T>> {
-        let control = &run.control;
-        let clock = run.control.environment();
-
-        for number in 1..=self.max_attempts {
-            if control.check().is_err() {
-                break;
-            }
-
-            self.attempts = number;
-            let start = clock.now();
-            let earlier_reads = SecretReads::count(run);
-            let mut outcome = attempt();
-            // A single attempt only sets a timeout, and is no wait.
-            if self.max_attempts > 1 && SecretReads::count(run) != earlier_reads {
-                outcome = outcome.map_err(|error| without_values(error, &self.kinds));
-            }
-
-            let latest = match outcome {
-                Ok(WaitAttempt::Done(result)) => return Ok(Some(result)),
-                Ok(WaitAttempt::NotYet(seen)) => WaitObstacle::Seen(seen),
-                Ok(WaitAttempt::Compared(seen, comparisons)) => WaitObstacle::Compared(seen, comparisons),
-                Ok(WaitAttempt::MissingKey(error)) => WaitObstacle::MissingKey(error),
-                Err(error) if number == self.max_attempts => return Err(error),
-                Err(error) => WaitObstacle::Error(self.tolerate(run, error)?),
-            };
-
-            let is_last = is_over(&run.control) || number == self.max_attempts;
-            if is_last
-                && let Some(previous) = obstacle.as_ref()
-                && previous.explains_more_than(&latest, clock.since(start), self.timeout)
-            {
-                break;
-            }
-
-            let latest = obstacle.insert(latest);
-            control.services().note_seen(|| latest.text());
-            if is_last {
-                break;
-            }
-            match sleep(self.next_pause(run, number, latest)?) {
-                Err(stop) if stop.ends_run() => return Err(stop.into()),
-                _ => {}
-            }
-        }
-
-        control.check_run()?;
-        Ok(None)
     }
 
     /// Fails with `error` unless it is temporary, or only says that the time is up.
@@ -396,6 +367,73 @@ impl Wait {
             .with_context("label", label)
             .with_context("elapsed", elapsed)
             .with_context("reason", reason)
+    }
+}
+
+/// The attempts of a wait that is under way.
+pub(crate) struct Attempts<'a> {
+    wait: &'a mut Wait,
+    run: &'a Run,
+    sleep: &'a mut dyn FnMut(Duration) -> Result<(), Stop>,
+    obstacle: Option<WaitObstacle>,
+    /// When the current attempt began, and how often the run had read a secret by then.
+    start: Instant,
+    earlier_reads: usize,
+    is_over: bool,
+}
+
+impl Attempts<'_> {
+    /// Begins an attempt. Returns false if the time or the attempts are used up.
+    pub(crate) fn begin(&mut self) -> bool {
+        let control = &self.run.control;
+        if self.is_over || self.wait.attempts == self.wait.max_attempts || control.check().is_err() {
+            return false;
+        }
+
+        self.wait.attempts += 1;
+        self.start = control.environment().now();
+        self.earlier_reads = SecretReads::count(self.run);
+        true
+    }
+
+    /// Ends an attempt, and returns its result if it is done. Otherwise this records the obstacle, and pauses.
+    ///
+    /// The last attempt may fail merely because the timeout has cut it off. The previous obstacle is then kept, since
+    /// it explains more.
+    pub(crate) fn end<T>(&mut self, mut outcome: Result<WaitAttempt<T>>) -> Result<Option<T>> {
+        let Self { wait, run, .. } = self;
+        let was_last = wait.attempts == wait.max_attempts;
+        // A single attempt only sets a timeout, and is no wait.
+        if wait.max_attempts > 1 && SecretReads::count(run) != self.earlier_reads {
+            outcome = outcome.map_err(|error| without_values(error, &wait.kinds));
+        }
+
+        let latest = match outcome {
+            Ok(WaitAttempt::Done(result)) => return Ok(Some(result)),
+            Ok(WaitAttempt::NotYet(seen)) => WaitObstacle::Seen(seen),
+            Ok(WaitAttempt::Compared(seen, comparisons)) => WaitObstacle::Compared(seen, comparisons),
+            Ok(WaitAttempt::MissingKey(error)) => WaitObstacle::MissingKey(error),
+            Err(error) if was_last => return Err(error),
+            Err(error) => WaitObstacle::Error(wait.tolerate(run, error)?),
+        };
+
+        self.is_over = is_over(&run.control) || was_last;
+        if self.is_over
+            && let Some(previous) = &self.obstacle
+            && previous.explains_more_than(&latest, run.control.environment().since(self.start), wait.timeout)
+        {
+            return Ok(None);
+        }
+
+        let latest = self.obstacle.insert(latest);
+        run.control.services().note_seen(|| latest.text());
+        if !self.is_over
+            && let Err(stop) = (self.sleep)(wait.next_pause(run, wait.attempts, latest)?)
+            && stop.ends_run()
+        {
+            return Err(stop.into());
+        }
+        Ok(None)
     }
 }
 

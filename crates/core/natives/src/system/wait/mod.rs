@@ -12,7 +12,7 @@ use agencysh_runtime::prelude::*;
 use crate::LIBRARY;
 use crate::agency::current_client;
 
-pub(crate) use attempts::{CONFLICT_KIND, Wait, WaitAttempt, condition, is_over};
+pub(crate) use attempts::{Attempts, CONFLICT_KIND, Wait, WaitAttempt, condition, is_over};
 
 /// Returns `policy` with the changes in a map, whose keys are the options of `wait::set_backoff`.
 ///
@@ -156,7 +156,9 @@ pub mod natives {
     /// ```
     fn set_backoff(run: &Run, options: CallOptions) -> Result<Map> {
         let former = run.control.services().backoff();
-        run.control.services().set_backoff(changed_backoff(former, options.into_map())?);
+        run.control
+            .services()
+            .set_backoff(changed_backoff(former, options.into_map())?);
         Ok(map_of([
             ("initial", former.initial.as_secs_f64().into()),
             ("factor", former.factor.into()),
