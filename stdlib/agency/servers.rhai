@@ -12,6 +12,8 @@ const MAINTENANCE_SECONDS = 3600;
 // time is still the one that it has written. The duration is odd, so that nobody else arrives at the same second.
 const OWN_MAINTENANCE_SECONDS = 3467;
 const ROLLING_RESTART_SECONDS = 3600;
+// Without a timeout, a switch of maintenance mode may take as long as any other wait.
+const SWITCH_SECONDS = 120;
 
 /// Switches maintenance mode on or off. While it is on, the supervision neither fails servers over nor runs jobs.
 ///
@@ -202,13 +204,13 @@ private fn resign(server, limit) {
 
 /// Applies a `change` that switches maintenance mode `on` or off. `options` has `wait`, `cluster` and `timeout`.
 private fn switch_maintenance(change, on, options) {
-    let write = || {
-        let cluster = operation::cluster_in(options);
-        model::apply(cluster.agency(), change);
+    let write = |cluster| {
+        model::apply(cluster.agency(), change, #{ timeout: options.timeout ?? global::SWITCH_SECONDS });
         cluster
     };
 
-    operation::write_once("the switch of maintenance mode", options, write, |cluster| {
+    let prepare = || operation::cluster_in(options);
+    operation::write_prepared("the switch of maintenance mode", options, prepare, write, |cluster| {
         if options.wait && cluster.capabilities().supervision != false {
             wait_for_mode(cluster.agency(), on, options.timeout);
         }

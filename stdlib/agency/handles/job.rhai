@@ -92,7 +92,8 @@ fn Job.abort(options) {
     });
     let job = this;
 
-    operation::write_once(`the abort of ${job}`, options, || request_abort(job), |result| if options.wait {
+    let write = |agency| request_abort(agency, job, options.timeout);
+    operation::write_prepared(`the abort of ${job}`, options, || job.cluster.agency(), write, |done| if options.wait {
         let watching = #{ label: `${job} to end`, agency: job.cluster.agency(), watch: paths(job) };
         wait::poll(|| {
             let state = job.state();
@@ -101,9 +102,9 @@ fn Job.abort(options) {
     })
 }
 
-private fn request_abort(job) {
+private fn request_abort(agency, job, timeout) {
     try {
-        model::apply(job.cluster.agency(), #{ type: "abort_job", id: job.id });
+        model::apply(agency, #{ type: "abort_job", id: job.id }, #{ timeout: timeout });
     } catch (error) {
         // Only an open job is found. It can end at any moment, so the caller could not avoid this error.
         if errors::normalize(error).kind != "usage.name" {

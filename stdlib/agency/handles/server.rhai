@@ -73,7 +73,8 @@ fn Server.remove(options) {
         throw errors::of_kind("usage.role", `only DB-servers and coordinators can be removed, not ${server.name}`);
     }
 
-    operation::write_once(`the removal of ${server}`, options, || remove_when_possible(server, options))
+    let write = |agency| remove_when_possible(agency, server, options);
+    operation::write_prepared(`the removal of ${server}`, options, || server.cluster.agency(), write)
 }
 
 /// Returns whether a server supports failure points, which release builds of arangod do not.
@@ -137,11 +138,11 @@ fn Server.fail_points(options) {
 
 private fn reboot_id_path(server) { `Current/ServersKnown/${server.id}/rebootId` }
 
-private fn remove_when_possible(server, options) {
+private fn remove_when_possible(agency, server, options) {
     let change = #{ type: "remove_server", server: server.id };
     let waiting = #{ wait: true, label: `${server} to become removable` };
     try {
-        model::apply(server.cluster.agency(), change, options + waiting);
+        model::apply(agency, change, options + waiting);
     } catch (error) {
         // An unknown server has been removed already.
         if errors::normalize(error).kind != "usage.name" {

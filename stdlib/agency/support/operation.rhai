@@ -63,10 +63,11 @@ fn write_once(label, options, write, confirm) {
     run(label, options, || retry(label, options, write), confirm, "changed")
 }
 
-/// Like `write_once`, for a `write` that has its own loop of retries, and so is called once. It gets the result of
-/// `prepare`, which is retried and must not change anything.
-fn write_prepared(label, options, prepare, write) {
-    run(label, options, || write.call(retry(label, options, prepare)), |result| result, "changed")
+/// Like `write_once`, for a `write` that has its own loop of retries, such as `model::apply`, and so is called once. It
+/// gets the result of `prepare`, which is retried and must not change anything.
+fn write_prepared(label, options, prepare, write) { write_prepared(label, options, prepare, write, |result| result) }
+fn write_prepared(label, options, prepare, write, confirm) {
+    run(label, options, || write.call(retry(label, options, prepare)), confirm, "changed")
 }
 
 /// Runs a procedure of several changes. `prepare` is retried, and must not change anything. Its result is passed to
