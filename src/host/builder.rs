@@ -374,7 +374,9 @@ impl HostBuilder {
         let mut builder = self.clone().permissions(permissions.clone().into());
         let exit = Arc::new(ExitRequest::default());
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
-        control.services().share_credentials(builder.credentials.get_or_insert_default().clone());
+        control
+            .services()
+            .share_credentials(builder.credentials.get_or_insert_default().clone());
         let _secrets = control.services().credentials().enter();
         self.target.register_secrets();
 
@@ -403,7 +405,7 @@ impl HostBuilder {
         Ok(Host {
             servers: Arc::new(super::OwnedServers(context.extension())),
             builder,
-            stack: Arc::default(),
+            stack: Arc::new(super::script_stack::ScriptStack::new(context.catalogue.objects())),
             interpreter,
             context,
             timeout,

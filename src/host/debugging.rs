@@ -9,6 +9,7 @@ use agencysh_natives::testing::test::TestRegistry;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
 
+use super::script_stack::ScriptStack;
 use super::{Host, HostBuilder, HostError, InterruptHandle, ReplSession, Target};
 
 /// The failures at which a host pauses.
@@ -81,7 +82,9 @@ impl Host {
                 variables: Default::default(),
                 functions: Default::default(),
                 builder: builder.clone(),
-                stack: stack.upgrade().unwrap_or_default(),
+                stack: stack
+                    .upgrade()
+                    .unwrap_or_else(|| Arc::new(ScriptStack::new(context.catalogue.objects()))),
                 interpreter,
                 context: Arc::clone(&context),
                 timeout: None,

@@ -11,10 +11,9 @@ use agencysh_os::lock;
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::library::SOURCE_PREFIX;
 use agencysh_runtime::link::File;
+use agencysh_runtime::objects::Objects;
 use agencysh_runtime::script::resolver::{ImportCheck, Resolver};
 use rhai::{Array, Dynamic, FnPtr, Map};
-
-use crate::parts::objects;
 
 /// Returns whether values or files contain a wanted value, or a module that has run for another cluster. A function
 /// contains its file, and what that keeps.
@@ -27,6 +26,7 @@ pub(super) fn reaches(
     is_wanted: impl Fn(&Dynamic) -> bool,
 ) -> bool {
     let linker = &resolver.linker;
+    let objects = resolver.context.catalogue.objects();
     let mut seen_files = BTreeSet::new();
     // It holds the values, so that no other one gets the same address.
     let mut seen_values = HashMap::new();
@@ -38,13 +38,13 @@ pub(super) fn reaches(
                     return true;
                 }
                 pending.extend(file.kept_values());
-                pending.extend(objects::existing_module_object(&file));
+                pending.extend(objects.of_file(&file));
                 files.extend(linker.imports_of(&file));
             }
         }
 
         let Some(value) = pending.pop() else { return false };
-        if identity(&value).is_some_and(|address| seen_values.insert(address, value.clone()).is_some()) {
+        if identity(objects, &value).is_some_and(|address| seen_values.insert(address, value.clone()).is_some()) {
             continue;
         }
         if is_wanted(&value) || resolver.context.control.check().is_err() {
@@ -54,20 +54,20 @@ pub(super) fn reaches(
         let function = value.read_lock::<FnPtr>();
         files.extend(function.and_then(|function| linker.file_of(&function)));
         let is_plain = |part: &Dynamic| part.is_int() || part.is_float() || part.is_string() || part.is_bool();
-        pending.extend(parts_of(value).into_iter().filter(|part| !is_plain(part)));
+        pending.extend(parts_of(objects, value).into_iter().filter(|part| !is_plain(part)));
     }
 }
 
 /// Returns the address of a value that can be part of a cycle: a captured variable, a cell or an object.
-fn identity(value: &Dynamic) -> Option<usize> {
+fn identity(objects: &dyn Objects, value: &Dynamic) -> Option<usize> {
     if value.is_shared() {
         return Some(std::ptr::from_ref(&*value.read_lock::<Dynamic>()?).addr());
     }
-    cell_identity(value).or_else(|| objects::identity(value))
+    cell_identity(value).or_else(|| objects.identity(value))
 }
 
 /// Returns the values in a captured variable, an array, a map, a cell or an object, or the variables of a closure.
-fn parts_of(value: Dynamic) -> Vec<Dynamic> {
+fn parts_of(objects: &dyn Objects, value: Dynamic) -> Vec<Dynamic> {
     if value.is_shared() {
         return Vec::from_iter(value.read_lock::<Dynamic>().map(|content| content.clone()));
     }
@@ -82,13 +82,13 @@ fn parts_of(value: Dynamic) -> Vec<Dynamic> {
     } else if let Some(content) = cell_content(&value) {
         vec![content]
     } else {
-        objects::parts(&value)
+        objects.parts(&value)
     }
 }
 
 /// As [`is_left_behind`], and also for a server of arangosh's `instanceManager`, which has only an address.
 pub(super) fn has_stayed_behind(run: &NativeContext, value: &Dynamic, has_left_target: bool) -> bool {
-    match objects::server_url(value) {
+    match run.catalogue.objects().server_url(value) {
         Some(url) => TargetAccess::of(run).is_ok_and(|target| target.contains(&[url])) == has_left_target,
         None => is_left_behind(run, value, has_left_target),
     }

@@ -7,11 +7,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Mutex;
 
 use agencysh_os::lock;
+use agencysh_runtime::objects::{ObjectHeap, Objects};
 use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
 
 use super::HostError;
-use crate::parts::ObjectRegistry;
 
 /// [`MAX_CALL_DEPTH`](super::MAX_CALL_DEPTH) nested calls fit, even with the deepest expressions.
 const STACK_BYTES: usize = 256 << 20;
@@ -26,14 +26,20 @@ thread_local! {
 }
 
 /// The stack of one host; allocated on first use, kept until the host is dropped.
-#[derive(Default)]
 pub(super) struct ScriptStack {
     stack: Mutex<Option<DefaultStack>>,
-    /// JavaScript objects of the host's scripts.
-    objects: Mutex<ObjectRegistry>,
+    /// Owns the objects of the host's scripts, if the build has a language with objects.
+    heap: Option<Box<dyn ObjectHeap>>,
 }
 
 impl ScriptStack {
+    pub(super) fn new(objects: &dyn Objects) -> Self {
+        Self {
+            stack: Mutex::default(),
+            heap: objects.new_heap(),
+        }
+    }
+
     /// Runs `work` on the stack. Concurrent or nested work gets its own stack. `on_pause` runs on each [`pause`].
     ///
     /// # Errors
@@ -60,10 +66,13 @@ impl ScriptStack {
             CALLER.set(caller, || catch_unwind(AssertUnwindSafe(work)))
         });
         let result = loop {
-            // The registry is taken for one step only, because `on_pause` may run more code of this host.
-            let objects = std::mem::take(&mut *lock(&self.objects));
-            let (objects, result) = objects.register_during(|| coroutine.resume(()));
-            lock(&self.objects).merge(objects);
+            // Objects are collected for one step only, because `on_pause` may run more code of this host.
+            let mut result = CoroutineResult::Yield(());
+            let mut step = || result = coroutine.resume(());
+            match &self.heap {
+                Some(heap) => heap.collect_during(&mut step),
+                None => step(),
+            }
 
             match result {
                 CoroutineResult::Return(result) => break result,

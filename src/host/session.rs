@@ -16,6 +16,7 @@ use agencysh_natives::cluster::target::TargetSettings;
 use agencysh_natives::system::env::{EnvironmentVariables, TARGET_VARIABLES};
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
+use agencysh_runtime::objects::Objects;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -29,7 +30,6 @@ use super::run::is_data;
 use super::target::first_connection;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
 use crate::parts::javascript::SessionNames;
-use crate::parts::{assigned_globals, own_manager};
 
 /// The maximum number of values that are inspected to tell the linter what a variable contains.
 const MAX_INSPECTED_VALUES: usize = 100_000;
@@ -136,7 +136,7 @@ impl ReplSession {
     /// The options are invalid, or a team's own manager is in use. The servers are not contacted yet.
     pub(crate) fn connect(&self, agency: ClientOptions) -> Result<(), HostError> {
         let context = &self.host.context;
-        if own_manager(context).is_some() {
+        if self.objects().own_manager(context).is_some() {
             let message = "your own agency.js may remember servers of the present target; start another session";
             return Err(NativeError::plain("usage.target", message).into());
         }
@@ -175,9 +175,9 @@ impl ReplSession {
         let mut variables = self.variables();
         // At the Rhai prompt, `:load` runs JavaScript, too.
         if !self.uses_javascript {
-            let globals = assigned_globals(run).into_iter();
+            let globals = self.objects().globals(run).into_iter();
             variables.extend(globals.filter(|(name, _)| self.rhai_variable(name).is_none()));
-            variables.extend(own_manager(run).map(|manager| ("instanceManager.agencyMgr".to_owned(), manager)));
+            variables.extend(self.objects().own_manager(run));
         }
         variables.extend(self.shadowed_constants());
 
@@ -194,6 +194,11 @@ impl ReplSession {
     /// The host that runs the inputs.
     pub(crate) fn host(&self) -> &Host {
         &self.host
+    }
+
+    /// Looks into values that are objects of another language.
+    pub(crate) fn objects(&self) -> &'static dyn Objects {
+        self.host.context.catalogue.objects()
     }
 
     /// Returns the first syntax error or undeclared name of an input.
@@ -440,7 +445,7 @@ impl ReplSession {
     /// The variables of the session's language and their values, by name.
     pub(crate) fn variables(&self) -> Vec<(String, Dynamic)> {
         if self.uses_javascript {
-            return assigned_globals(&self.host.context).into_iter().collect();
+            return self.objects().globals(&self.host.context).into_iter().collect();
         }
 
         // A later variable shadows an earlier one.
@@ -465,7 +470,7 @@ impl ReplSession {
     /// Value of a variable.
     pub(crate) fn variable(&self, name: &str) -> Option<Dynamic> {
         if self.uses_javascript && name != LAST_VALUE_VARIABLE {
-            return assigned_globals(&self.host.context).remove(name);
+            return self.objects().globals(&self.host.context).remove(name);
         }
         self.rhai_variable(name)
     }
@@ -529,7 +534,7 @@ impl ReplSession {
 
         SessionNames {
             variables,
-            globals: assigned_globals(&self.host.context).into_keys().collect(),
+            globals: self.objects().globals(&self.host.context).into_keys().collect(),
             functions: self
                 .functions
                 .iter_functions()

@@ -58,7 +58,7 @@ impl Variables {
         }
 
         let result = run();
-        for (name, global) in crate::parts::assigned_globals(context) {
+        for (name, global) in context.catalogue.objects().globals(context) {
             if let (Some(value), Some(before)) = (self.0.get_mut(&name), before.get(&name)) {
                 let mut after = without_objects(global);
                 restore_unchanged(&mut after, before, value);

@@ -114,59 +114,11 @@ cfg_select! {
 // The runner calls the closures of a suite through the library `js`, so that comes with it, even without a translator.
 cfg_select! {
     feature = "testing" => {
-        pub(crate) use agencysh_js::ObjectRegistry;
-        pub(crate) use agencysh_js::loader::globals::assigned as assigned_globals;
-        #[cfg(feature = "cli")]
-        pub(crate) use agencysh_js::loader::own_manager::installed as own_manager;
         pub(crate) use testing::api::TestRun as TestResults;
-
-        /// Looks into the objects of JavaScript.
-        pub(crate) mod objects {
-            pub(crate) use agencysh_js::loader::modules::existing_module_object;
-            pub(crate) use agencysh_js::output::inspection::{identity, parts, server_url};
-        }
     }
     _ => {
         /// No test run can fail.
         pub(crate) type TestResults = std::convert::Infallible;
-
-        /// There is no global object.
-        pub(crate) fn assigned_globals(_: &agencysh_runtime::NativeContext) -> Vec<(String, rhai::Dynamic)> {
-            Vec::new()
-        }
-
-        /// No value is an object of JavaScript.
-        pub(crate) mod objects {
-            use rhai::Dynamic;
-
-            pub(crate) fn existing_module_object(_: &agencysh_runtime::link::File) -> Option<Dynamic> {
-                None
-            }
-
-            pub(crate) fn identity(_: &Dynamic) -> Option<usize> {
-                None
-            }
-
-            pub(crate) fn parts(_: &Dynamic) -> Vec<Dynamic> {
-                Vec::new()
-            }
-
-            pub(crate) fn server_url(_: &Dynamic) -> Option<String> {
-                None
-            }
-        }
-
-        /// There are no objects for a host to free at its end.
-        #[derive(Default)]
-        pub(crate) struct ObjectRegistry;
-
-        impl ObjectRegistry {
-            pub(crate) fn register_during<T>(self, run: impl FnOnce() -> T) -> (Self, T) {
-                (self, run())
-            }
-
-            pub(crate) fn merge(&mut self, _: Self) {}
-        }
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::path::Path;
 
+use agencysh_js::loader::frameworks;
 use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_natives::testing::test::{LoadPhase, TEST_HOOKS};
 use agencysh_runtime::library::{self, Catalogue};
@@ -14,7 +15,6 @@ use agencysh_runtime::script::paths::is_javascript;
 use agencysh_runtime::script::{Location, ScriptError};
 use agencysh_runtime::source::Sources;
 use agencysh_syntax::index::ScriptIndex;
-use agencysh_syntax::test_file::{FRAMEWORK_MODULES, framework_calls};
 use rhai::AST;
 
 use crate::discovery::classify;
@@ -143,9 +143,9 @@ impl TestScript {
         let index = ScriptIndex::new(text.clone());
         let adds_suites = tests.is_empty()
             || index.mentions_adding_suites()
-            || framework_calls(&index, &FRAMEWORK_MODULES, &["run"]).next().is_some()
+            || frameworks::runs_suites(&index)
             || imports_own_module(hosts.catalogue(), &index);
-        let runs_own_tests = is_ported && index.runs_own_tests();
+        let runs_own_tests = is_ported && frameworks::runs_own_tests(&index);
         let phases = requested_phases(&index);
 
         Ok(Self {

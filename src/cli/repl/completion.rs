@@ -293,7 +293,7 @@ pub(super) fn value_of(session: &ReplSession, receiver: &Receiver<'_>) -> Option
 fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
     match open_tree(value.clone()).try_cast::<Map>() {
         Some(map) => map.into_iter().map(|(key, value)| (key.into(), value)).collect(),
-        None => inspection::properties(value),
+        None => crate::parts::CATALOGUE.objects().properties(value),
     }
 }
 
@@ -315,7 +315,7 @@ pub(super) fn namespace_of(session: &ReplSession, receiver: &Receiver<'_>) -> Op
 /// The namespace of an expression, if it follows from the session's variables without inference.
 fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
-        let value = inspection::handle(&value).unwrap_or(value);
+        let value = crate::parts::CATALOGUE.objects().handle(&value).unwrap_or(value);
         // Some types have another name in signatures.
         let type_name = match session.type_name(&value) {
             "()" => return None,
@@ -324,7 +324,10 @@ fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<S
             "timestamp" => "Instant",
             other => other,
         };
-        return inspection::arangosh_module(&value).or_else(|| Some(type_name.to_lowercase()));
+        return crate::parts::CATALOGUE
+            .objects()
+            .module(&value)
+            .or_else(|| Some(type_name.to_lowercase()));
     }
 
     match receiver {

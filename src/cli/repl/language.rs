@@ -7,7 +7,7 @@ use rhai::{Dynamic, ParseErrorType};
 use super::tokens::{KEYWORDS, TokenKind, tokenize};
 use crate::host::{HostError, ReplSession};
 use crate::parts::javascript;
-use crate::parts::javascript::{TranslatedEntry, inspection};
+use crate::parts::javascript::TranslatedEntry;
 
 /// The lines that can complete a statement of JavaScript in which no bracket is open.
 ///
@@ -109,7 +109,7 @@ fn brackets_of(text: &str) -> String {
 
 /// Returns whether a variable is the `agencyMgr` of the JavaScript prompt, and so not one of the user's.
 pub(super) fn is_agency_manager(name: &str, value: &Dynamic) -> bool {
-    name == "agencyMgr" && inspection::arangosh_module(value).as_deref() == Some("arangosh/agency_mgr")
+    name == "agencyMgr" && crate::parts::CATALOGUE.objects().module(value).as_deref() == Some("arangosh/agency_mgr")
 }
 
 /// Translates the next input of a session.

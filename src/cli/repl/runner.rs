@@ -32,7 +32,7 @@ use crate::cli::scripting::run;
 use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, interrupt};
 use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe};
 use crate::parts::javascript;
-use crate::parts::javascript::{TranslatedEntry, inspection};
+use crate::parts::javascript::TranslatedEntry;
 use crate::parts::operator::command_context;
 
 const HELP: &str = "\
@@ -284,7 +284,7 @@ impl<'o> EntryRunner<'o> {
         for (name, value) in variables {
             let in_rhai = session.rhai_variable(&name);
             let mut global = format!("js::property(js::globals(), \"{name}\")");
-            if inspection::handle(&value).is_some() {
+            if crate::parts::CATALOGUE.objects().handle(&value).is_some() {
                 global = format!("js::plain({global})");
             }
             let assignment = format!("{name} = {global};");
@@ -307,7 +307,7 @@ impl<'o> EntryRunner<'o> {
             self.transcript.add_code(&code, true);
             if let Some((before, after)) = in_rhai.zip(session.variable(&name))
                 && before.type_name() != after.type_name()
-                && inspection::handle(&after).is_none()
+                && crate::parts::CATALOGUE.objects().handle(&after).is_none()
             {
                 let [before, after] = [&before, &after].map(|value| session.type_name(value));
                 converted.push(format!("{name} from {before} to {after}"));
@@ -791,7 +791,7 @@ impl<'o> EntryRunner<'o> {
             if name == "_last" && value.is_unit() {
                 continue;
             }
-            let value = inspection::handle(&value).unwrap_or(value);
+            let value = crate::parts::CATALOGUE.objects().handle(&value).unwrap_or(value);
             if is_opaque(&value) {
                 lines.push_str(&format!("{name}: {}\n", session.type_name(&value)));
                 continue;

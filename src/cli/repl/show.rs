@@ -12,7 +12,6 @@ use serde::Deserialize;
 use super::tokens::{Token, TokenKind, colorize};
 use crate::cli::output;
 use crate::host::{HostError, ReplSession, RunResult, ScriptOutcome};
-use crate::parts::javascript::inspection;
 
 /// Maximum number of rows that a cursor shows, as in mongosh.
 const MAX_CURSOR_ROWS: usize = 20;
@@ -116,18 +115,21 @@ pub(super) fn is_opaque(value: &Dynamic) -> bool {
 
 /// Returns the type of a handle, or the module that has its methods; `None` for data.
 fn kind_of(session: &ReplSession, value: &Dynamic) -> Option<String> {
-    let value = &inspection::handle(value).unwrap_or_else(|| value.clone());
+    let value = &crate::parts::CATALOGUE
+        .objects()
+        .handle(value)
+        .unwrap_or_else(|| value.clone());
     match session.type_name(value) {
         // These have no state to show.
         "Agency" | "Cell" | "Cluster" | "Writer" => None,
         name if HandleType::of(value).is_some() => Some(name.to_owned()),
-        _ => inspection::arangosh_module(value),
+        _ => crate::parts::CATALOGUE.objects().module(value),
     }
 }
 
 /// Returns the kind that all elements of a list have.
 fn kind_of_elements(session: &ReplSession, list: &Dynamic) -> Option<String> {
-    let of_javascript = inspection::elements(list);
+    let of_javascript = crate::parts::CATALOGUE.objects().elements(list);
     let of_rhai = list.read_lock::<Array>();
     let elements = of_javascript.as_deref().or(of_rhai.as_deref().map(Vec::as_slice))?;
 

@@ -262,7 +262,9 @@ impl NativeContextBuilder {
             linker: OnceLock::new(),
             extensions: Mutex::new(self.extensions),
         });
-        run.control.services().set_log(Arc::clone(run.extension::<LogLevels>().queue()));
+        run.control
+            .services()
+            .set_log(Arc::clone(run.extension::<LogLevels>().queue()));
         log_on_this_thread(&run);
         run
     }

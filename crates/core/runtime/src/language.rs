@@ -8,10 +8,11 @@ use std::any::Any;
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
 
-use agencysh_syntax::file_kind::{FileKind, Origin};
+use agencysh_syntax::file_kind::{FileKind, FrameworkUse};
 use rhai::{Engine, Expr, ScriptFuncDef};
 
 use crate::link::File;
+use crate::objects::Objects;
 use crate::prelude::*;
 use crate::rewrite::SyntaxTree;
 use crate::script::resolver::Resolver;
@@ -31,8 +32,11 @@ pub trait Language: Send + Sync {
     /// It forwards to a port that does not exist.
     fn kind_of(&self, file: &Path, text: &str) -> Result<FileKind>;
 
-    /// Returns how a Rhai file is related to a file in this language.
-    fn origin_of(&self, script: &Path, text: &str) -> Origin;
+    /// Returns what a Rhai file has to do with the test frameworks of this language.
+    fn framework_use(&self, script: &Path, text: &str) -> FrameworkUse;
+
+    /// Returns whether a source is a module of such a framework, whose calls do not help to explain a failed test.
+    fn is_test_runner(&self, source: &str) -> bool;
 
     /// Returns the files that an import of `path` may mean, the preferred one first.
     fn module_files(&self, path: &Path, is_importer_translated: bool) -> Vec<PathBuf>;
@@ -66,6 +70,9 @@ pub trait Language: Send + Sync {
     /// # Errors
     /// It is not found, or cannot be read.
     fn read_required(&self, resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>>;
+
+    /// Returns the way to look into its objects.
+    fn objects(&self) -> &'static dyn Objects;
 
     /// Converts data of the embedding program for code in this language. It has to be called on the script's stack.
     fn convert_data(&self, run: &Run, value: Dynamic) -> Dynamic;

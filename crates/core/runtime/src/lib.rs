@@ -7,7 +7,7 @@
 //! | [`rewrite`] | the pass that adapts a syntax tree before it runs |
 //! | [`source`] | the texts of scripts |
 //! | [`library`], [`reference`](mod@reference) | what a crate offers to scripts; the documentation of that |
-//! | [`language`] | the interface for a language that is translated into Rhai |
+//! | [`language`], [`objects`] | the interface for a language that is translated into Rhai; its objects |
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`options`], [`convert`], [`dispatch`] | arguments, options, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
@@ -69,6 +69,7 @@ pub mod link;
 pub mod log;
 mod map_shapes;
 pub mod missing_key;
+pub mod objects;
 pub mod options;
 pub mod overrides;
 mod permissions;

@@ -6,15 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::index::ScriptIndex;
-use crate::test_file::{
-    FRAMEWORK_MODULES, JSUNITY, MOCHA, TEST_PREFIX, framework_calls, has_test_name, may_have_tests,
-};
-
-/// The functions of `arangosh/mocha` that declare tests.
-const DECLARING_FUNCTIONS: [&str; 4] = ["describe", "it", "xdescribe", "xit"];
-
-/// The functions of jsunity and mocha that run tests or report them.
-const RUNNING_FUNCTIONS: [&str; 3] = ["done", "run", "run_tests"];
+use crate::test_file::{has_test_name, may_have_tests};
 
 /// The kind of a file, judging by its name and its text.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,7 +52,8 @@ impl FileKind {
         matches!(self, Self::Suite | Self::Spec)
     }
 
-    fn uses_framework(&self) -> bool {
+    /// Returns whether the file was written for a test framework.
+    pub fn uses_framework(&self) -> bool {
         matches!(
             self,
             Self::Suite | Self::Uncertain(Uncertainty::NoSpecName | Uncertainty::IndirectRun)
@@ -93,37 +86,38 @@ impl Classification {
     }
 }
 
-/// How a Rhai file is related to JavaScript.
-#[derive(Debug, PartialEq, Eq)]
-pub enum Origin {
-    /// `port` has written it.
-    Translation {
-        /// The kind of the JavaScript at that time.
-        source_kind: FileKind,
-        /// Whether it has been changed by hand since.
-        is_edited: bool,
-    },
-    /// It has been written by hand, and counts as the port of the suite or spec of the same name beside it.
-    BesideSuite,
-    /// It has been written by hand, and has no suite or spec beside it.
-    Independent,
+/// What a Rhai file has to do with the test frameworks of another language. By default, it has nothing to do with them.
+#[derive(Debug, Default)]
+pub struct FrameworkUse {
+    /// Its kind, if it makes a framework run tests while it is loaded.
+    pub kind: Option<FileKind>,
+    /// Whether it imports a framework, and has a function with the name of a test.
+    pub has_tests: bool,
+    /// Whether it makes a framework run its test functions.
+    pub runs_test_functions: bool,
+    /// Whether `port` has written it.
+    pub is_translation: bool,
+    /// Whether it has been written by hand, and counts as the port of the suite or spec of the same name beside it.
+    pub is_beside_suite: bool,
 }
 
 /// Classifies a Rhai file.
-pub fn classify_rhai(path: &Path, text: &str, origin: Origin) -> Classification {
+pub fn classify_rhai(path: &Path, text: &str, framework: FrameworkUse) -> Classification {
     // Most files need not be indexed, which takes long for a large one.
     let index = ScriptIndex::new(if may_have_tests(text) { text } else { "" }.to_owned());
     let has_test_name = has_test_name(path);
     let is_included = path.with_extension("").extension().is_some_and(|inner| inner == "inc");
 
-    let is_translation = matches!(origin, Origin::Translation { .. });
-    let is_beside_suite = origin == Origin::BesideSuite;
-    let framework_kind = framework_kind(&index, origin);
-    let runs_framework = framework_kind.is_some();
-    let uses_framework = runs_framework || is_beside_suite || has_tests_for_framework(&index);
+    let FrameworkUse {
+        is_translation,
+        is_beside_suite,
+        ..
+    } = framework;
+    let runs_framework = framework.kind.is_some();
+    let uses_framework = runs_framework || is_beside_suite || framework.has_tests;
 
     // `jsunity::run` and `mocha::run` leave out a function `test_…` that has been added to a ported file.
-    let omits_tests = index.has_test_functions() && !index.runs_own_tests();
+    let omits_tests = index.has_test_functions() && !framework.runs_test_functions;
     let needs_runner = if uses_framework {
         omits_tests
     } else {
@@ -131,7 +125,7 @@ pub fn classify_rhai(path: &Path, text: &str, origin: Origin) -> Classification 
         index.defines_tests() && (has_test_name || !index.has_top_level_call())
     };
 
-    let kind = match framework_kind {
+    let kind = match framework.kind {
         _ if is_included && !has_test_name => FileKind::Module,
         Some(FileKind::Uncertain(_)) if has_test_name && !is_translation => FileKind::Test,
         Some(FileKind::Suite | FileKind::Spec) if omits_tests => FileKind::Test,
@@ -147,36 +141,4 @@ pub fn classify_rhai(path: &Path, text: &str, origin: Origin) -> Classification 
         // A translation may leave the call of jsunity to a helper.
         runs_itself: (runs_framework || is_translation) && !omits_tests,
     }
-}
-
-/// The kind of a script that makes jsunity or mocha run tests while it is loaded.
-fn framework_kind(index: &ScriptIndex, origin: Origin) -> Option<FileKind> {
-    // A translation has the kind of its source. After an edit, it stays a suite or a spec while it names the framework.
-    if let Origin::Translation { source_kind, is_edited } = origin {
-        let names_framework = FRAMEWORK_MODULES.iter().any(|module| index.text.contains(module));
-        if !is_edited && !source_kind.uses_framework() {
-            return None;
-        }
-        if !is_edited || (names_framework && source_kind.is_suite_or_spec()) {
-            return Some(source_kind);
-        }
-    }
-
-    let runs = |module| framework_calls(index, &[module], &RUNNING_FUNCTIONS).any(|call| index.runs_at_load(call));
-    let declares_test = || framework_calls(index, &[MOCHA], &DECLARING_FUNCTIONS).next().is_some();
-    if runs(MOCHA) && declares_test() {
-        Some(FileKind::Spec)
-    } else if runs(JSUNITY) {
-        Some(FileKind::Suite)
-    } else if runs(MOCHA) {
-        Some(FileKind::Uncertain(Uncertainty::NoDeclaration))
-    } else {
-        None
-    }
-}
-
-/// Returns whether a script imports jsunity or mocha, and has a function with the name of a test.
-fn has_tests_for_framework(index: &ScriptIndex) -> bool {
-    index.imports().any(|(path, _)| FRAMEWORK_MODULES.contains(&path))
-        && index.functions().any(|function| function.name.starts_with(TEST_PREFIX))
 }

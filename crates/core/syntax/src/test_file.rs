@@ -7,12 +7,6 @@ use crate::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
 /// Prefix of the names of test functions.
 pub const TEST_PREFIX: &str = "test_";
 
-pub(crate) const JSUNITY: &str = "arangosh/jsunity";
-pub(crate) const MOCHA: &str = "arangosh/mocha";
-
-/// The modules for ported suites and specs.
-pub const FRAMEWORK_MODULES: [&str; 2] = [JSUNITY, MOCHA];
-
 /// The functions of the namespace `test` that create tests.
 const ADDING_FUNCTIONS: [&str; 2] = ["add_suite", "await_suite"];
 
@@ -24,36 +18,14 @@ pub fn has_test_name(path: &Path) -> bool {
 
 /// Returns false if a text certainly has no tests. This is much faster than indexing it.
 pub(crate) fn may_have_tests(text: &str) -> bool {
-    let mut words = [TEST_PREFIX]
-        .into_iter()
-        .chain(ADDING_FUNCTIONS)
-        .chain(FRAMEWORK_MODULES);
+    let mut words = [TEST_PREFIX].into_iter().chain(ADDING_FUNCTIONS);
     words.any(|word| text.contains(word))
-}
-
-/// The offsets of the calls of these functions of one of the `modules`.
-pub fn framework_calls(index: &ScriptIndex, modules: &[&str], functions: &[&str]) -> impl Iterator<Item = usize> {
-    let is_module = |path: &str| modules.contains(&path);
-    let is_required_as = move |variable: &str| {
-        let mut requires = index.requires().filter(|(path, _)| is_module(path));
-        requires.any(|(path, _)| index.has_tokens(&[variable, "=", "js", "::", "require", "(", &format!("{path:?}")]))
-    };
-    let is_framework = move |at: usize| match (index.token(at), index.token(at + 1)) {
-        (alias, "::") => index.import_path(alias).is_some_and(is_module),
-        // The end of `js::require("arangosh/jsunity")`.
-        (")", ".") => is_module(index.token(at.saturating_sub(1)).trim_matches('"')),
-        (variable, ".") => is_required_as(variable),
-        _ => false,
-    };
-    (0..index.code.len())
-        .filter(move |at| functions.contains(&index.token(at + 2)) && is_framework(*at))
-        .map(|at| index.token_range(at).start)
 }
 
 impl ScriptIndex {
     /// Returns whether code is outside of all functions, or in one that such code calls, as with `main();`. A function
     /// of a helper module may run suites too, but only for others.
-    pub(crate) fn runs_at_load(&self, offset: usize) -> bool {
+    pub fn runs_at_load(&self, offset: usize) -> bool {
         let function_at = |offset| self.functions().find(|function| function.full_range.contains(&offset));
         let Some(function) = function_at(offset) else {
             return true;
@@ -73,11 +45,6 @@ impl ScriptIndex {
     /// Returns whether the script has a function `test_…()` that only a test runner would call.
     pub(crate) fn has_test_functions(&self) -> bool {
         self.functions().any(|function| self.is_test_function(function))
-    }
-
-    /// Returns whether the script calls jsunity's `run_tests`, as a function of a module or as a method.
-    pub fn runs_own_tests(&self) -> bool {
-        self.has_tokens(&["::", "run_tests", "("]) || self.has_tokens(&[".", "run_tests", "("])
     }
 
     /// Returns whether the script calls `test::add_suite` or `test::await_suite` anywhere.

@@ -4,20 +4,22 @@ use std::path::{Path, PathBuf};
 
 use agencysh_runtime::language::{Language, Original};
 use agencysh_runtime::link::File;
+use agencysh_runtime::objects::Objects;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::SyntaxTree;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::file_kind::text_of;
 use agencysh_runtime::script::paths::{is_javascript, suffixed};
 use agencysh_runtime::script::resolver::Resolver;
-use agencysh_syntax::file_kind::{FileKind, Origin};
+use agencysh_syntax::file_kind::{FileKind, FrameworkUse};
 use rhai::Engine;
 
 use crate::builtins::environment;
 use crate::loader::lookup::script_path;
 use crate::loader::translation::Form;
-use crate::loader::{self, PortHeader, kind, replacements};
+use crate::loader::{self, PortHeader, frameworks, kind, replacements};
 use crate::objects::handles::Wrappers;
+use crate::output::inspection::Inspector;
 use crate::values::convert::from_present_data;
 use crate::{error, rules};
 
@@ -36,8 +38,12 @@ impl Language for JavaScript {
         kind::kind_of(file, text)
     }
 
-    fn origin_of(&self, script: &Path, text: &str) -> Origin {
-        kind::origin_of(script, text, text_of)
+    fn framework_use(&self, script: &Path, text: &str) -> FrameworkUse {
+        frameworks::use_in(text, kind::origin_of(script, text, text_of))
+    }
+
+    fn is_test_runner(&self, source: &str) -> bool {
+        frameworks::RUNNER_SOURCES.contains(&source)
     }
 
     fn module_files(&self, path: &Path, is_importer_translated: bool) -> Vec<PathBuf> {
@@ -94,6 +100,10 @@ impl Language for JavaScript {
 
     fn read_required(&self, resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>> {
         loader::read_required(resolver, importer, path)
+    }
+
+    fn objects(&self) -> &'static dyn Objects {
+        &Inspector
     }
 
     fn convert_data(&self, run: &Run, value: Dynamic) -> Dynamic {

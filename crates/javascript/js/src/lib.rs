@@ -51,7 +51,6 @@ pub use functions::function_object::is_constructor_name;
 use functions::native::Native;
 pub use loader::modules::member_name;
 use objects::object::JsObject;
-pub use objects::object_registry::ObjectRegistry;
 pub use objects::prototypes::is_missing_method;
 use objects::{methods, properties};
 use values::null;

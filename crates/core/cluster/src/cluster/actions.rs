@@ -47,7 +47,8 @@ impl Cluster {
 
         let _wait = self
             .control
-            .services().begin_wait(format_args!("{} to {}", server.name, action.name()));
+            .services()
+            .begin_wait(format_args!("{} to {}", server.name, action.name()));
         self.act_watched(&server, action)
     }
 

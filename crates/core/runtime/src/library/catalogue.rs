@@ -10,6 +10,7 @@ use crate::dispatch::{add_methods, build_module_with_short_forms};
 use crate::handle::HandleType;
 use crate::language::Language;
 use crate::link::Prepared;
+use crate::objects::{NoObjects, Objects};
 use crate::options::{self, Declarations};
 use crate::reference::ReferenceCache;
 use crate::script::resolver::add_library_functions;
@@ -75,6 +76,11 @@ impl Catalogue {
     /// Returns the language that a library adds to Rhai, if any does.
     pub fn language(&self) -> Option<&'static dyn Language> {
         self.libraries.iter().find_map(|library| library.language)
+    }
+
+    /// Returns the way to look into the objects of that language.
+    pub fn objects(&self) -> &'static dyn Objects {
+        self.language().map_or(&NoObjects, Language::objects)
     }
 
     /// If `name` is a namespace or the path of a module that this build lacks, returns a message with the remedy.

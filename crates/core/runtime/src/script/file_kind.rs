@@ -6,8 +6,8 @@
 use std::path::{Path, PathBuf};
 
 use agencysh_os::text::decode_lossy;
+use agencysh_syntax::file_kind::classify_rhai;
 pub use agencysh_syntax::file_kind::{Classification, FileKind, Uncertainty};
-use agencysh_syntax::file_kind::{Origin, classify_rhai};
 
 use super::paths::is_javascript;
 use super::read_script_bytes;
@@ -25,8 +25,8 @@ pub fn classify(language: Option<&dyn Language>, path: &Path, text: &str) -> Nat
         return Ok(Classification::of_javascript(kind));
     }
 
-    let origin = language.map_or(Origin::Independent, |language| language.origin_of(path, text));
-    Ok(classify_rhai(path, text, origin))
+    let framework = language.map(|language| language.framework_use(path, text));
+    Ok(classify_rhai(path, text, framework.unwrap_or_default()))
 }
 
 /// As [`classify`], but reads the file. An unreadable file counts as empty; running it reports the error.

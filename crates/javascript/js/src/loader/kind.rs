@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 
 use agencysh_runtime::NativeError;
 use agencysh_runtime::script::paths::{has_extension, shortest_path};
-use agencysh_syntax::file_kind::{FileKind, Origin, Uncertainty};
+use agencysh_syntax::file_kind::{FileKind, Uncertainty};
 
 use super::lookup::script_path;
 use super::port_header::PortHeader;
@@ -75,8 +75,24 @@ pub(super) fn check_forwarder(file: &Path, text: &str) -> Result<(), NativeError
     Ok(())
 }
 
+/// How a Rhai file is related to JavaScript.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// `port` has written it.
+    Translation {
+        /// The kind of the JavaScript at that time.
+        source_kind: FileKind,
+        /// Whether it has been changed by hand since.
+        is_edited: bool,
+    },
+    /// It has been written by hand, and counts as the port of the suite or spec of the same name beside it.
+    BesideSuite,
+    /// It has been written by hand, and has no suite or spec beside it.
+    Independent,
+}
+
 /// Returns how a Rhai file is related to JavaScript. `read` returns the text of another file, if it exists.
-pub fn origin_of(script: &Path, text: &str, read: impl Fn(&Path) -> Option<String>) -> Origin {
+pub(crate) fn origin_of(script: &Path, text: &str, read: impl Fn(&Path) -> Option<String>) -> Origin {
     if let Some(header) = PortHeader::read(script, text) {
         return Origin::Translation {
             source_kind: header.source_kind,

@@ -11,6 +11,7 @@
 //! * [`own_manager`]: a team's own `agency.js`
 //! * `port_header`: whether a ported file or its source has changed
 //! * [`kind`]: whether a file is a suite, a spec, a module or a forwarder; [`tokens`], `timing`: how that is read
+//! * [`frameworks`]: the use of jsunity and mocha in Rhai
 //! * [`stub`]: a file whose translation must not overwrite its port
 //! * [`specs`]: the globals of mocha
 //! * `replacements`: members of modules that a script has replaced
@@ -18,6 +19,7 @@
 pub(crate) mod arangosh_module;
 mod cache;
 mod counterparts;
+pub mod frameworks;
 pub mod globals;
 pub mod kind;
 pub mod lookup;

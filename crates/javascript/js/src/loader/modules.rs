@@ -63,7 +63,7 @@ struct JsonSource {
 }
 
 /// Returns the object `module` of a file, if it has used one.
-pub fn existing_module_object(file: &File) -> Option<Dynamic> {
+pub(crate) fn existing_module_object(file: &File) -> Option<Dynamic> {
     Some(file.extension::<FileObjects>()?.module.get()?.clone().into())
 }
 

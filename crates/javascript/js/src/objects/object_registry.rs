@@ -5,7 +5,10 @@
 //! breaks all cycles. During a run it lives in a thread-local, so that creating an object needs no context.
 
 use std::cell::RefCell;
-use std::sync::Weak;
+use std::sync::{Mutex, Weak};
+
+use agencysh_runtime::lock;
+use agencysh_runtime::objects::ObjectHeap;
 
 use crate::objects::object::Inner;
 
@@ -17,8 +20,21 @@ thread_local! {
     static CREATED_OBJECTS: RefCell<ObjectRegistry> = const { RefCell::new(ObjectRegistry::EMPTY) };
 }
 
+/// The registry of a host, between the steps of its scripts.
+#[derive(Default)]
+pub(crate) struct Heap(Mutex<ObjectRegistry>);
+
+impl ObjectHeap for Heap {
+    fn collect_during(&self, run: &mut dyn FnMut()) {
+        // The registry is not locked meanwhile, because a callback may run more code of this host.
+        let objects = std::mem::take(&mut *lock(&self.0));
+        let (objects, ()) = objects.register_during(run);
+        lock(&self.0).merge(objects);
+    }
+}
+
 /// The objects of a host; dropping it clears them, so that cycles are freed.
-pub struct ObjectRegistry {
+struct ObjectRegistry {
     objects: Vec<Weak<Inner>>,
     /// When the registry reaches this size, the entries of dropped objects are removed.
     limit: usize,
@@ -37,14 +53,14 @@ impl ObjectRegistry {
     };
 
     /// Registers the objects that `run` creates on this thread. `run` must not panic.
-    pub fn register_during<T>(self, run: impl FnOnce() -> T) -> (Self, T) {
+    fn register_during<T>(self, run: impl FnOnce() -> T) -> (Self, T) {
         let outer = CREATED_OBJECTS.replace(self);
         let result = run();
         (CREATED_OBJECTS.replace(outer), result)
     }
 
     /// Adds the objects of another run.
-    pub fn merge(&mut self, mut other: Self) {
+    fn merge(&mut self, mut other: Self) {
         // Taking over the other registry saves a copy. Either way `other` ends up empty, so its drop clears nothing.
         if self.objects.is_empty() {
             std::mem::swap(self, &mut other);

@@ -1,82 +1,104 @@
 //! Inspects objects without running script code, for printing and for completion in the REPL.
 
+use std::collections::BTreeMap;
+
+use agencysh_runtime::NativeContext;
+use agencysh_runtime::link::File;
+use agencysh_runtime::objects::{ObjectHeap, Objects};
 use agencysh_runtime::printing::escape_control_characters;
 use rhai::Dynamic;
 
 use crate::collections::collection::iterable_elements;
 use crate::functions::function::Function;
 use crate::loader::arangosh_module::ArangoshModule;
+use crate::loader::modules::existing_module_object;
+use crate::loader::{globals, own_manager};
 use crate::objects::handles::handle_in;
 use crate::objects::object::{Accessor, JsObject};
+use crate::objects::object_registry::Heap;
 use crate::objects::prototypes::BuiltinMethod;
 
 /// The members in which the handles of arangosh keep their names.
 const NAME_MEMBERS: [&str; 3] = ["_name", "name", "_id"];
 
-/// Returns the arangosh module that a value is or belongs to, such as `arangosh/collection` for a collection.
-pub fn arangosh_module(value: &Dynamic) -> Option<String> {
-    Some(ArangoshModule::of(&JsObject::of(value)?)?.path.to_string())
-}
+/// JavaScript's side of [`Objects`].
+pub(crate) struct Inspector;
 
-/// Returns the host's handle, such as a server, for which an object stands; `None` for other values.
-pub fn handle(value: &Dynamic) -> Option<Dynamic> {
-    handle_in(value)
-}
-
-/// Returns the URL of a server of `instanceManager`; `None` for other values.
-pub fn server_url(value: &Dynamic) -> Option<String> {
-    if arangosh_module(value)? != "arangosh/server" {
-        return None;
+impl Objects for Inspector {
+    fn new_heap(&self) -> Option<Box<dyn ObjectHeap>> {
+        Some(Box::new(Heap::default()))
     }
-    JsObject::of(value)?.property("url")?.into_string().ok()
-}
 
-/// Returns a number that no other living object has; `None` for other values.
-pub fn identity(value: &Dynamic) -> Option<usize> {
-    Some(JsObject::of(value)?.id())
-}
+    fn globals(&self, run: &NativeContext) -> BTreeMap<String, Dynamic> {
+        globals::assigned(run)
+    }
 
-/// Returns the values that an object holds: its elements, properties and prototype, or the handle that it stands for.
-pub fn parts(value: &Dynamic) -> Vec<Dynamic> {
-    let Some(object) = JsObject::of(value) else {
-        return Vec::new();
-    };
-    match object.function().as_deref() {
-        Some(Function::OfHandle { handle, .. }) => return vec![handle.clone()],
-        Some(Function::Variadic { function, .. }) => return vec![function.clone()],
-        Some(Function::Bound {
-            function,
-            this,
-            arguments,
-        }) => {
-            return [function, this].into_iter().chain(arguments).cloned().collect();
+    fn own_manager(&self, run: &NativeContext) -> Option<(String, Dynamic)> {
+        Some(("instanceManager.agencyMgr".to_owned(), own_manager::installed(run)?))
+    }
+
+    fn of_file(&self, file: &File) -> Option<Dynamic> {
+        existing_module_object(file)
+    }
+
+    fn identity(&self, value: &Dynamic) -> Option<usize> {
+        Some(JsObject::of(value)?.id())
+    }
+
+    fn parts(&self, value: &Dynamic) -> Vec<Dynamic> {
+        let Some(object) = JsObject::of(value) else {
+            return Vec::new();
+        };
+        match object.function().as_deref() {
+            Some(Function::OfHandle { handle, .. }) => return vec![handle.clone()],
+            Some(Function::Variadic { function, .. }) => return vec![function.clone()],
+            Some(Function::Bound {
+                function,
+                this,
+                arguments,
+            }) => {
+                return [function, this].into_iter().chain(arguments).cloned().collect();
+            }
+            _ => {}
         }
-        _ => {}
-    }
 
-    let mut parts = iterable_elements(&object).unwrap_or_default();
-    parts.extend(handle_in(value));
-    parts.extend(object.prototype().map(Into::into));
-    for (_, member) in object.content().properties.into_entries() {
-        match member.try_cast_result::<Accessor>() {
-            Ok(accessor) => parts.extend(accessor.getter.into_iter().chain(accessor.setter)),
-            Err(member) => parts.push(member),
+        let mut parts = iterable_elements(&object).unwrap_or_default();
+        parts.extend(handle_in(value));
+        parts.extend(object.prototype().map(Into::into));
+        for (_, member) in object.content().properties.into_entries() {
+            match member.try_cast_result::<Accessor>() {
+                Ok(accessor) => parts.extend(accessor.getter.into_iter().chain(accessor.setter)),
+                Err(member) => parts.push(member),
+            }
         }
+        parts
     }
-    parts
-}
 
-/// Returns the own and inherited properties of an object, except getters. Other values have no properties.
-pub fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
-    let objects = std::iter::successors(JsObject::of(value), JsObject::prototype);
-    let entries = objects.flat_map(|object| object.content().properties.into_entries());
-    let stored = entries.filter(|(_, value)| !value.is::<Accessor>());
-    stored.map(|(name, value)| (name.into(), value)).collect()
-}
+    fn properties(&self, value: &Dynamic) -> Vec<(String, Dynamic)> {
+        let objects = std::iter::successors(JsObject::of(value), JsObject::prototype);
+        let entries = objects.flat_map(|object| object.content().properties.into_entries());
+        let stored = entries.filter(|(_, value)| !value.is::<Accessor>());
+        stored.map(|(name, value)| (name.into(), value)).collect()
+    }
 
-/// Returns the elements of a list; `None` for other values.
-pub fn elements(value: &Dynamic) -> Option<Vec<Dynamic>> {
-    JsObject::of(value)?.elements()
+    fn elements(&self, value: &Dynamic) -> Option<Vec<Dynamic>> {
+        JsObject::of(value)?.elements()
+    }
+
+    fn handle(&self, value: &Dynamic) -> Option<Dynamic> {
+        handle_in(value)
+    }
+
+    fn module(&self, value: &Dynamic) -> Option<String> {
+        Some(ArangoshModule::of(&JsObject::of(value)?)?.path.to_string())
+    }
+
+    fn server_url(&self, value: &Dynamic) -> Option<String> {
+        if self.module(value)? != "arangosh/server" {
+            return None;
+        }
+        JsObject::of(value)?.property("url")?.into_string().ok()
+    }
 }
 
 /// Returns the names of the methods that JavaScript gives to an object, such as `map` to a list.

@@ -468,7 +468,11 @@ pub(crate) mod natives {
             "'input' cannot be used with 'stdin'"
         );
 
-        let _inherited_terminal = if capture { None } else { run.control.services().hide_waits() };
+        let _inherited_terminal = if capture {
+            None
+        } else {
+            run.control.services().hide_waits()
+        };
         let stdin = if input.is_some() {
             StdioTarget::Pipe
         } else {

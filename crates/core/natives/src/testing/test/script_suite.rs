@@ -12,7 +12,7 @@ use agencysh_runtime::failures::{ErrorId, Failures, RecordedFailure};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::debugger::pause_at_failure;
-use agencysh_runtime::script::{ExitRequest, ScriptError};
+use agencysh_runtime::script::{ExitRequest, Location, ScriptError};
 use agencysh_runtime::source::Sources;
 use rhai::EvalAltResult;
 
@@ -20,13 +20,6 @@ use super::sequence::{self, Suite, TestStep};
 use super::{SKIPPED_KIND, TestRegistry, TestSuite};
 use crate::NativeContext;
 use crate::errors::error_map;
-
-/// The modules that call tests for a harness. Their frames do not help to explain a failure.
-const RUNNER_SOURCES: [&str; 3] = [
-    "<stdlib>/arangosh/jsunity.rhai",
-    "<stdlib>/arangosh/mocha_runner.rhai",
-    "<stdlib>/arangosh/support/results.rhai",
-];
 
 /// A value that a test or hook has thrown.
 #[derive(Clone)]
@@ -191,12 +184,12 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             return agencysh_logging::secrets::mask(&error.to_string());
         };
 
-        explained.trace.retain(|frame| {
-            frame
-                .location
-                .as_ref()
-                .is_none_or(|call| RUNNER_SOURCES.iter().all(|source| call.source != *source))
-        });
+        if let Some(language) = self.run.catalogue.language() {
+            let is_of_runner = |call: &Location| language.is_test_runner(&call.source);
+            explained
+                .trace
+                .retain(|frame| !frame.location.as_ref().is_some_and(is_of_runner));
+        }
         explained.without_secrets().report()
     }
 
