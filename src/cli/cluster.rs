@@ -19,11 +19,11 @@ use agencysh_os::atomic_file;
 use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
-use crate::cli::args::absolute_path;
-use crate::cli::args::shared_options::{CLUSTER_STATUS, CLUSTER_UP};
-use crate::cli::help::examples;
-use crate::cli::output::{self, option_hints};
-use crate::cli::{CommandFailure, ExitCode, GlobalOptions, parse_seconds};
+use crate::console::args::absolute_path;
+use crate::console::args::shared_options::{CLUSTER_STATUS, CLUSTER_UP};
+use crate::console::help::examples;
+use crate::console::output::{self, option_hints};
+use crate::console::{CommandFailure, ExitCode, GlobalOptions, parse_seconds};
 use crate::host::target_choice::Servers;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -227,7 +227,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
         control.services().report_waits(waits);
     }
     let handle = control.clone();
-    crate::cli::interrupt::on_signal(move |_| handle.interrupt());
+    crate::console::interrupt::on_signal(move |_| handle.interrupt());
     let is_expired = || control.check() == Err(Stop::Deadline);
 
     // A temporary directory is removed at the end.

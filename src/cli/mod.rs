@@ -2,22 +2,13 @@
 //!
 //! This file lists the commands of the host and calls them. Those of the optional parts are in `crate::parts`.
 //!
-//! * `args` reads the arguments and configures the host.
-//! * `scripting`, `keys`, `cluster` and `help` contain the commands, and `repl` is the interactive shell.
-//! * `command_runner` runs a command that works on an agency.
-//! * `output` prints results and errors, `exit` defines the exit codes, and `interrupt` handles Ctrl-C.
+//! * `eval`, `watch`, `fmt`, `cluster` and `help` contain the commands.
 
-pub(crate) mod args;
 mod cluster;
-pub(crate) mod command_runner;
-pub(crate) mod exit;
-pub(crate) mod help;
-pub(crate) mod interrupt;
-pub(crate) mod keys;
-pub(crate) mod output;
-mod parent;
-pub(crate) mod repl;
-pub(crate) mod scripting;
+mod eval;
+mod fmt;
+mod help;
+mod watch;
 
 use std::ffi::OsString;
 use std::io::ErrorKind;
@@ -25,29 +16,21 @@ use std::path::PathBuf;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
+use crate::console::args::argv::RewrittenArgs;
+use crate::console::args::shared_options::SelectedCommand;
+use crate::console::args::{self, argv, option_checks, profile, secrets, shared_options, tokens};
+use crate::console::help::{MAX_COLUMNS, examples};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, code_or_report, keys, output, run};
 use crate::host::debugging::PausedFailures;
 use crate::host::target_choice::RunKind;
 use crate::parts;
+use crate::parts::doc;
 use crate::parts::emulation::arangod;
 use crate::parts::javascript::commands::arangosh;
-use args::argv::RewrittenArgs;
-use args::shared_options::SelectedCommand;
-use args::{argv, option_checks, profile, secrets, shared_options, tokens};
-use help::{completions, doc, examples, reference_pages};
-use scripting::{fmt, run};
+use crate::repl;
+use help::{completions, reference_pages};
 
-pub(crate) use args::options::GlobalOptions;
-pub(crate) use args::seconds::parse_seconds;
-pub(crate) use args::usage::UsageError;
-pub(crate) use exit::ExitCode;
-pub(crate) use output::OutputFormat;
-pub(crate) use output::report::Reporter;
-
-/// Result of a command, or the error in its options.
-pub(crate) type CommandResult<T = ExitCode> = Result<T, UsageError>;
-
-/// The message and exit code of a failed command.
-pub(crate) type CommandFailure = (String, ExitCode);
+pub(crate) use help::similar_command;
 
 /// The version. Package builds add the commit through this variable. Other builds leave it unset to avoid rebuilds.
 const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
@@ -59,10 +42,10 @@ const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
 ///
 /// `agencysh FILE` runs a script, `agencysh` alone starts the REPL.
 #[derive(Debug, Parser)]
-#[command(name = "agencysh", version = VERSION, max_term_width = help::MAX_COLUMNS)]
-struct Cli {
+#[command(name = "agencysh", version = VERSION, max_term_width = MAX_COLUMNS)]
+pub(crate) struct Cli {
     #[command(flatten)]
-    options: GlobalOptions,
+    pub(crate) options: GlobalOptions,
     #[command(flatten)]
     repl: repl::ReplArgs,
 }
@@ -309,7 +292,7 @@ fn print_clap_error(error: &clap::Error, profile: profile::Profile) -> ExitCode 
 }
 
 /// The command line without the commands for keys.
-fn base_command() -> clap::Command {
+pub(crate) fn base_command() -> clap::Command {
     // clap would replace the program's description by the doc comment of a flattened enum.
     let root = Cli::command();
     let about = root.get_about().cloned().unwrap_or_default();
@@ -318,7 +301,7 @@ fn base_command() -> clap::Command {
 }
 
 /// The command line with all commands. They do not have their shared options yet.
-fn full_command() -> clap::Command {
+pub(crate) fn full_command() -> clap::Command {
     keys::add(base_command(), |_| true)
 }
 
@@ -370,7 +353,7 @@ fn run_command(options: &GlobalOptions, repl: &repl::ReplArgs, name: &str, comma
             file,
             arguments,
             ..
-        } => run::watch_file(options, &file, &arguments),
+        } => watch::watch_file(options, &file, &arguments),
         Command::Run { file, arguments, .. } => run::run_file(options, &file, &arguments),
         Command::Eval {
             exit_code,
@@ -383,7 +366,7 @@ fn run_command(options: &GlobalOptions, repl: &repl::ReplArgs, name: &str, comma
             } else {
                 ExitCode::of_value
             };
-            run::eval(options, &source, &code, &arguments, of_outcome)
+            eval::eval(options, &source, &code, &arguments, of_outcome)
         }
         Command::Repl => run_input(options, repl),
         Command::Fmt(fmt) => Ok(fmt::run(options, &fmt)),
@@ -412,17 +395,4 @@ fn paused_failures(command: &Command) -> Option<PausedFailures> {
         Command::Part(command) => command.paused_failures(),
         _ => None,
     }
-}
-
-/// Returns the exit code of a command. If its options were invalid, reports that first.
-pub(crate) fn code_or_report(options: &GlobalOptions, result: CommandResult) -> ExitCode {
-    result.unwrap_or_else(|error| {
-        let message = match &error {
-            // The options in this message are advice, and not its cause.
-            UsageError::NoAgency { .. } => error.to_string(),
-            _ => options.origins.rename_in(&error.to_string()),
-        };
-        options.reporter().usage_error(&message);
-        options.profile.exit_code(ExitCode::USAGE)
-    })
 }

@@ -10,6 +10,7 @@
 //! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
 //! * `clusters`: creates the clusters of a run, within its permissions; `backends`: chooses where their servers run
 //! * `script`: the description of a run; `run`: runs of scripts; `script_stack`: their stack
+//! * `call`: calls of their functions; `outcome`: the verdict of both
 //! * `script_file`: the file that runs in place of a forwarder or a link
 //! * `variables`: the variables that a program shares with its scripts
 //! * `future`: runs for async programs
@@ -21,6 +22,7 @@
 
 pub(crate) mod backends;
 mod builder;
+pub(crate) mod call;
 pub(crate) mod clusters;
 #[cfg(feature = "cli")]
 pub(crate) mod debugging;
@@ -29,8 +31,9 @@ mod future;
 mod handles;
 pub(crate) mod interrupt;
 mod kept_handles;
+pub(crate) mod outcome;
 mod probe;
-pub(crate) mod run;
+mod run;
 mod script;
 pub(crate) mod script_file;
 pub(crate) mod script_stack;
@@ -65,14 +68,15 @@ pub(crate) use agencysh_runtime::script::{ScriptError, ScriptFileError, read_scr
 pub(crate) use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
 pub(crate) use builder::WarningSink;
+pub use call::{call_function, eval_with};
 pub use error::{HostError, script_error};
 pub(crate) use error::{RunEnding, SettingsError};
 pub use handles::{cluster_of_scripts, rebind_handle, share_cluster, spare_builder};
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
+pub(crate) use outcome::RunResult;
+pub use outcome::ScriptOutcome;
 pub(crate) use probe::TargetProbe;
-pub(crate) use run::RunResult;
-pub use run::{ScriptOutcome, call_function, eval_with};
 pub use script::Script;
 pub(crate) use script::ScriptKind;
 pub use script_stack::on_caller_stack;
@@ -133,7 +137,7 @@ pub struct Host {
     pub(crate) run_lock: RunLock,
     variables: Mutex<variables::Variables>,
     /// For the name and the number of parameters of each function, the last script that has defined it.
-    functions: Mutex<HashMap<(String, usize), run::CallableScript>>,
+    functions: Mutex<HashMap<(String, usize), call::CallableScript>>,
     /// The functions and closures of the last script.
     last_script: Mutex<Option<Arc<rhai::AST>>>,
     pub(crate) interrupt_handle: Arc<InterruptHandle>,

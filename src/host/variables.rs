@@ -9,7 +9,8 @@ use rhai::{Dynamic, EvalAltResult, Scope};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::run::{from_result, without_objects};
+use super::outcome::from_result;
+use super::run::without_objects;
 use super::{Host, HostError};
 
 /// The values of the shared variables, by name.

@@ -7,7 +7,7 @@ use super::emulation::commands::EmulationCommand;
 use super::javascript::commands::JavaScriptCommand;
 use super::operator::OperatorCommand;
 use super::testing::commands::TestingCommand;
-use crate::cli::{CommandResult, GlobalOptions};
+use crate::console::{CommandResult, GlobalOptions};
 use crate::host::debugging::PausedFailures;
 
 #[derive(Debug, Subcommand)]

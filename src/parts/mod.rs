@@ -15,6 +15,8 @@
 
 #[cfg(feature = "cli")]
 pub(crate) mod commands;
+#[cfg(feature = "cli")]
+pub(crate) mod doc;
 #[cfg(feature = "lint")]
 pub(crate) mod editor;
 #[cfg(feature = "emulator")]
@@ -41,9 +43,9 @@ pub static CATALOGUE: Catalogue = Catalogue::new(
         &agencysh_natives::LIBRARY,
         &agencysh_stdlib::LIBRARY,
         #[cfg(feature = "cli")]
-        &crate::cli::keys::LIBRARY,
+        &crate::console::keys::LIBRARY,
         #[cfg(feature = "cli")]
-        &crate::cli::repl::LIBRARY,
+        &crate::repl::LIBRARY,
         #[cfg(feature = "doctor")]
         &agencysh_doctor_library::LIBRARY,
         #[cfg(feature = "testing")]

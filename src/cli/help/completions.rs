@@ -6,8 +6,9 @@ use agencysh_os::output_file::OutputKind;
 use clap_complete::{Shell, generate};
 use rhai::Engine;
 
-use crate::cli::args::shared_options;
-use crate::cli::{ExitCode, GlobalOptions, full_command, output};
+use crate::cli::full_command;
+use crate::console::args::shared_options;
+use crate::console::{ExitCode, GlobalOptions, output};
 use crate::parts::CATALOGUE;
 
 /// Prints completions for a shell, or else the manual page.

@@ -74,12 +74,12 @@ pub(super) const TOPICS: [&Topic; 3] = [
     &Topic {
         name: "connection",
         about: "Options that select the servers, and the credentials and timeouts for them",
-        heading: Some(crate::cli::args::connection::HELP_HEADING),
+        heading: Some(crate::console::args::connection::HELP_HEADING),
     },
     &Topic {
         name: "restrictions",
         about: "Options that restrict scripts and commands, which may otherwise do everything",
-        heading: Some(crate::cli::args::restrictions::HELP_HEADING),
+        heading: Some(crate::console::args::restrictions::HELP_HEADING),
     },
     &Topic {
         name: "options",

@@ -4,12 +4,10 @@
 //! the command that has only its usual shared options, and replaces clap's own.
 //!
 //! * `groups` lists the groups of commands and the help topics.
-//! * `doc` prints the reference of the built-in functions and the standard library.
 //! * `reference_pages` writes the whole reference as Markdown.
 //! * `completions` generates shell completions, the manual page, and definition files for editors.
 
 pub(crate) mod completions;
-pub(crate) mod doc;
 mod groups;
 pub(crate) mod reference_pages;
 #[cfg(test)]
@@ -21,14 +19,12 @@ use std::fmt::Write;
 use agencysh_runtime::nearest;
 use clap::builder::{Resettable, StyledStr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Arg, ArgAction, Command};
+use clap::{Arg, Command};
 use groups::{COMMAND_GROUPS, RELATED_WORDS, TOPICS, Topic};
 
 use super::full_command;
-use crate::cli::args::shared_options::{NONE, SharedOptions};
-
-/// Width of the help on wide terminals, and in pipes.
-pub(crate) const MAX_COLUMNS: usize = 100;
+use crate::console::args::shared_options::{NONE, SharedOptions};
+use crate::console::help::{examples, render, with_page};
 
 const OVERVIEW_USAGE: &str = "agencysh [OPTIONS] COMMAND [ARGUMENTS]...
        agencysh [OPTIONS] [FILE [ARGUMENTS]...]    runs a script; without FILE, starts the REPL";
@@ -41,13 +37,6 @@ const OVERVIEW_EXAMPLES: &[&str] = &[
 
 const EMBEDDING_NOTE: &str =
     "agencysh is also a library for harnesses in Rust, C and Python; see \"Embedding\" in its book.";
-
-/// The section with the examples of a command; each is what follows `agencysh`.
-pub(crate) fn examples(lines: &[&str]) -> String {
-    lines.iter().fold("Examples:".to_owned(), |text, line| {
-        format!("{text}\n  agencysh {line}")
-    })
-}
 
 /// Adds the help pages of all commands, and the topics. This is slow, so call it only when help will be shown.
 pub(crate) fn add_pages(program: Command) -> Command {
@@ -65,30 +54,6 @@ pub(crate) fn add_pages(program: Command) -> Command {
         .mut_subcommands(|command| with_page(command, "", NONE, &page))
         .subcommands(topics)
         .override_help(overview)
-}
-
-/// Adds the help page to a REPL command. Such a command takes no shared options, because the REPL's options apply.
-pub(crate) fn add_repl_page(command: Command) -> Command {
-    with_page(command, "", NONE, &|command, path, _| {
-        let footer = "Shared options such as --endpoint and --format are given when the REPL is started.";
-        render(command.clone().bin_name(format!(":{path}")), footer)
-    })
-}
-
-/// Replaces the help of a command and its subcommands. `page` gets each command with its path, such as `shard move`.
-/// `parent` is the path of the command above, which is empty at the top level.
-fn with_page(
-    command: Command,
-    parent: &str,
-    inherited: SharedOptions,
-    page: &dyn Fn(&Command, &str, SharedOptions) -> StyledStr,
-) -> Command {
-    let path = format!("{parent} {}", command.get_name()).trim_start().to_owned();
-    let shared = inherited.of_subcommand(&command);
-    let text = page(&command, &path, shared);
-    command
-        .override_help(text)
-        .mut_subcommands(|child| with_page(child, &path, shared, page))
 }
 
 /// The text of `agencysh --help`.
@@ -181,45 +146,6 @@ fn topics_line(topics: &[&Topic]) -> String {
         .map(|topic| format!("`agencysh help {}`", topic.name))
         .collect();
     format!("More options: {}", commands.join(", "))
-}
-
-/// Renders the whole text of a command in the compact layout of `-h`, followed by `footer`.
-fn render(command: Command, footer: &str) -> StyledStr {
-    let about = command
-        .get_long_about()
-        .or(command.get_about())
-        .cloned()
-        .unwrap_or_default();
-    let mut after_help = command
-        .get_after_long_help()
-        .or(command.get_after_help())
-        .cloned()
-        .unwrap_or_default();
-    if after_help != StyledStr::new() {
-        after_help.push_str("\n\n");
-    }
-    after_help.push_str(footer);
-
-    let mut command = command
-        .about(about)
-        .after_help(after_help)
-        .max_term_width(MAX_COLUMNS)
-        .disable_help_subcommand(true)
-        .mut_args(|argument| {
-            let help = argument.get_long_help().or(argument.get_help()).cloned();
-            argument.help(help.unwrap_or_default()).hide_env_values(true)
-        });
-
-    if !command.is_disable_help_flag_set() {
-        // clap's own flag would claim that `--help` shows more than `-h`.
-        let flag = Arg::new("help").short('h').long("help").action(ArgAction::Help);
-        let flag = flag
-            .help("Print help")
-            .help_heading(Resettable::Reset)
-            .display_order(usize::MAX);
-        command = command.disable_help_flag(true).arg(flag);
-    }
-    command.render_help()
 }
 
 /// Adds a similar command to the error about `help WORD`, for which clap suggests nothing.

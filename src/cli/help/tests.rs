@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 
 use super::*;
-use crate::cli::args::shared_options::SelectedCommand;
-use crate::cli::args::{argv, tokens};
+use crate::console::args::shared_options::SelectedCommand;
+use crate::console::args::{argv, tokens};
 
 const SHELL_OPERATORS: [&str; 6] = ["|", "&", "&&", ">", "<", "<<<"];
 

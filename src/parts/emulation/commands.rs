@@ -3,8 +3,8 @@
 use clap::Subcommand;
 
 use super::arangod;
-use crate::cli::help::examples;
-use crate::cli::{ExitCode, GlobalOptions};
+use crate::console::help::examples;
+use crate::console::{ExitCode, GlobalOptions};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum EmulationCommand {

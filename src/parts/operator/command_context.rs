@@ -17,8 +17,8 @@ use serde_json::Value as Json;
 
 use super::admin::AdminCommand;
 use super::inspect::InspectCommand;
-use crate::cli::command_runner;
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output};
+use crate::console::command_runner;
+use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output};
 use crate::host::{Host, HostError};
 
 /// The commands that run in a [`CommandContext`], on the command line and in the REPL.

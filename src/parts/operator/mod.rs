@@ -15,9 +15,9 @@ mod ui;
 
 use clap::Subcommand;
 
-use crate::cli::args::shared_options;
-use crate::cli::help::examples;
-use crate::cli::{CommandResult, GlobalOptions};
+use crate::console::args::shared_options;
+use crate::console::help::examples;
+use crate::console::{CommandResult, GlobalOptions};
 
 pub(crate) use agencysh_doctor::finding_ids;
 pub(crate) use findings::finding_text;

@@ -13,7 +13,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::dump::{print_changes, short_json};
-use crate::cli::{ExitCode, GlobalOptions, output};
+use crate::console::{ExitCode, GlobalOptions, output};
 
 #[derive(Debug, Args)]
 pub(crate) struct ReplayArgs {

@@ -16,8 +16,8 @@ use agencysh_ui::{Feed, PageModel, STANDALONE_PAGE, WebServer, standalone_page};
 use clap::Args;
 
 use super::command_context::CommandContext;
-use crate::cli::output::{self, option_hints};
-use crate::cli::{CommandFailure, CommandResult, ExitCode, GlobalOptions, UsageError, interrupt};
+use crate::console::output::{self, option_hints};
+use crate::console::{CommandFailure, CommandResult, ExitCode, GlobalOptions, UsageError, interrupt};
 use crate::host::{Host, Permission};
 
 #[derive(Debug, Args)]

@@ -24,9 +24,10 @@ use serde_json::{Map, Value};
 
 use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
+use crate::host::call::Callee;
 #[cfg(feature = "cli")]
 use crate::host::debugging::PausedFailures;
-use crate::host::run::{Callee, explainer};
+use crate::host::outcome::explainer;
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 use crate::parts::CATALOGUE;
 

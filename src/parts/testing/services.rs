@@ -15,7 +15,7 @@ use super::{
     Failure, FileResult, Glob, Observer, Selection, TestEvent, TestResult, TestRun, TestRunner, TestSettings,
     TestTarget, Verdict,
 };
-use crate::host::run::explainer;
+use crate::host::outcome::explainer;
 use crate::host::{HostBuilder, ScriptError, Target};
 
 #[derive(derive_more::Debug)]

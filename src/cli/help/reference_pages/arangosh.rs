@@ -7,8 +7,8 @@ use agencysh_runtime::reference::NativeDoc;
 
 use super::functions;
 use super::page::{MarkdownPage, escape_html};
-use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::parts::CATALOGUE;
+use crate::parts::doc::{self, ARANGOSH_PREFIX, JS};
 
 /// The prefix of links from this page, which is in the reference directory itself.
 const PATH_TO_ROOT: &str = "";

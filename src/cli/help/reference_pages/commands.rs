@@ -3,8 +3,8 @@
 use clap::{Arg, Command};
 
 use super::page::{MarkdownPage, escape_plain, heading_id};
-use crate::cli::args::shared_options::{NONE, SharedOptions};
 use crate::cli::{full_command, help};
+use crate::console::args::shared_options::{NONE, SharedOptions};
 use crate::parts::emulation::arangod;
 
 const INTRODUCTION: &str = "\

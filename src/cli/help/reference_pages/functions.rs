@@ -5,9 +5,9 @@ use agencysh_runtime::reference::NativeDoc;
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 use super::page::{MarkdownPage, escape_html, heading_id};
-use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
-use crate::cli::output::option_hints;
+use crate::console::output::option_hints;
 use crate::parts::CATALOGUE;
+use crate::parts::doc::{self, ARANGOSH_PREFIX, JS};
 
 pub(super) const FOLDER: &str = "functions";
 

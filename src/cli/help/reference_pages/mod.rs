@@ -15,7 +15,7 @@ use agencysh_os::atomic_file;
 use agencysh_runtime::ErrorCode;
 use page::{MarkdownPage, escape_plain};
 
-use crate::cli::{ExitCode, GlobalOptions, output};
+use crate::console::{ExitCode, GlobalOptions, output};
 
 const ERROR_MAP: &str = "\
 ## The error map

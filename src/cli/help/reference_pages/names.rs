@@ -4,7 +4,7 @@ use clap::Command;
 
 use super::page::MarkdownPage;
 use crate::cli::full_command;
-use crate::cli::help::doc;
+use crate::parts::doc;
 
 const INTRODUCTION: &str = "\
 The [commands](commands.md), and the [functions and methods](functions/README.md) for hand-written scripts.

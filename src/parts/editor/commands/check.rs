@@ -7,11 +7,11 @@ use agencysh_natives::from_json;
 use agencysh_runtime::script::paths::is_javascript;
 use agencysh_runtime::script::walk::LinkedFolders;
 
-use crate::cli::args::project::ProjectHosts;
-use crate::cli::output::option_hints;
-use crate::cli::scripting::script_files::files_below;
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError};
+use crate::console::output::option_hints;
+use crate::console::script_files::files_below;
+use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError};
 use crate::host::ScriptError;
+use crate::parts::testing::commands::project_hosts::ProjectHosts;
 use crate::parts::testing::find_tests;
 
 /// Reports the findings in all files and directories. `--format` prints the findings of readable files as data.

@@ -8,10 +8,10 @@ use agencysh_lint::Diagnostic;
 use agencysh_lsp::ScriptChecker;
 use agencysh_runtime::library::Catalogue;
 
-use crate::cli::args::project::ProjectHosts;
-use crate::cli::{CommandResult, ExitCode, GlobalOptions};
+use crate::console::{CommandResult, ExitCode, GlobalOptions};
 use crate::host::ScriptError;
 use crate::parts::CATALOGUE;
+use crate::parts::testing::commands::project_hosts::ProjectHosts;
 
 /// Serves an editor until it exits.
 pub(crate) fn run(options: &GlobalOptions) -> CommandResult {

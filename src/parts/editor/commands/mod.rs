@@ -7,9 +7,9 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 
-use crate::cli::args::shared_options;
-use crate::cli::help::examples;
-use crate::cli::{CommandResult, GlobalOptions};
+use crate::console::args::shared_options;
+use crate::console::help::examples;
+use crate::console::{CommandResult, GlobalOptions};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum EditorCommand {

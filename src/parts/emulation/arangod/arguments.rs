@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use crate::cli::args::config_file::{AllowedNames, ConfigFileError, ConfigFiles};
-use crate::cli::args::origins::OptionOrigins;
-use crate::cli::args::values::ValueKind;
+use crate::console::args::config_file::{AllowedNames, ConfigFileError, ConfigFiles};
+use crate::console::args::origins::OptionOrigins;
+use crate::console::args::values::ValueKind;
 
 /// Options that may be empty, which is their default.
 const OPTIONAL_VALUES: [&str; 7] = [

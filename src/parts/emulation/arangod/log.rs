@@ -20,7 +20,7 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::{Registry, fmt, reload};
 
-use crate::cli::output::{LogDestination, LogDestinationError, open_log_file};
+use crate::console::output::{LogDestination, LogDestinationError, open_log_file};
 
 type BoxedLayer = Box<dyn Layer<Registry> + Send + Sync>;
 

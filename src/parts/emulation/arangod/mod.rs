@@ -30,10 +30,10 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use options::ArangodOptions;
 pub(crate) use options::supported_command;
 
-use crate::cli::args::origins::OptionOrigins;
-use crate::cli::exit::ExitCode;
-use crate::cli::output;
-use crate::cli::output::report::Reporter;
+use crate::console::args::origins::OptionOrigins;
+use crate::console::exit::ExitCode;
+use crate::console::output;
+use crate::console::output::report::Reporter;
 
 /// Time for an orderly shutdown after the parent process has ended.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -87,7 +87,7 @@ pub(crate) fn run(args: Vec<OsString>) -> ExitCode {
 
     if let Some(error) = error.downcast_ref::<clap::Error>() {
         // A closed output is not an error.
-        let _ = crate::cli::args::secrets::print_masked(error);
+        let _ = crate::console::args::secrets::print_masked(error);
         return ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
     }
 
@@ -420,7 +420,7 @@ fn stop_with_parent() {
 fn shut_down() -> ! {
     let _ = nix::sys::signal::raise(nix::sys::signal::Signal::SIGTERM);
     std::thread::sleep(SHUTDOWN_TIMEOUT);
-    crate::cli::interrupt::exit_now(ExitCode::FAILED)
+    crate::console::interrupt::exit_now(ExitCode::FAILED)
 }
 
 /// Raises the limit of open files, and so of connections, as far as the system allows.

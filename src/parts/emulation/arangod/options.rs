@@ -14,9 +14,9 @@ use clap::{Arg, ArgAction, Args, Command, FromArgMatches, value_parser};
 
 use super::StartupResult;
 use super::arguments::{OptionNames, normalize_args};
-use crate::cli::args::origins::OptionOrigins;
-use crate::cli::args::seconds::parse_seconds;
-use crate::cli::args::values::ValueKind;
+use crate::console::args::origins::OptionOrigins;
+use crate::console::args::seconds::parse_seconds;
+use crate::console::args::values::ValueKind;
 
 /// The options of arangod, one per line. The first line describes the table.
 const KNOWN_OPTIONS: &str = include_str!("known_options.txt");
@@ -303,7 +303,7 @@ pub(crate) fn supported_command() -> Command {
     ArangodOptions::augment_args(command)
         // This must follow `augment_args`, which sets the description to the doc comment of `ArangodOptions`.
         .about("Run one emulated server: an agent, a DB-server or a coordinator")
-        .after_help(crate::cli::help::examples(super::EXAMPLES))
+        .after_help(crate::console::help::examples(super::EXAMPLES))
         .mut_args(with_boolean_value)
 }
 

@@ -3,13 +3,13 @@
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use crate::cli::args::argv::{RewrittenArgs, ScriptAction};
-use crate::cli::args::options;
-use crate::cli::repl::show::print_handles;
-use crate::cli::scripting::run::{self, STDIN, file_builder, print_result, read_and_run, read_stdin, report_result};
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, code_or_report, output};
+use crate::console::args::argv::{RewrittenArgs, ScriptAction};
+use crate::console::args::options;
+use crate::console::run::{self, STDIN, file_builder, print_result, read_and_run, read_stdin, report_result};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, code_or_report, output};
 use crate::host::{ReplSession, Script, ScriptKind};
 use crate::parts::editor::commands::check;
+use crate::repl::show::print_handles;
 
 /// Runs scripts in order, until one fails. Test files run last and together, because they have one result.
 pub(crate) fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {

@@ -5,9 +5,9 @@ mod port;
 
 use clap::Subcommand;
 
-use crate::cli::args::shared_options;
-use crate::cli::help::examples;
-use crate::cli::{CommandResult, GlobalOptions};
+use crate::console::args::shared_options;
+use crate::console::help::examples;
+use crate::console::{CommandResult, GlobalOptions};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum JavaScriptCommand {

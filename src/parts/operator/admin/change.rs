@@ -44,7 +44,7 @@ const EXIT_CODES: &str = "Exit codes:
 
 /// The closing help section for a command that changes a cluster: examples and exit codes.
 pub(crate) fn after_help(examples: &[&str]) -> String {
-    format!("{}\n\n{EXIT_CODES}", crate::cli::help::examples(examples))
+    format!("{}\n\n{EXIT_CODES}", crate::console::help::examples(examples))
 }
 
 /// Options that mean the same for all changes.

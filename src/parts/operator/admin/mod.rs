@@ -15,32 +15,32 @@ use agencysh_natives::NativeResult;
 use clap::Subcommand;
 
 use super::command_context::{CommandContext, usage_error};
-use crate::cli::ExitCode;
-use crate::cli::args::shared_options::CHANGES_AGENCY;
+use crate::console::ExitCode;
+use crate::console::args::shared_options::CHANGES_AGENCY;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum AdminCommand {
     /// Move shards, balance them, or repair their leader or a follower
     #[command(subcommand, add = CHANGES_AGENCY)]
-    #[command(after_help = crate::cli::help::examples(&[
+    #[command(after_help = crate::console::help::examples(&[
         "shard move s1234 DBServer0001 DBServer0003",
         "shard rebalance --dry-run",
     ]))]
     Shard(shard::ShardCommand),
     /// Take a server out of service, for a restart or permanently
     #[command(subcommand, add = CHANGES_AGENCY)]
-    #[command(after_help = crate::cli::help::examples(&[
+    #[command(after_help = crate::console::help::examples(&[
         "server resign DBServer0002",
         "server clean-out DBServer0003",
     ]))]
     Server(server::ServerSubcommand),
     /// Change the settings of collections
     #[command(subcommand, add = CHANGES_AGENCY)]
-    #[command(after_help = crate::cli::help::examples(&["collection set shop --write-concern 2"]))]
+    #[command(after_help = crate::console::help::examples(&["collection set shop --write-concern 2"]))]
     Collection(settings::CollectionCommand),
     /// Pause or resume the supervision
     #[command(subcommand, add = CHANGES_AGENCY)]
-    #[command(after_help = crate::cli::help::examples(&["maintenance on --for 600", "maintenance off"]))]
+    #[command(after_help = crate::console::help::examples(&["maintenance on --for 600", "maintenance off"]))]
     Maintenance(settings::MaintenanceCommand),
 }
 

@@ -16,7 +16,7 @@ use super::change::{ChangeOptions, ChangeOutcome, after_help};
 use super::progress::{self, JobEnd};
 use super::settings::wait_for_supervision;
 use super::{CommandContext, ExitCode};
-use crate::cli::parse_seconds;
+use crate::console::parse_seconds;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum ServerSubcommand {

@@ -13,7 +13,7 @@ use clap::{ArgGroup, Args, Subcommand};
 use super::change::{ChangeOptions, after_help};
 use super::progress::has_supervision;
 use super::{CommandContext, ExitCode};
-use crate::cli::parse_seconds;
+use crate::console::parse_seconds;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum CollectionCommand {

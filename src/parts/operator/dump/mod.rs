@@ -14,9 +14,9 @@ use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
 use super::inspect::report_gaps;
-use crate::cli::args::shared_options::READS_DUMP;
-use crate::cli::help::examples;
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
+use crate::console::args::shared_options::READS_DUMP;
+use crate::console::help::examples;
+use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
 
 /// Longest value in a list, in characters.
 const MAX_VALUE_CHARS: usize = 200;

@@ -17,7 +17,7 @@ use agencysh_dump::{
 };
 
 use super::{ArchiveFormat, DumpArgs, report_error};
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::Target;
 
 /// Timeout for requesting the agency's member list from an agent that has just responded.

@@ -17,7 +17,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::layout::{date_and_clock, date_and_time};
-use crate::cli::{ExitCode, OutputFormat};
+use crate::console::{ExitCode, OutputFormat};
 use crate::parts::operator::command_context::{CommandContext, usage_error};
 
 const AFTER_HELP: &str = "Examples:

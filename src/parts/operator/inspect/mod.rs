@@ -18,11 +18,11 @@ use clap::Subcommand;
 
 pub(crate) use source::{SourceArgs, report_gaps};
 
-use crate::cli::args::source::SourceOptions;
+use crate::console::args::source::SourceOptions;
 
 use super::command_context::{CommandContext, usage_error};
-use crate::cli::ExitCode;
-use crate::cli::args::shared_options::READS_AGENCY;
+use crate::console::ExitCode;
+use crate::console::args::shared_options::READS_AGENCY;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum InspectCommand {

@@ -7,8 +7,8 @@ use agencysh_model::Gap;
 use agencysh_natives::{self as natives, NativeResult};
 use clap::Args;
 
-use crate::cli::ExitCode;
-use crate::cli::args::source::SourceOptions;
+use crate::console::ExitCode;
+use crate::console::args::source::SourceOptions;
 use crate::parts::operator::command_context::CommandContext;
 
 /// For commands without other positional arguments.

@@ -17,7 +17,7 @@ use serde_json::{Value as Json, json};
 
 use super::layout::{DETAIL_INDENT, date_and_time, time_and_age};
 use super::{CommandContext, ExitCode, SourceArgs};
-use crate::cli::output::CLEAR_SCREEN;
+use crate::console::output::CLEAR_SCREEN;
 
 const AFTER_HELP: &str = "Examples:
   agencysh status --endpoint http://127.0.0.1:8531

@@ -1,13 +1,14 @@
 //! The commands `test` and `init`.
 
 mod init;
+pub(crate) mod project_hosts;
 mod test;
 
 use clap::Subcommand;
 
-use crate::cli::args::shared_options;
-use crate::cli::help::examples;
-use crate::cli::{CommandResult, GlobalOptions};
+use crate::console::args::shared_options;
+use crate::console::help::examples;
+use crate::console::{CommandResult, GlobalOptions};
 use crate::host::debugging::PausedFailures;
 
 #[derive(Debug, Subcommand)]

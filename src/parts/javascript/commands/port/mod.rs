@@ -32,9 +32,9 @@ use clap::Args;
 use error::PortError;
 use layout::OutputLayout;
 
-use crate::cli::args::options;
-use crate::cli::scripting::script_files::files_below;
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, output};
+use crate::console::args::options;
+use crate::console::script_files::files_below;
+use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, output};
 use crate::host::{Host, HostBuilder};
 use crate::parts::CATALOGUE;
 use crate::parts::testing::project::{ModuleSettings, ProjectSettings};

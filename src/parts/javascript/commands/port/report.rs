@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{PortedFile, ScriptStatus};
-use crate::cli::{OutputFormat, output};
+use crate::console::{OutputFormat, output};
 
 /// The text report lists all findings if there are at most this many.
 const MAX_LISTED_FINDINGS: usize = 200;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use agencysh_os::atomic_file;
 use clap::Args;
 
-use crate::cli::{ExitCode, GlobalOptions, output};
+use crate::console::{ExitCode, GlobalOptions, output};
 
 /// Paths in the project, and their contents.
 const FILES: [(&str, &str); 4] = [

@@ -12,8 +12,8 @@ use agencysh_testing::reports::jsonl;
 
 use super::report::{ReportError, ReportOption, create_folder_of};
 use super::write_limit::with_write_limit;
-use crate::cli::output;
-use crate::cli::output::option_hints;
+use crate::console::output;
+use crate::console::output::option_hints;
 use crate::parts::testing::{Observer, TestEvent, TestRun};
 
 /// Writes events to a file or stdout.

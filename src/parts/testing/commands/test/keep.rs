@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::cli::{interrupt, output};
+use crate::console::{interrupt, output};
 use crate::parts::testing::{KeptCluster, TestRun};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

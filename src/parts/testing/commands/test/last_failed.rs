@@ -10,7 +10,7 @@ use agencysh_natives::NativeContext;
 use serde_json::{Value, json};
 
 use super::report::{check_path, write_file};
-use crate::cli::UsageError;
+use crate::console::UsageError;
 use crate::parts::testing::{TestRun, Verdict};
 
 /// The seeds of each failed test or file.

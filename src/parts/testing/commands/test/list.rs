@@ -1,6 +1,6 @@
 //! `--list`: the names of the selected tests.
 
-use crate::cli::{ExitCode, GlobalOptions, output};
+use crate::console::{ExitCode, GlobalOptions, output};
 use crate::parts::testing::FileResult;
 
 /// Prints a line `FILE::TEST` for each test that a run would start; errors and skipped files go to stderr.

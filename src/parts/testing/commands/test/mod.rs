@@ -21,9 +21,9 @@ use std::path::{Path, PathBuf};
 
 use agencysh_natives::{NativeContext, with_causes};
 
-use crate::cli::args::secrets;
-use crate::cli::scripting::watch::FileWatch;
-use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
+use crate::console::args::secrets;
+use crate::console::watch::FileWatch;
+use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::HostBuilder;
 use crate::host::target_choice::{RunKind, Servers};
 use crate::parts::testing::project::ProjectSettings;

@@ -14,9 +14,9 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use super::last_failed::{self, LastFailed};
 use super::paths::TestPaths;
 use super::report::ReportOption;
-use crate::cli::args::options::GlobalOptions;
-use crate::cli::args::seconds::parse_seconds;
-use crate::cli::{CommandResult, UsageError};
+use crate::console::args::options::GlobalOptions;
+use crate::console::args::seconds::parse_seconds;
+use crate::console::{CommandResult, UsageError};
 use crate::host::target_choice::{RunKind, Servers, TargetSetting};
 use crate::parts::testing::{
     CheckNameError, FileTags, Glob, IdleClusters, LaunchOverrides, Selection, TestSettings, TestShard, TestTarget,
@@ -138,7 +138,7 @@ impl TestArgs {
 
         if let Some(assignment) = connection.target_variable() {
             let remedy = "--endpoint or --topology runs them on running servers";
-            crate::cli::output::eprintln(&format!("note: tests ignore {assignment}; {remedy}"));
+            crate::console::output::eprintln(&format!("note: tests ignore {assignment}; {remedy}"));
         }
         Ok(TestTarget::Launched(LaunchOverrides {
             // A file may choose another backend than the default.

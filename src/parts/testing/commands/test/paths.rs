@@ -7,7 +7,7 @@ use agencysh_natives::with_causes;
 use agencysh_runtime::nearest;
 use agencysh_testing::FoundFiles;
 
-use crate::cli::{CommandResult, UsageError};
+use crate::console::{CommandResult, UsageError};
 use crate::host::HostBuilder;
 use crate::parts::testing::{FileResult, TestRunner, find_tests};
 

@@ -11,8 +11,8 @@ use agencysh_os::lock;
 use super::TestArgs;
 use super::progress::TestProgress;
 use super::repeat::RepeatCommand;
-use crate::cli::output::ansi;
-use crate::cli::{GlobalOptions, Reporter, output};
+use crate::console::output::ansi;
+use crate::console::{GlobalOptions, Reporter, output};
 use crate::parts::testing::{
     Failure, FileResult, Observer, StopReason, TestEvent, TestResult, TestRun, Timeline, Verdict,
 };

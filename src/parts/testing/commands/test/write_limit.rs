@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use agencysh_os::detached::run_detached;
 
-use crate::cli::{interrupt, output};
+use crate::console::{interrupt, output};
 
 /// Time that a write gets once the run has to end, so that a stopped run still has its reports.
 const GRACE_PERIOD: Duration = Duration::from_secs(3);

@@ -1,0 +1,262 @@
+//! Formats values for display in the REPL.
+//!
+//! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor. To show a
+//! handle, `display.rhai` asks the cluster for its present state.
+
+use agencysh_model::words;
+use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
+use agencysh_runtime::handle::HandleType;
+use rhai::{Array, Dynamic};
+use serde::Deserialize;
+
+use super::tokens::{Token, TokenKind, colorize};
+use crate::console::output;
+use crate::host::{HostError, ReplSession, RunResult, ScriptOutcome};
+
+/// Maximum number of rows that a cursor shows, as in mongosh.
+const MAX_CURSOR_ROWS: usize = 20;
+
+const KEY: &str = "\x1b[1;34m";
+const STRING: &str = "\x1b[1;35m";
+const NUMBER: &str = "\x1b[1;32m";
+const LITERAL: &str = "\x1b[33m";
+
+/// A value as text.
+pub(super) struct ShownValue {
+    pub(super) text: String,
+    /// Whether the text is JSON, which can be coloured.
+    pub(super) is_data: bool,
+    /// Lines that follow the text, such as the number of rows.
+    pub(super) notes: Vec<String>,
+}
+
+impl ShownValue {
+    fn data(text: String) -> Self {
+        Self {
+            is_data: true,
+            ..Self::plain(text)
+        }
+    }
+
+    fn plain(text: String) -> Self {
+        Self {
+            text,
+            is_data: false,
+            notes: Vec::new(),
+        }
+    }
+}
+
+/// The result of `display::cursor`.
+#[derive(Deserialize)]
+struct CursorRows {
+    rows: Vec<serde_json::Value>,
+    has_more: bool,
+    warnings: Vec<String>,
+    /// The name of the method that returns all remaining rows.
+    reader: String,
+}
+
+/// The result of `display::states`.
+#[derive(Deserialize)]
+struct States {
+    /// The keys of a row that identify its handle.
+    names: Vec<String>,
+    /// The keys of a row that describe the state of its handle.
+    columns: Vec<String>,
+    rows: Vec<serde_json::Value>,
+}
+
+/// Returns the text for `_`, the last value of a session.
+///
+/// # Errors
+/// The query of a cursor fails, or the user interrupts the requests.
+pub(super) fn last_value(session: &mut ReplSession) -> Result<ShownValue, HostError> {
+    let value = session.variable("_last").unwrap_or_default();
+
+    if let Some(kind) = kind_of(session, &value) {
+        if let Some(cursor) = call_display(session, "cursor", &kind, "_")? {
+            return Ok(cursor_text(cursor));
+        }
+        if let Some(states) = call_display(session, "states", &kind, "[_]")? {
+            return Ok(ShownValue::plain(state_line(&value, &states)));
+        }
+    } else if let Some(kind) = kind_of_elements(session, &value)
+        && let Some(states) = call_display(session, "states", &kind, "_")?
+    {
+        return Ok(ShownValue::plain(table(states)?));
+    }
+
+    if is_opaque(&value) {
+        return Ok(ShownValue::plain(format!("[{}]", session.type_name(&value))));
+    }
+    Ok(ShownValue::data(natives::pretty(&value)))
+}
+
+/// Prints the value of a script if it is a handle or a list of them. Any other value is returned as plain data.
+pub(crate) fn print_handles(session: &mut ReplSession, mut outcome: ScriptOutcome) -> RunResult {
+    if kind_of(session, &outcome.value).is_some() || kind_of_elements(session, &outcome.value).is_some() {
+        session.set_last_value(&outcome);
+        let shown = last_value(session)?;
+        shown.text.lines().for_each(|line| output::write(&format!("{line}\n")));
+        shown.notes.iter().for_each(|note| output::note(note));
+        outcome.value = Dynamic::UNIT;
+    }
+    outcome.value = natives::into_plain(outcome.value.flatten());
+    Ok(outcome)
+}
+
+/// Returns whether the value prints as its type name only, such as a dump.
+pub(super) fn is_opaque(value: &Dynamic) -> bool {
+    let is_data = value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
+    // Handles print with their names.
+    !is_data && value.to_string() == value.type_name() && natives::compact(value) == value.type_name()
+}
+
+/// Returns the type of a handle, or the module that has its methods; `None` for data.
+fn kind_of(session: &ReplSession, value: &Dynamic) -> Option<String> {
+    let value = &crate::parts::CATALOGUE
+        .objects()
+        .handle(value)
+        .unwrap_or_else(|| value.clone());
+    match session.type_name(value) {
+        // These have no state to show.
+        "Agency" | "Cell" | "Cluster" | "Writer" => None,
+        name if HandleType::of(value).is_some() => Some(name.to_owned()),
+        _ => crate::parts::CATALOGUE.objects().module(value),
+    }
+}
+
+/// Returns the kind that all elements of a list have.
+fn kind_of_elements(session: &ReplSession, list: &Dynamic) -> Option<String> {
+    let of_javascript = crate::parts::CATALOGUE.objects().elements(list);
+    let of_rhai = list.read_lock::<Array>();
+    let elements = of_javascript.as_deref().or(of_rhai.as_deref().map(Vec::as_slice))?;
+
+    let mut kinds = elements.iter().map(|element| kind_of(session, element));
+    let first = kinds.next().flatten()?;
+    let is_uniform = kinds.all(|kind| kind.as_ref() == Some(&first));
+    if is_uniform { Some(first) } else { None }
+}
+
+/// Calls a function of the module `display`. The result is `None` if the function is not meant for this kind.
+///
+/// `argument` is Rhai code, in which `_` is the last value of the session.
+fn call_display<T: serde::de::DeserializeOwned>(
+    session: &mut ReplSession,
+    function: &str,
+    kind: &str,
+    argument: &str,
+) -> Result<Option<T>, HostError> {
+    // Looking at a variable must neither advance the simulation of a paused script, nor read from its cursor.
+    if session.host().is_paused() && (function == "cursor" || session.probe(false).is_simulated()) {
+        return Ok(None);
+    }
+
+    // The block keeps the import out of the session.
+    let code = format!("{{ import \"<stdlib>/display\" as display; display::{function}({kind:?}, {argument}) }}");
+    session.eval_aside(&code)?.deserialize()
+}
+
+/// Formats the first of the rows that a cursor has fetched. Its warnings and the number of rows become notes.
+fn cursor_text(cursor: CursorRows) -> ShownValue {
+    let at_hand = cursor.rows.len();
+    let rows = cursor.rows.into_iter().take(MAX_CURSOR_ROWS);
+    let lines: Vec<String> = rows.map(|row| row_text(&natives::from_json(row))).collect();
+
+    let count = if lines.len() == at_hand && !cursor.has_more {
+        format!("({})", words::count(at_hand, "row"))
+    } else {
+        let more = if cursor.has_more { "more than " } else { "" };
+        let shown = lines.len();
+        let reader = cursor.reader;
+        format!(
+            "({shown} of {more}{at_hand} rows; `_.{reader}()` returns all of them, `let rows = _` keeps the cursor)"
+        )
+    };
+
+    let warnings = cursor.warnings.iter().map(|warning| format!("warning: {warning}"));
+    ShownValue {
+        notes: warnings.chain([count]).collect(),
+        ..ShownValue::data(lines.join("\n"))
+    }
+}
+
+/// Returns a row of a cursor, on one line if it fits.
+fn row_text(row: &Dynamic) -> String {
+    let line = natives::compact(row);
+    if line.chars().count() <= output::columns() {
+        line
+    } else {
+        natives::pretty(row)
+    }
+}
+
+/// Returns a line such as `[job 7] state: Finished, type: moveShard`.
+fn state_line(handle: &Dynamic, states: &States) -> String {
+    let cells = states.columns.iter().filter_map(|column| {
+        let cell = states.rows.first()?.get(column).filter(|cell| !is_empty(cell))?;
+        let text = cell.as_str().map_or_else(|| cell.to_string(), str::to_owned);
+        Some(format!("{}: {text}", column.replace('_', " ")))
+    });
+    let state = escape_control_characters(&cells.collect::<Vec<_>>().join(", "));
+    format!("{} {state}", natives::compact(handle))
+}
+
+/// Returns a table without the columns that are empty in all rows.
+fn table(states: States) -> Result<String, HostError> {
+    let mut columns = [states.names, states.columns].concat();
+    columns.retain(|column| states.rows.iter().any(|row| !is_empty(&row[column])));
+
+    let rows: Array = states.rows.into_iter().map(natives::from_json).collect();
+    Ok(natives::table(&rows, Some(columns))?)
+}
+
+fn is_empty(cell: &serde_json::Value) -> bool {
+    cell.is_null() || cell == ""
+}
+
+/// Colours a printed value like arangosh.
+pub(super) fn highlight_json(text: &str) -> String {
+    colorize(text, |tokens, index| {
+        match (tokens[index].kind, tokens[index].text(text)) {
+            (TokenKind::String, _) if begins_with_colon(&tokens[index + 1..], text) => Some(KEY),
+            (TokenKind::String, _) => Some(STRING),
+            (TokenKind::Number, _) | (TokenKind::Operator, "-") => Some(NUMBER),
+            (TokenKind::Word, "true" | "false" | "null") => Some(LITERAL),
+            _ => None,
+        }
+    })
+}
+
+fn begins_with_colon(tokens: &[Token], text: &str) -> bool {
+    let first = tokens.iter().find(|token| token.kind != TokenKind::Whitespace);
+    first.is_some_and(|token| token.text(text) == ":")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tokens::RESET;
+    use super::*;
+
+    #[test]
+    fn keys_strings_numbers_and_keywords_have_their_colours() {
+        let text = "{ \n  \"a\" : [ -1.5, \"x : y\", true, null ] \n}";
+        let shown = highlight_json(text);
+        for part in [
+            "\x1b[1;34m\"a\"",
+            "\x1b[1;32m1.5",
+            "\x1b[1;35m\"x : y\"",
+            "\x1b[33mtrue",
+            "\x1b[33mnull",
+        ] {
+            assert!(shown.contains(part), "{part:?}: {shown:?}");
+        }
+
+        let mut plain = shown;
+        for code in [KEY, STRING, NUMBER, LITERAL, RESET] {
+            plain = plain.replace(code, "");
+        }
+        assert_eq!(plain, text);
+    }
+}
