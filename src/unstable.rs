@@ -21,12 +21,12 @@ pub use {
     agencysh_store::path::{absolute_path, segments},
 };
 
-pub use crate::host::backends::launch_cluster;
 pub use crate::host::{
     Frontend, Target, attach_arguments, call_function, cluster_of_scripts, eval_with, on_caller_stack, rebind_handle,
     script_error, set_variable, share_cluster, spare_builder, target_choice, variable,
 };
 pub use crate::parts::CATALOGUE;
+pub use crate::parts::constructors::launch_cluster;
 
 #[cfg(feature = "testing")]
 #[doc(no_inline)]

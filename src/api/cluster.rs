@@ -79,16 +79,6 @@ impl Cluster {
         Self(cluster)
     }
 
-    /// Starts a cluster, which stops when its last clone is dropped. Returns when the agency has a leader, and all
-    /// servers are registered and GOOD.
-    ///
-    /// # Errors
-    /// The options are invalid or name no program, their backend needs the feature `emulator`, or the cluster does not
-    /// start.
-    pub fn launch(options: LaunchOptions) -> Result<Self, HostError> {
-        Ok(Self::new(crate::host::backends::launch_cluster(options.0)?))
-    }
-
     /// Controls servers that the program has started, by calling `harness`. Pass `()` if there are no actions.
     ///
     /// `listed` is an object with the lists `agents`, `dbservers` and `coordinators`. They consist of endpoints, or of

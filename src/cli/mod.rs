@@ -20,6 +20,7 @@ use crate::console::args::argv::RewrittenArgs;
 use crate::console::args::shared_options::SelectedCommand;
 use crate::console::args::{self, argv, option_checks, profile, secrets, shared_options, tokens};
 use crate::console::help::{MAX_COLUMNS, examples};
+use crate::console::program::Program;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, code_or_report, keys, output, run};
 use crate::host::debugging::PausedFailures;
 use crate::host::target_choice::RunKind;
@@ -30,12 +31,16 @@ use crate::parts::javascript::commands::arangosh;
 use crate::repl;
 use help::{completions, reference_pages};
 
-pub(crate) use help::similar_command;
-
 /// The version. Package builds add the commit through this variable. Other builds leave it unset to avoid rebuilds.
 const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
     Some(version) => version,
     None => env!("CARGO_PKG_VERSION"),
+};
+
+static PROGRAM: Program = Program {
+    contributions: &parts::CONTRIBUTIONS,
+    file_builder: parts::testing::commands::script_hosts::file_builder,
+    similar_command: help::similar_command,
 };
 
 /// Runs scripts for ArangoDB's agency in Rhai, and ports them from arangosh's JavaScript.
@@ -202,7 +207,7 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         .map_err(|error| rewritten.origins.rename_in_error(error))?;
 
     let mut cli = Cli::from_arg_matches(&matches)?;
-    cli.options.complete(&matches, &rewritten);
+    cli.options.complete(&PROGRAM, &matches, &rewritten);
     let line = option_checks::ParsedCommandLine {
         program: &program,
         tokens: &tokens,
@@ -215,6 +220,7 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         return Ok(code_or_report(&cli.options, Err(error)));
     }
     cli.options.target_option = line.typed_target_option();
+    cli.options.tokens = tokens;
     // Only from here on, since the checks above also name options that are arguments of the script.
     cli.options.origins.clone_from(&rewritten.origins);
 
@@ -244,6 +250,7 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -
     let name = matches.subcommand_name().unwrap_or_default();
     // The run consumes the options, and fills in this shared cell.
     let used_seed = cli.options.connection.used_seed();
+    let tokens = cli.options.tokens.clone();
     let has_seed = cli.options.connection.seed.is_some();
     let target = cli.options.connection.configured_target(RunKind::Script, &[]);
 
@@ -258,22 +265,22 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -
         && output::failure().is_none()
         && ![ExitCode::OK, ExitCode::USAGE].contains(&code)
     {
-        output::note(&seed_note(name, seed, has_seed, &target));
+        let arguments = [target, secrets::masked_arguments(&tokens)].concat();
+        output::note(&seed_note(name, seed, has_seed, &arguments));
     }
     Ok(code)
 }
 
 /// Says how to repeat a failed command. `has_seed` is true if an option or the environment has set the seed.
-/// `target` has the options that stand for the target of a configuration file.
-fn seed_note(command: &str, seed: u64, has_seed: bool, target: &[String]) -> String {
+/// `arguments` begin with the options that stand for the target of a configuration file.
+fn seed_note(command: &str, seed: u64, has_seed: bool, arguments: &[String]) -> String {
     // The arguments of other commands, such as `eval`, may be whole scripts.
     if command != "run" || has_seed {
         return format!("note: the same command with `--seed {seed}` generates the same random numbers");
     }
 
     // The option comes first, because the words after the file belong to the script.
-    let arguments = secrets::masked_arguments();
-    let arguments = shlex::try_join(target.iter().chain(&arguments).map(String::as_str)).unwrap_or_default();
+    let arguments = shlex::try_join(arguments.iter().map(String::as_str)).unwrap_or_default();
     format!("note: to repeat with the same seed: agencysh --seed {seed} {arguments}")
 }
 

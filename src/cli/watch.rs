@@ -7,7 +7,7 @@ use agencysh_runtime::script::file_kind::follow_forwarder;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 
 use crate::console::args::options;
-use crate::console::run::{after_run, file_builder, read_file, reject_test_file, report_result, run_file};
+use crate::console::run::{after_run, read_file, reject_test_file, report_result, run_file};
 use crate::console::watch::FileWatch;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt};
 use crate::host::script_file::TEST_FILE_KIND;
@@ -15,6 +15,7 @@ use crate::host::target_choice::{RunKind, Servers};
 use crate::host::{Script, ScriptKind, Target};
 use crate::parts::CATALOGUE;
 use crate::parts::javascript::script_path;
+use crate::parts::testing::commands::script_hosts::file_builder;
 use crate::parts::testing::project::ProjectSettings;
 
 /// Runs a script file, and runs it again whenever it or one of its modules changes, until Ctrl-C. Servers that it has

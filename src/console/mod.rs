@@ -5,6 +5,7 @@
 //! * `interrupt` handles Ctrl-C.
 //! * `run` runs a script. `parent` links it to the script that has started it, `watch` notices changes of its files,
 //!   and `script_files` finds scripts in directories.
+//! * `program` is what the layers above supply.
 //! * `command_runner` runs a command that works on an agency. `keys` has those that are scripts.
 
 pub(crate) mod args;
@@ -15,6 +16,7 @@ pub(crate) mod interrupt;
 pub(crate) mod keys;
 pub(crate) mod output;
 mod parent;
+pub(crate) mod program;
 pub(crate) mod run;
 pub(crate) mod script_files;
 pub(crate) mod watch;

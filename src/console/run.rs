@@ -1,8 +1,8 @@
-//! `run`, `eval`, and a script from stdin.
+//! Runs a script file, or a script from stdin.
 //!
-//! Each entry point builds a host, reads the code, runs it, and turns the result into an exit code. Most of them share
-//! `read_and_run`, which handles Ctrl-C and `--debug`, and all share `report_result`. `run --watch` repeats these
-//! steps, and so do arangosh's `--javascript.*` options, which belong to `parts::javascript`.
+//! Each entry point builds a host, reads the code, runs it, and turns the result into an exit code. They share
+//! `read_and_run`, which handles Ctrl-C and `--debug`, and `report_result`. `eval`, `run --watch` and the scripts of a
+//! front end are made of the same steps.
 //!
 //! Dropping a host stops its servers and the processes that its scripts have started. Where the result does not need
 //! the host, it is dropped first, so that the error message follows any output of that shutdown.
@@ -10,25 +10,18 @@
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use agencysh_cluster::{BackendKind, LaunchOptions};
+use agencysh_cluster::BackendKind;
 use agencysh_model::words;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::arango::ArangoTarget;
-use agencysh_runtime::script::file_kind::follow_forwarder;
 use agencysh_runtime::script::read_script_lossy_from;
 
 use crate::console::args::options;
-use crate::console::output::{self, final_error, option_hints};
+use crate::console::output::{self, final_error};
 use crate::console::parent;
-use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt};
 use crate::host::script_file::TEST_FILE_KIND;
-use crate::host::target_choice::{RunKind, Servers};
-use crate::host::{
-    Host, HostBuilder, HostError, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, Target, read_script_from,
-};
-use crate::parts::CATALOGUE;
-use crate::parts::testing::LaunchOverrides;
-use crate::parts::testing::project::ProjectSettings;
+use crate::host::{Host, HostError, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, read_script_from};
 
 pub(crate) const STDIN: &str = "<stdin>";
 
@@ -38,7 +31,7 @@ pub(crate) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
         return run_stdin(options, arguments);
     }
 
-    let host = options::build(file_builder(options, file)?.leak_data())?;
+    let host = options::build((options.program().file_builder)(options, file)?.leak_data())?;
     let result = read_and_run(
         options,
         &host,
@@ -56,7 +49,7 @@ pub(crate) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
 
 /// Reports that a script does not exist, and suggests a command with a similar name.
 fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError) -> ExitCode {
-    let hint = suggest_command(file);
+    let hint = suggest_command(options, file);
 
     // A word such as `staus` is an unknown command rather than a script.
     if !options.is_javascript(file) && file.extension().is_none() && file.components().count() == 1 {
@@ -79,62 +72,12 @@ pub(crate) fn reject_test_file(options: &GlobalOptions, file: &Path, error: &Hos
     ExitCode::USAGE
 }
 
-/// The builder of the host for a script file, with the settings of its project.
-///
-/// A target that the user has selected takes precedence. Without one, a script gets the cluster of a test if it was
-/// written for arangosh, or if its project has a `[cluster]` table.
-pub(crate) fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
-    // A missing port is reported by the run.
-    let is_suite =
-        follow_forwarder(CATALOGUE.language(), file).is_ok_and(|(_, classification)| classification.uses_framework);
-    if is_suite {
-        options.connection.refuse_variable_for_tests()?;
-    }
-
-    let builder = options.script_builder()?;
-    let project = ProjectSettings::of_script(file, &builder)?;
-    let builder = project.modules.apply(builder);
-
-    let is_for_arangosh = is_suite || options.is_javascript(file);
-    let choice = options.connection.choose(RunKind::Script, &[])?;
-    if choice.setting.is_some() || !matches!(choice.servers, Servers::Started(_)) {
-        if is_suite {
-            return Ok(builder.target(with_empty_agency(options.connection.target_of(choice)?)));
-        }
-        return Ok(builder);
-    }
-    if !is_for_arangosh && project.cluster.is_none() {
-        return Ok(builder);
-    }
-
-    // The script gets the cluster that `test` would start.
-    let target = LaunchOverrides::script_target(project.cluster, is_for_arangosh, &builder.restrictions());
-    let target = target.map_err(|error| {
-        UsageError::option(
-            "[cluster] of agencysh.toml",
-            option_hints::append(error.kind(), error.message()),
-        )
-    })?;
-    Ok(builder.target(target))
-}
-
-/// If there are no DB-servers or coordinators, leaves the agency empty, as arangosh suites expect.
-fn with_empty_agency(target: Target) -> Target {
-    let options = match target {
-        Target::Launched(options) if options.dbservers + options.coordinators == 0 => *options,
-        other => return other,
-    };
-    Target::Launched(Box::new(LaunchOptions {
-        empty_agency: true,
-        ..options
-    }))
-}
-
 /// Returns the Rhai code of a script file. Untranslatable code only gets a note, as the run may never reach it.
 pub(crate) fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
     let text = host.script_text(file)?;
 
-    let count = host.untranslated_places(file);
+    let translation = host.interpreter.sources.translation(&file.to_string_lossy());
+    let count = translation.map_or(0, |script| script.findings().len());
     if count > 0 {
         let places = words::count(count, "place");
         output::note(&format!(
@@ -146,8 +89,8 @@ pub(crate) fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
 }
 
 /// Hint for a script that does not exist: the user may have meant a command.
-fn suggest_command(file: &Path) -> String {
-    match crate::cli::similar_command(&file.to_string_lossy()) {
+fn suggest_command(options: &GlobalOptions, file: &Path) -> String {
+    match (options.program().similar_command)(&file.to_string_lossy()) {
         Some(near) => format!("did you mean the command `{near}`? `agencysh --help` lists all"),
         None => "a script or a command is needed; `agencysh --help` lists the commands".to_owned(),
     }

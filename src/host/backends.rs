@@ -4,31 +4,47 @@
 use std::sync::Arc;
 
 use agencysh_cluster::{Cluster, ClusterError, LaunchOptions};
-use agencysh_control::RunControl;
-
-use crate::parts;
+use agencysh_control::{Environment, RunControl};
 
 /// See [`HostBuilder::on_start`](crate::HostBuilder::on_start).
 pub(crate) type StartHook = Arc<dyn Fn() + Send + Sync>;
 
-/// Starts a cluster with any backend. Returns when the agency has a leader, and all servers are registered and GOOD.
-///
-/// # Errors
-/// The options are invalid, the build lacks their backend, or the cluster does not start.
-pub fn launch_cluster(options: LaunchOptions) -> Result<Cluster, ClusterError> {
-    let control = RunControl::in_environment(parts::environment(&options)?);
-    prepare(options, None, control)?.started()
+/// The backends for embedded and simulated servers.
+#[derive(Clone, Copy)]
+pub(crate) struct Emulator {
+    /// Returns the environment for a cluster, which is a new simulation if that is its backend.
+    pub(crate) environment: fn(&LaunchOptions) -> Result<Environment, ClusterError>,
+    /// As [`prepare`].
+    pub(crate) prepare: fn(LaunchOptions, Option<StartHook>, RunControl) -> Result<Cluster, ClusterError>,
+}
+
+/// Starts a cluster in an environment of its own.
+pub(crate) fn launch(emulator: Option<Emulator>, options: LaunchOptions) -> Result<Cluster, ClusterError> {
+    let control = RunControl::in_environment(environment(emulator, &options)?);
+    prepare(emulator, options, None, control)?.started()
+}
+
+/// Without an emulator, only the real environment exists. A simulated cluster is then rejected by [`prepare`].
+pub(super) fn environment(emulator: Option<Emulator>, options: &LaunchOptions) -> Result<Environment, ClusterError> {
+    emulator.map_or_else(
+        || Ok(Environment::default()),
+        |emulator| (emulator.environment)(options),
+    )
 }
 
 /// Creates a cluster in the environment of `control`; its servers are started on first use.
 pub(super) fn prepare(
+    emulator: Option<Emulator>,
     options: LaunchOptions,
     on_start: Option<StartHook>,
     control: RunControl,
 ) -> Result<Cluster, ClusterError> {
-    if options.backend.is_in_process() {
-        parts::prepare_in_process(options, on_start, control)
-    } else {
-        Cluster::of_processes(options, control)
+    if !options.backend.is_in_process() {
+        return Cluster::of_processes(options, control);
     }
+    let emulator = emulator.ok_or(ClusterError::Unsupported(
+        "embedded and simulated servers need the feature `emulator` of agencysh: enable it, or use the backend \
+         processes",
+    ))?;
+    (emulator.prepare)(options, on_start, control)
 }

@@ -19,10 +19,10 @@ use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::{ImportHook, ModuleSearch};
 use rhai::{Module, Shared};
 
+use super::contributions::Contributions;
 use super::interrupt::TestRunCancelHandle;
 use super::target_settings::SharedTargetSettings;
 use super::{Host, HostError, InterruptHandle, Limits, Target};
-use crate::parts::{self, CATALOGUE};
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
@@ -50,9 +50,10 @@ impl WarningSink {
 /// log messages. Clones create hosts with the same settings.
 ///
 /// Callbacks and added functions run on the thread that calls the host, and concurrently on others when tests run.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 #[must_use]
 pub struct HostBuilder {
+    pub(crate) contributions: &'static Contributions,
     pub(crate) target: Target,
     pub(super) timeout: Option<Duration>,
     pub(super) backoff: Backoff,
@@ -91,6 +92,40 @@ pub struct HostBuilder {
 }
 
 impl HostBuilder {
+    /// The default settings.
+    pub(crate) fn with_parts(contributions: &'static Contributions) -> Self {
+        Self {
+            contributions,
+            target: Target::default(),
+            timeout: None,
+            backoff: Backoff::default(),
+            target_settings: SharedTargetSettings::default(),
+            context: NativeContextBuilder::default(),
+            warnings: None,
+            log: None,
+            log_levels: LogLevels::default(),
+            module_folders: Vec::new(),
+            javascript_working_dir: None,
+            on_import: None,
+            temp_dir: None,
+            options: serde_json::Map::default(),
+            arguments: Vec::new(),
+            modules: Vec::new(),
+            module_sources: HashMap::default(),
+            while_waiting: None,
+            waits: None,
+            cancel: TestRunCancelHandle::default(),
+            credentials: None,
+            leaks_data: false,
+            keeps_objects: false,
+            withholds_manager: false,
+            guards_target: false,
+            javascript_files: Vec::new(),
+            #[cfg(feature = "cli")]
+            debugging: None,
+        }
+    }
+
     /// The servers that scripts use.
     pub fn target(mut self, target: impl Into<crate::Target>) -> Self {
         self.target = target.into().0;
@@ -369,11 +404,12 @@ impl HostBuilder {
         self.check_names()?;
         self.target = self.target.opened();
 
+        let contributions = self.contributions;
         let permissions = self.pinned_permissions();
         // The host keeps its configuration for the hosts of its test runs.
         let mut builder = self.clone().permissions(permissions.clone().into());
         let exit = Arc::new(ExitRequest::default());
-        let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
+        let control = RunControl::in_environment(self.target.environment(contributions.emulator, self.context.seed)?);
         control
             .services()
             .share_credentials(builder.credentials.get_or_insert_default().clone());
@@ -388,7 +424,7 @@ impl HostBuilder {
         let context = self.into_context(control, &permissions, &exit)?;
 
         let interpreter = new_interpreter(&context, search, modules).into_shared();
-        parts::connect(&builder, &interpreter);
+        (contributions.connect)(&builder, &interpreter);
         interpreter
             .resolver
             .import_check
@@ -448,7 +484,7 @@ impl HostBuilder {
 
         let log_queue = Arc::downgrade(self.log_levels.queue());
         let mut context = NativeContextBuilder {
-            catalogue: &CATALOGUE,
+            catalogue: self.contributions.catalogue,
             control,
             permissions: Some(permissions.clone()),
             extensions: vec![
@@ -470,6 +506,7 @@ impl HostBuilder {
 
         let settings = SharedTargetSettings {
             log_queue,
+            emulator: self.contributions.emulator,
             ..self.target_settings
         };
         Ok(self.target.register(context, settings)?.build())
@@ -504,15 +541,16 @@ impl HostBuilder {
 
     /// Fails if an added module would hide a namespace or a module of the standard library.
     fn check_names(&self) -> Result<(), HostError> {
+        let catalogue = self.contributions.catalogue;
         let natives = self
             .modules
             .iter()
             .map(|(name, _)| name)
-            .find(|name| CATALOGUE.is_built_in(name));
+            .find(|name| catalogue.is_built_in(name));
         let scripts = self
             .module_sources
             .keys()
-            .find(|name| CATALOGUE.module_source(name).is_some());
+            .find(|name| catalogue.module_source(name).is_some());
 
         match natives.or(scripts) {
             Some(name) => Err(HostError::new(

@@ -32,7 +32,7 @@ impl SharedTargetSettings {
         control: &RunControl,
     ) -> Result<Cluster, ClusterError> {
         options.default_program.clone_from(&self.server_program);
-        let cluster = backends::prepare(options, on_start, control.clone())?;
+        let cluster = backends::prepare(self.emulator, options, on_start, control.clone())?;
         cluster.backend().add_host_log(self.log_queue.clone());
         Ok(cluster.with_operation_timeout(self.operation_timeout))
     }

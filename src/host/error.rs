@@ -1,7 +1,9 @@
 //! Errors of hosts and runs.
 
+use std::any::Any;
 use std::fmt;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use agencysh_client::http::EndpointError;
 use agencysh_client::{ClientError, ConnectionSettingsError};
@@ -43,8 +45,8 @@ pub(crate) enum RunEnding {
     Exit(i64),
     /// One of the script's suites failed, but the script continued and returned this value.
     FailedSuite(rhai::Dynamic),
-    /// A test run has failed, with these results.
-    FailedTests(Box<crate::parts::TestResults>),
+    /// A test run has failed, with these results, whose type only the test runner knows.
+    FailedTests(Arc<dyn Any + Send + Sync>),
 }
 
 impl HostError {

@@ -18,12 +18,14 @@
 //! * `session`: a REPL session; `probe`: quick requests to its target; `debugging`: sessions in paused runs
 //! * `error`: errors of all of these
 //!
-//! The optional parts add methods of their own, in `crate::parts`.
+//! The optional parts give a host their `contributions`. They also add public methods of their own, and have the public
+//! constructors, in `crate::parts`.
 
 pub(crate) mod backends;
 mod builder;
 pub(crate) mod call;
 pub(crate) mod clusters;
+pub(crate) mod contributions;
 #[cfg(feature = "cli")]
 pub(crate) mod debugging;
 mod error;
@@ -174,15 +176,14 @@ impl Host {
             .is_some_and(|simulation| simulation.seed() == seed)
     }
 
+    fn checker(&self) -> &'static dyn contributions::Checker {
+        self.builder.contributions.checker
+    }
+
     /// Writes an error to the log of the scripts.
     pub(crate) fn log_error(&self, message: &str) {
         // Only an unknown topic would fail.
         let _ = log(&self.context, LogLevel::Error, GENERAL_TOPIC, &message.into());
-    }
-
-    /// Starts the configuration of a host; see [`HostBuilder`] for the defaults.
-    pub fn builder() -> HostBuilder {
-        HostBuilder::default()
     }
 
     /// Registers the built-in functions with the embedding program's own engine. They use the agency, the permissions

@@ -10,14 +10,12 @@ use agencysh_natives::NativeError;
 use agencysh_natives::errors::explain::{Explainer, stop_error};
 use agencysh_natives::testing::test::TestRegistry;
 use agencysh_runtime::failures::Failures;
-use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::{Dynamic, EvalAltResult};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::error::RunEnding;
 use super::{Host, HostError, ScriptError, script_error};
-use crate::parts;
 
 /// The result of a script that has succeeded. Every other ending is a [`HostError`].
 #[derive(Debug, Clone)]
@@ -54,15 +52,14 @@ pub(super) fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostE
         .map_err(|error| NativeError::wrong_type(format!("the result has an unexpected type: {error}")).into())
 }
 
-/// Errors have their kind, location and trace in every build. The linter adds advice.
-pub(crate) fn explainer(interpreter: &Interpreter) -> Explainer<'_> {
-    Explainer {
-        interpreter,
-        adviser: parts::ADVISER,
-    }
-}
-
 impl Host {
+    pub(crate) fn explainer(&self) -> Explainer<'_> {
+        Explainer {
+            interpreter: &self.interpreter,
+            adviser: self.builder.contributions.adviser,
+        }
+    }
+
     /// Decides the verdict of a run, for the command line and for all bindings.
     pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
         let outcome = self.outcome_with_failures(name, result);
@@ -77,7 +74,7 @@ impl Host {
     }
 
     pub(super) fn explain_error(&self, error: &EvalAltResult, name: &str) -> HostError {
-        explainer(&self.interpreter).explain_run(error, name).into()
+        self.explainer().explain_run(error, name).into()
     }
 
     pub(super) fn check_exit_code(&self, outcome: ScriptOutcome) -> RunResult {
@@ -96,11 +93,7 @@ impl Host {
 
         let failures = self.context.extension::<Failures>().take(|failure| failure.is_suite);
         let first = failures.first()?;
-        Some(
-            explainer(&self.interpreter)
-                .explain(&first.thrown(), &first.source)
-                .into(),
-        )
+        Some(self.explainer().explain(&first.thrown(), &first.source).into())
     }
 
     /// Adds recorded failures and failed cleanups to the result of a script. They are errors even after `exit(0)`.
@@ -110,9 +103,7 @@ impl Host {
             .extension::<TestRegistry>()
             .take_failure(&self.context.extension());
         let outcome = match (self.outcome_of_script(name, result), recorded) {
-            (Ok(_), Some(failure)) => Err(explainer(&self.interpreter)
-                .explain(&failure.thrown(), &failure.source)
-                .into()),
+            (Ok(_), Some(failure)) => Err(self.explainer().explain(&failure.thrown(), &failure.source).into()),
             (outcome, _) => outcome,
         };
 
@@ -157,9 +148,7 @@ impl Host {
 
         if let Some(mut error) = self.exit.error() {
             // The engine's error has a better location, unless it comes from a `catch` block that was refused.
-            let traced = result
-                .err()
-                .map(|last| explainer(&self.interpreter).explain_run(&last, name));
+            let traced = result.err().map(|last| self.explainer().explain_run(&last, name));
             let traced = traced.filter(|traced| traced.kind == error.kind || error.location.is_none());
             if let Some(traced) = traced {
                 error.location = traced.location;

@@ -214,7 +214,7 @@ impl Host {
             Ok(ast) => ast,
             Err(error) => return self.to_outcome(name, Err(error)),
         };
-        self.check_before_run(kind, name, text)?;
+        self.checker().check_before_run(self, kind, name, text)?;
 
         // Store the functions now, so that `call` finds them even after a panic.
         if ast.has_functions() {

@@ -7,7 +7,6 @@ use agencysh_runtime::script::file_kind::{FileKind, Uncertainty, classify_file, 
 use agencysh_runtime::script::paths::is_javascript;
 
 use super::{Host, HostBuilder, HostError, Script, ScriptError};
-use crate::parts::CATALOGUE;
 
 /// The kind of the error.
 pub(crate) const TEST_FILE_KIND: &str = "run.test_file";
@@ -24,7 +23,8 @@ impl Host {
             return Ok(script);
         }
 
-        let (file, classification) = follow_forwarder(CATALOGUE.language(), path).map_err(ScriptError::from)?;
+        let (file, classification) =
+            follow_forwarder(self.context.catalogue.language(), path).map_err(ScriptError::from)?;
         if classification.needs_runner {
             let message = format!("'{}' is a test file, and `run` does not run its tests", path.display());
             let mut error = ScriptError::new(TEST_FILE_KIND, message).with_hint("pass it to the test runner instead");
@@ -69,7 +69,7 @@ impl HostBuilder {
         let target = script.canonicalize().ok()?;
         self.restrictions().permitted_path(&target, FinalSymlink::Follow).ok()?;
 
-        let file = classify_file(CATALOGUE.language(), script).ok()?;
+        let file = classify_file(self.contributions.catalogue.language(), script).ok()?;
         let is_script = matches!(
             file.kind,
             FileKind::Script | FileKind::Uncertain(Uncertainty::NoTestName)

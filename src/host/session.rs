@@ -222,7 +222,8 @@ impl ReplSession {
 
     /// Returns whether inputs can call a function of this name without a namespace.
     pub(crate) fn has_function(&self, name: &str) -> bool {
-        self.functions.iter_functions().any(|function| function.name == name) || self.host.linter().has_function(name)
+        self.functions.iter_functions().any(|function| function.name == name)
+            || self.host.checker().has_function(&self.host, name)
     }
 
     /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
@@ -265,8 +266,11 @@ impl ReplSession {
     /// Loads the module of an alias unless it is loaded, and reports its new warnings.
     fn load_module(&self, SessionImport { importer, path, .. }: SessionImport) -> RunResult {
         self.host.start_run(None, self.host.timeout);
-        self.host
-            .report_imported_warnings(&importer, &format!("import {path:?} as reloaded;"))?;
+        self.host.checker().report_imported_warnings(
+            &self.host,
+            &importer,
+            &format!("import {path:?} as reloaded;"),
+        )?;
 
         let name = importer.clone();
         let loaded = self
@@ -296,11 +300,12 @@ impl ReplSession {
             return Ok(());
         }
         self.host.start_run(None, self.host.timeout);
-        self.host.report_imported_warnings(name, text)?;
+        self.host.checker().report_imported_warnings(&self.host, name, text)?;
 
         let declarations = self.declarations_for(text);
         self.host
-            .report_entry_warnings(name, text, Arc::clone(&self.scope), declarations)
+            .checker()
+            .report_entry_warnings(&self.host, name, text, Arc::clone(&self.scope), declarations)
     }
 
     /// Returns code that tells the linter what the modules and variables in an input are. It is never run.
@@ -347,7 +352,9 @@ impl ReplSession {
         self.host.start_run(Some(path), self.host.timeout);
         let resolver = &self.host.interpreter.resolver;
         resolver.check_port(path, text).map_err(|error| *error)?;
-        self.host.report_warnings(&path.to_string_lossy(), text)?;
+        self.host
+            .checker()
+            .report_warnings(&self.host, &path.to_string_lossy(), text)?;
         let result = self.run(&path.to_string_lossy(), text, Some(path));
         result.inspect(|outcome| self.set_last_value(outcome))
     }

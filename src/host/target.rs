@@ -15,9 +15,9 @@ use agencysh_natives::cluster::target::TargetSettings;
 use agencysh_natives::{NativeContextBuilder, NativeError, cluster_error};
 use agencysh_store::ErrorCode;
 
+use super::backends::{self, Emulator};
 use super::target_settings::SharedTargetSettings;
 use super::{HostError, clusters};
-use crate::parts;
 
 /// The agency that `agency::current()` returns in scripts.
 #[derive(Debug, Clone, Default)]
@@ -103,14 +103,14 @@ impl Target {
     }
 
     /// The environment of a host with this target; `seed` is used for a new simulation, unless the target has one.
-    pub(super) fn environment(&self, seed: Option<u64>) -> Result<Environment, HostError> {
+    pub(super) fn environment(&self, emulator: Option<Emulator>, seed: Option<u64>) -> Result<Environment, HostError> {
         match self {
             Self::Launched(options) => {
                 let seeded = LaunchOptions {
                     seed: options.seed.or(seed),
                     ..(**options).clone()
                 };
-                Ok(parts::environment(&seeded)?)
+                Ok(backends::environment(emulator, &seeded)?)
             }
             Self::Shared(cluster) => Ok(cluster.control().environment().clone()),
             _ => Ok(Environment::default()),

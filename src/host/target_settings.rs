@@ -11,7 +11,7 @@ use agencysh_logging::queue::LogQueue;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::{NativeContextBuilder, Permissions};
 
-use super::backends::StartHook;
+use super::backends::{Emulator, StartHook};
 
 /// Settings of the host that apply to every target.
 #[derive(Clone, Default)]
@@ -32,6 +32,8 @@ pub(super) struct SharedTargetSettings {
     pub(super) route: Routing,
     /// Receives the Raft trace from agents in this process.
     pub(super) log_queue: Weak<LogQueue>,
+    /// Runs servers in this process, if the build can.
+    pub(super) emulator: Option<Emulator>,
 }
 
 impl SharedTargetSettings {

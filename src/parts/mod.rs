@@ -15,6 +15,7 @@
 
 #[cfg(feature = "cli")]
 pub(crate) mod commands;
+pub(crate) mod constructors;
 #[cfg(feature = "cli")]
 pub(crate) mod doc;
 #[cfg(feature = "lint")]
@@ -31,11 +32,11 @@ pub(crate) mod testing;
 
 use std::sync::Arc;
 
-use agencysh_natives::errors::explain::Adviser;
 use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::script::interpreter::Interpreter;
 
 use crate::host::HostBuilder;
+use crate::host::contributions::Contributions;
 
 /// Everything that scripts can call or import.
 pub static CATALOGUE: Catalogue = Catalogue::new(
@@ -67,72 +68,29 @@ pub static CATALOGUE: Catalogue = Catalogue::new(
     ],
 );
 
-/// Whether servers can run inside this process.
-pub(crate) const HAS_EMULATOR: bool = cfg!(feature = "emulator");
-
-/// The linter's advice for errors.
-pub(crate) const ADVISER: Option<Adviser> = cfg_select! {
-    feature = "lint" => Some(agencysh_lint::advise),
-    _ => None,
+/// What the parts give to every host.
+pub(crate) static CONTRIBUTIONS: Contributions = Contributions {
+    catalogue: &CATALOGUE,
+    adviser: cfg_select! {
+        feature = "lint" => Some(agencysh_lint::advise),
+        _ => None,
+    },
+    checker: cfg_select! {
+        feature = "lint" => &editor::checks::Lint,
+        _ => &(),
+    },
+    emulator: cfg_select! {
+        feature = "emulator" => Some(emulation::EMULATOR),
+        _ => None,
+    },
+    connect,
 };
 
 /// Gives a new host the translator, and lets its scripts start the test runner.
 #[cfg_attr(not(feature = "testing"), expect(unused_variables))]
-pub(crate) fn connect(builder: &HostBuilder, interpreter: &Arc<Interpreter>) {
+fn connect(builder: &HostBuilder, interpreter: &Arc<Interpreter>) {
     #[cfg(feature = "javascript")]
     agencysh_js::loader::set_translator(&interpreter.context, javascript::translator::translate);
     #[cfg(feature = "testing")]
     testing::services::register(builder, interpreter);
-}
-
-cfg_select! {
-    feature = "emulator" => {
-        pub(crate) use emulation::{environment, prepare_in_process};
-    }
-    _ => {
-        use agencysh_cluster::{Cluster, ClusterError, LaunchOptions};
-        use agencysh_control::{Environment, RunControl};
-
-        use crate::host::backends::StartHook;
-
-        /// Only the real environment exists. A simulated cluster is rejected by [`prepare_in_process`].
-        pub(crate) fn environment(_: &LaunchOptions) -> Result<Environment, ClusterError> {
-            Ok(Environment::default())
-        }
-
-        pub(crate) fn prepare_in_process(
-            _: LaunchOptions,
-            _: Option<StartHook>,
-            _: RunControl,
-        ) -> Result<Cluster, ClusterError> {
-            Err(ClusterError::Unsupported(
-                "embedded and simulated servers need the feature `emulator` of agencysh: enable it, or use the \
-                 backend processes",
-            ))
-        }
-    }
-}
-
-// The runner calls the closures of a suite through the library `js`, so that comes with it, even without a translator.
-cfg_select! {
-    feature = "testing" => {
-        pub(crate) use testing::api::TestRun as TestResults;
-    }
-    _ => {
-        /// No test run can fail.
-        pub(crate) type TestResults = std::convert::Infallible;
-    }
-}
-
-#[cfg(not(feature = "lint"))]
-impl crate::Host {
-    /// Without the linter, every script starts, and gets no warnings.
-    pub(crate) fn check_before_run(
-        &self,
-        _: crate::host::ScriptKind,
-        _: &str,
-        _: &str,
-    ) -> Result<(), crate::HostError> {
-        Ok(())
-    }
 }

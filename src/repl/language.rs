@@ -120,7 +120,7 @@ pub(super) fn translate(session: &ReplSession, text: &str) -> Result<TranslatedE
     // A visit to the JavaScript prompt does not add a name to Rhai's.
     let mut names = session.names();
     names.globals.retain(|name| name != "agencyMgr");
-    session.host().translate_entry(&session.next_input_name(), text, &names)
+    session.host().translate_input(&session.next_input_name(), text, &names)
 }
 
 /// Returns whether an entry continues on the next line.

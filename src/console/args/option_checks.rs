@@ -340,7 +340,7 @@ impl ParsedCommandLine<'_> {
         });
         tokens.insert(1, ArgToken::new(format!("{}={definition}", argv::DEFINE)));
 
-        let Ok(changed) = argv::rewrite(&tokens, &crate::cli::base_command()) else {
+        let Ok(changed) = argv::rewrite(&tokens, self.program) else {
             return true;
         };
         self.protective_words(&changed) != self.protective_words(self.rewritten)

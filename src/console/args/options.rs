@@ -25,11 +25,14 @@ use super::origins::OptionOrigins;
 use super::profile::Profile;
 use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
+use super::tokens::ArgToken;
 use crate::console::exit::ExitCode;
 use crate::console::output::option_hints;
 use crate::console::output::report::Reporter;
 use crate::console::output::{self, LogOutput, OutputFormat};
+use crate::console::program::Program;
 use crate::console::{CommandResult, UsageError};
+use crate::host::WarningSink;
 use crate::host::debugging::Debugging;
 use crate::host::target_choice::RunKind;
 use crate::host::{Host, HostBuilder, Permissions, Target};
@@ -106,6 +109,12 @@ pub(crate) struct GlobalOptions {
     /// Whether `print` writes a line for each element even if the output is not a terminal
     #[arg(skip)]
     prints_pretty: bool,
+    /// Set by `complete`
+    #[arg(skip)]
+    program: Option<&'static Program>,
+    /// The command line as it was typed
+    #[arg(skip)]
+    pub(crate) tokens: Vec<ArgToken>,
     /// Set if scripts can pause for the REPL
     #[arg(skip)]
     pub(crate) debugging: Option<Debugging>,
@@ -121,7 +130,8 @@ impl GlobalOptions {
     }
 
     /// Adds what clap does not derive: `--json`, the precedence of options, and the defaults of arangosh.
-    pub(crate) fn complete(&mut self, matches: &ArgMatches, rewritten: &RewrittenArgs) {
+    pub(crate) fn complete(&mut self, program: &'static Program, matches: &ArgMatches, rewritten: &RewrittenArgs) {
+        self.program = Some(program);
         if self.json && !is_format_after_json(matches) {
             self.format = OutputFormat::Json;
         }
@@ -145,6 +155,10 @@ impl GlobalOptions {
             self.connection.omits_expiry = true;
             self.connection.trust_like_arangosh();
         }
+    }
+
+    pub(crate) fn program(&self) -> &'static Program {
+        self.program.expect("the options are completed before they are used")
     }
 
     /// Returns whether a script is JavaScript, by its name or by the option that gives it.
@@ -296,7 +310,7 @@ impl GlobalOptions {
 
     /// A builder with all options except target, deadline and output.
     pub(crate) fn builder(&self) -> CommandResult<HostBuilder> {
-        let mut builder = Host::builder()
+        let mut builder = HostBuilder::with_parts(self.program().contributions)
             .permissions(self.permissions()?.into())
             .limits(self.restrictions.limits())
             .options(self.to_json())
@@ -340,7 +354,7 @@ impl GlobalOptions {
 
         if !self.no_warnings {
             let reporter = self.reporter();
-            builder = builder.warnings(move |warning| reporter.script_error(&warning.error));
+            builder.warnings = Some(WarningSink::new(move |warning| reporter.script_error(&warning.error)));
         }
         Ok(builder)
     }

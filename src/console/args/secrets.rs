@@ -4,15 +4,10 @@ use agencysh_logging::secrets::{self, MASK, is_secret_option, mask_argument, mas
 
 use super::argv::DEFINE;
 use super::config_file::ConfigFiles;
-use super::tokens::{ArgToken, tokenize};
+use super::tokens::ArgToken;
 
 /// Options whose value is a URL, even if it has no scheme.
 const ENDPOINT_OPTIONS: [&str; 3] = ["--endpoint", "--server.endpoint", "--proxy"];
-
-/// The arguments of this process, with their secrets masked.
-pub(crate) fn masked_arguments() -> Vec<String> {
-    mask(&tokenize(std::env::args_os(), &crate::cli::base_command()))
-}
 
 /// Prints the help, or an error that may quote an argument.
 pub(crate) fn print_masked(error: &clap::Error) -> std::io::Result<()> {
@@ -27,7 +22,7 @@ pub(crate) fn print_masked(error: &clap::Error) -> std::io::Result<()> {
 
 /// Returns the words after the program's name, with their secrets masked. `--option=value` becomes two words if its
 /// value has to be changed.
-fn mask(tokens: &[ArgToken]) -> Vec<String> {
+pub(crate) fn masked_arguments(tokens: &[ArgToken]) -> Vec<String> {
     let mut definitions = ConfigFiles::default();
     for token in tokens.iter().filter(|token| token.option == DEFINE) {
         definitions.define(token.value.as_deref().unwrap_or_default());
@@ -115,7 +110,7 @@ mod tests {
             ("--log-output=file://a@2/log a@2", "--log-output=file://a@2/log a@2"),
         ] {
             assert_eq!(
-                mask(&crate::console::args::tokens::of_line(&format!("a {line}"))).join(" "),
+                masked_arguments(&crate::console::args::tokens::of_line(&format!("a {line}"))).join(" "),
                 expected
             );
         }

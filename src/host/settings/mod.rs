@@ -20,29 +20,10 @@ use serde_path_to_error::Segment;
 
 use super::target_choice::{ArangoshUsage, RunKind, Servers, TargetSetting, choose_target};
 use super::target_settings::SharedTargetSettings;
-use super::{Frontend, HostBuilder, HostError, Limits, SettingsError, Target};
+use super::{Frontend, HostBuilder, Limits, SettingsError, Target};
 
 pub use attach::attach_arguments;
 pub(crate) use restrictions::{AllowList, GrantedPermissions};
-
-impl HostBuilder {
-    /// Creates a builder from a JSON object with the settings that the C library and Python's `Shell` take, such as
-    /// `launch`, `endpoints`, `jwt_secret`, `deadline` and `permissions`. All are optional. Durations are in seconds.
-    ///
-    /// ```
-    /// let builder = agencysh::HostBuilder::from_json(&serde_json::json!({
-    ///     "launch": {"backend": "embedded"}, "deadline": 60.0, "arguments": ["a"], "permissions": "none",
-    /// }))?;
-    /// assert_eq!(builder.build()?.eval("env::args()[0]")?.to_json()?, "a");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    ///
-    /// # Errors
-    /// A setting is unknown, or has an invalid value.
-    pub fn from_json(settings: &Value) -> Result<Self, HostError> {
-        Ok(HostSettings::from_json(settings)?.builder()?)
-    }
-}
 
 /// The members of the object that [`HostBuilder::from_json`] takes.
 #[derive(Clone, Default, Deserialize)]
@@ -106,11 +87,11 @@ impl HostSettings {
         Ok(Self { connection, ..others })
     }
 
-    /// Creates a builder with these settings, to which callbacks can be added.
+    /// Returns the `defaults` with these settings, to which callbacks can be added.
     ///
     /// # Errors
     /// A setting has an invalid value.
-    pub(crate) fn builder(self) -> Result<HostBuilder, SettingsError> {
+    pub(crate) fn apply(self, defaults: HostBuilder) -> Result<HostBuilder, SettingsError> {
         let log_levels = LogLevels::default();
         for level in &self.log_levels {
             log_levels
@@ -140,7 +121,7 @@ impl HostSettings {
             module_folders: self.module_folders,
             temp_dir: self.temp_dir,
             arguments: self.arguments,
-            ..HostBuilder::default()
+            ..defaults
         };
 
         let modules = self.modules.into_iter();

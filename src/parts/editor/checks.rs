@@ -10,6 +10,7 @@ use agencysh_runtime::script::strip_bom_and_shebang;
 use agencysh_syntax::tokens::tokenize;
 use rhai::Scope;
 
+use crate::host::contributions::Checker;
 use crate::host::{Host, HostBuilder, HostError, ScriptError, ScriptKind, WarningSink};
 
 /// Returns whether a script may catch errors, judging only by its tokens.
@@ -17,6 +18,59 @@ fn catches_errors(text: &str) -> bool {
     tokenize(text)
         .iter()
         .any(|token| matches!(token.text(text), "try" | "throws"))
+}
+
+/// The linter, as the checker of all hosts.
+pub(in crate::parts) struct Lint;
+
+impl Checker for Lint {
+    fn check_before_run(&self, host: &Host, kind: ScriptKind, name: &str, text: &str) -> Result<(), HostError> {
+        if kind != ScriptKind::Snippet {
+            self.report_warnings(host, name, text)?;
+        }
+        if !matches!(kind, ScriptKind::Text | ScriptKind::Snippet) {
+            host.refuse_certain_error(name, text)?;
+        }
+        Ok(())
+    }
+
+    fn report_warnings(&self, host: &Host, name: &str, text: &str) -> Result<(), HostError> {
+        let Some(sink) = &host.builder.warnings else {
+            return Ok(());
+        };
+
+        let warnings = host.warnings(name, text, |name, text| sink.mark_reported(name, text))?;
+        host.send_warnings(warnings);
+        Ok(())
+    }
+
+    fn report_imported_warnings(&self, host: &Host, name: &str, text: &str) -> Result<(), HostError> {
+        for (name, text) in host.linter().imported_files(name, text) {
+            self.report_warnings(host, &name, &text)?;
+        }
+        Ok(())
+    }
+
+    fn report_entry_warnings(
+        &self,
+        host: &Host,
+        name: &str,
+        text: &str,
+        scope: Arc<Mutex<Scope<'static>>>,
+        declarations: String,
+    ) -> Result<(), HostError> {
+        let name = name.to_owned();
+        let text = text.to_owned();
+        let warnings = host.run_on_script_stack(move |interpreter| {
+            Linter::new(interpreter).entry_warnings(&name, &text, &lock(&scope), &declarations)
+        })?;
+        host.send_warnings(warnings);
+        Ok(())
+    }
+
+    fn has_function(&self, host: &Host, name: &str) -> bool {
+        host.linter().has_function(name)
+    }
 }
 
 impl HostBuilder {
@@ -101,17 +155,6 @@ impl Host {
         Linter::new(&self.interpreter)
     }
 
-    /// Reports warnings, and rejects a script that is certain to fail. `ScriptKind` says which of the two apply.
-    pub(crate) fn check_before_run(&self, kind: ScriptKind, name: &str, text: &str) -> Result<(), HostError> {
-        if kind != ScriptKind::Snippet {
-            self.report_warnings(name, text)?;
-        }
-        if !matches!(kind, ScriptKind::Text | ScriptKind::Snippet) {
-            self.refuse_certain_error(name, text)?;
-        }
-        Ok(())
-    }
-
     /// Fails if the run would stop halfway for a reason that is known now.
     fn refuse_certain_error(&self, name: &str, text: &str) -> Result<(), HostError> {
         let sources = &self.interpreter.sources;
@@ -131,42 +174,6 @@ impl Host {
         error.message.push_str("; the script was not started");
         error.prevented_start = true;
         Err(HostError::from(sources.with_original_locations(error)))
-    }
-
-    /// Passes the warnings for a script and its imports to the sink, unless they have been reported before.
-    pub(crate) fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
-        let Some(sink) = &self.builder.warnings else {
-            return Ok(());
-        };
-
-        let warnings = self.warnings(name, text, |name, text| sink.mark_reported(name, text))?;
-        self.send_warnings(warnings);
-        Ok(())
-    }
-
-    /// Reports the warnings for the files that a text imports.
-    pub(crate) fn report_imported_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
-        for (name, text) in self.linter().imported_files(name, text) {
-            self.report_warnings(&name, &text)?;
-        }
-        Ok(())
-    }
-
-    /// Reports the warnings for an entry of the REPL. `declarations` is code that stands for the earlier entries.
-    pub(crate) fn report_entry_warnings(
-        &self,
-        name: &str,
-        text: &str,
-        scope: Arc<Mutex<Scope<'static>>>,
-        declarations: String,
-    ) -> Result<(), HostError> {
-        let name = name.to_owned();
-        let text = text.to_owned();
-        let warnings = self.run_on_script_stack(move |interpreter| {
-            Linter::new(interpreter).entry_warnings(&name, &text, &lock(&scope), &declarations)
-        })?;
-        self.send_warnings(warnings);
-        Ok(())
     }
 
     fn send_warnings(&self, warnings: Vec<ScriptError>) {

@@ -1,6 +1,6 @@
 //! The linter and the language server of `crates/editor`: warnings and advice for every run, `check` and `lsp`.
 
-mod checks;
+pub(super) mod checks;
 #[cfg(feature = "cli")]
 pub(crate) mod commands;
 

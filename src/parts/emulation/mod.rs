@@ -11,16 +11,15 @@ use agencysh_cluster::{Cluster, ClusterError, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_in_process::EmulatorSettings;
 
-use crate::host::backends::StartHook;
+use crate::host::backends::{Emulator, StartHook};
 
-pub(crate) use agencysh_in_process::environment;
+pub(super) const EMULATOR: Emulator = Emulator {
+    environment: agencysh_in_process::environment,
+    prepare,
+};
 
 /// Creates an embedded or a simulated cluster; its servers are started on first use.
-pub(crate) fn prepare_in_process(
-    options: LaunchOptions,
-    on_start: Option<StartHook>,
-    control: RunControl,
-) -> Result<Cluster, ClusterError> {
+fn prepare(options: LaunchOptions, on_start: Option<StartHook>, control: RunControl) -> Result<Cluster, ClusterError> {
     let settings = EmulatorSettings {
         on_start,
         ..EmulatorSettings::default()

@@ -1,7 +1,5 @@
 //! Connects the translator to a host.
 
-use std::path::Path;
-
 use agencysh_js::loader::lookup::Lookup;
 use agencysh_js::loader::translation::{Form, TranslatedScript};
 use agencysh_js::loader::with_lookup;
@@ -57,7 +55,7 @@ impl Host {
     ///
     /// # Errors
     /// It is not valid JavaScript.
-    pub(crate) fn translate_entry(
+    pub(crate) fn translate_input(
         &self,
         name: &str,
         source: &str,
@@ -83,7 +81,7 @@ impl Host {
     /// Returns JavaScript as `port` would write it; `None` unless all of it has a translation.
     pub(crate) fn ported(&self, source: &str) -> Option<String> {
         let entry = self
-            .translate_entry("<session>", source, &SessionNames::default())
+            .translate_input("<session>", source, &SessionNames::default())
             .ok()?;
         if !entry.script.findings.is_empty() {
             return None;
@@ -94,12 +92,6 @@ impl Host {
     /// Where the translator finds the modules of this host's scripts.
     pub(crate) fn javascript_search(&self) -> Search {
         self.interpreter.resolver.directories()
-    }
-
-    /// The number of places without a translation in a file that has been read.
-    pub(crate) fn untranslated_places(&self, file: &Path) -> usize {
-        let translation = self.interpreter.sources.translation(&file.to_string_lossy());
-        translation.map_or(0, |script| script.findings().len())
     }
 }
 

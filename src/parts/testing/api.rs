@@ -136,7 +136,7 @@ impl HostError {
     /// The results of [`Host::tests`](crate::Host::tests), for the kind `test.run_failed`.
     pub fn test_run(&self) -> Option<&TestRun> {
         match &self.ending {
-            Some(RunEnding::FailedTests(run)) => Some(run),
+            Some(RunEnding::FailedTests(run)) => run.downcast_ref(),
             _ => None,
         }
     }

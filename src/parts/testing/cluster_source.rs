@@ -26,7 +26,7 @@ impl TestTarget {
 
     /// Each file gets a simulation, or no servers in a build without the emulator.
     pub(super) fn simulated() -> Self {
-        if !crate::parts::HAS_EMULATOR {
+        if crate::parts::CONTRIBUTIONS.emulator.is_none() {
             return Self::Existing(Target::None);
         }
         Self::Launched(LaunchOverrides {

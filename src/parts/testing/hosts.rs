@@ -27,7 +27,6 @@ use super::runner::TestRunner;
 use crate::host::call::Callee;
 #[cfg(feature = "cli")]
 use crate::host::debugging::PausedFailures;
-use crate::host::outcome::explainer;
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 use crate::parts::CATALOGUE;
 
@@ -259,11 +258,7 @@ impl ScriptHost for RecordingHost {
         };
         client.map_err(|error| {
             let error = error.into_engine_error(Position::NONE);
-            Box::new(
-                explainer(&self.host.interpreter)
-                    .explain_run(&error, "")
-                    .without_secrets(),
-            )
+            Box::new(self.host.explainer().explain_run(&error, "").without_secrets())
         })
     }
 
@@ -273,7 +268,7 @@ impl ScriptHost for RecordingHost {
     }
 
     fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError {
-        explainer(&self.host.interpreter).explain(error, script)
+        self.host.explainer().explain(error, script)
     }
 
     fn end_test_interrupt(&self) {

@@ -44,7 +44,7 @@ impl LaunchOverrides {
     /// emulator, if the build has it.
     pub(super) fn from_target(target: &Target) -> Option<Self> {
         match target {
-            Target::None if crate::parts::HAS_EMULATOR => Some(Self::default()),
+            Target::None if crate::parts::CONTRIBUTIONS.emulator.is_some() => Some(Self::default()),
             Target::Launched(options) => Some(Self {
                 backend: Some(options.backend),
                 arangod: options.arangod.clone(),

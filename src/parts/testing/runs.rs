@@ -2,6 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use agencysh_control::{Stop, is_work_cancelled};
 use agencysh_testing::{DiscoveryError, FileResult, FoundFiles, SearchSettings, StopReason, Verdict, find_files};
@@ -77,7 +78,7 @@ pub fn check_test_run(run: &TestRun) -> Result<(), HostError> {
 
     let mut error = HostError::new("test.run_failed", message);
     error.error.stop = stop;
-    Err(error.with_ending(RunEnding::FailedTests(Box::new(crate::TestRun(run.clone())))))
+    Err(error.with_ending(RunEnding::FailedTests(Arc::new(crate::TestRun(run.clone())))))
 }
 
 fn first_failure(run: &TestRun) -> Option<String> {

@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 
 use agencysh_cluster::Cluster;
 use agencysh_js::loader::globals;
+use agencysh_natives::errors::explain::Explainer;
 use agencysh_natives::testing::test::{TestRegistry, TestServices};
 use agencysh_natives::{NativeContext, NativeError, NativeResult, with_causes};
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -15,7 +16,6 @@ use super::{
     Failure, FileResult, Glob, Observer, Selection, TestEvent, TestResult, TestRun, TestRunner, TestSettings,
     TestTarget, Verdict,
 };
-use crate::host::outcome::explainer;
 use crate::host::{HostBuilder, ScriptError, Target};
 
 #[derive(derive_more::Debug)]
@@ -45,7 +45,11 @@ pub(crate) fn register(builder: &HostBuilder, interpreter: &Arc<Interpreter>) {
 impl TestServices for HostTestServices {
     fn explain(&self, error: &EvalAltResult, script: &str) -> Option<ScriptError> {
         let interpreter = self.interpreter.upgrade()?;
-        Some(explainer(&interpreter).explain(error, script))
+        let explainer = Explainer {
+            interpreter: &interpreter,
+            adviser: self.builder.contributions.adviser,
+        };
+        Some(explainer.explain(error, script))
     }
 
     fn run_file(&self, run: &NativeContext, file: &Path, cluster: Cluster, filters: &[String]) -> NativeResult<Value> {

@@ -5,10 +5,11 @@ use std::sync::atomic::Ordering;
 
 use crate::console::args::argv::{RewrittenArgs, ScriptAction};
 use crate::console::args::options;
-use crate::console::run::{self, STDIN, file_builder, print_result, read_and_run, read_stdin, report_result};
+use crate::console::run::{self, STDIN, print_result, read_and_run, read_stdin, report_result};
 use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, code_or_report, output};
 use crate::host::{ReplSession, Script, ScriptKind};
 use crate::parts::editor::commands::check;
+use crate::parts::testing::commands::script_hosts::file_builder;
 use crate::repl::show::print_handles;
 
 /// Runs scripts in order, until one fails. Test files run last and together, because they have one result.

@@ -2,6 +2,7 @@
 
 mod init;
 pub(crate) mod project_hosts;
+pub(crate) mod script_hosts;
 mod test;
 
 use clap::Subcommand;

@@ -194,7 +194,7 @@ fn begin_reports(
         report.check().map_err(|error| UsageError::option("--report", error))?;
     }
 
-    let argv = secrets::masked_arguments();
+    let argv = secrets::masked_arguments(&options.tokens);
     if let Some(folder) = &args.legacy_reports {
         report::write_initial_legacy(folder, &argv.join(" "), restrictions)
             .map_err(|error| UsageError::option("--legacy-reports", format!("'{}': {error}", folder.display())))?;
