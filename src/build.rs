@@ -2,5 +2,6 @@
 
 fn main() {
     println!("cargo::rerun-if-changed=src/console/keys");
-    println!("cargo::rerun-if-changed=src/repl");
+    println!("cargo::rerun-if-changed=src/console/display");
+    println!("cargo::rerun-if-changed=src/parts/javascript/prompt");
 }

@@ -16,18 +16,18 @@ use std::path::PathBuf;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::console::args::argv::RewrittenArgs;
+use crate::console::args::front_end::Profile;
 use crate::console::args::shared_options::SelectedCommand;
-use crate::console::args::{self, argv, option_checks, profile, secrets, shared_options, tokens};
+use crate::console::args::{self, option_checks, secrets, shared_options, tokens};
 use crate::console::help::{MAX_COLUMNS, examples};
 use crate::console::program::Program;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, code_or_report, keys, output, run};
 use crate::host::debugging::PausedFailures;
 use crate::host::target_choice::RunKind;
 use crate::parts;
+use crate::parts::commands::FRONT_END;
 use crate::parts::doc;
 use crate::parts::emulation::arangod;
-use crate::parts::javascript::commands::arangosh;
 use crate::repl;
 use help::{completions, reference_pages};
 
@@ -37,7 +37,7 @@ const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
     None => env!("CARGO_PKG_VERSION"),
 };
 
-static PROGRAM: Program = Program {
+pub(crate) static PROGRAM: Program = Program {
     contributions: &parts::CONTRIBUTIONS,
     file_builder: parts::testing::commands::script_hosts::file_builder,
     similar_command: help::similar_command,
@@ -178,20 +178,22 @@ pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
         return arangod::run(vec!["--help".into()]).0;
     }
 
-    let code = parse_and_run(&argv).unwrap_or_else(|error| print_clap_error(&error, profile::Profile::of(&argv)));
+    let code = parse_and_run(&argv).unwrap_or_else(|error| print_clap_error(&error, FRONT_END.profile(&argv)));
     output::failure().unwrap_or(code).0
 }
 
 /// Parses the command line and runs it. As usual with clap, the help and the version are errors, too.
 fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
     let program = base_command();
-    let tokens = tokens::tokenize(argv.to_vec(), &program);
+    let tokens = tokens::tokenize(argv.to_vec(), &program, FRONT_END);
     // Declaring the options of a script command compiles its script, so that is only done where it may be needed.
     let wants_help = tokens.iter().any(|token| token.is("help") || token.is_help_option());
     let is_mentioned = |name: &str| wants_help || tokens.iter().any(|token| token.is(name));
     let mut program = keys::add(program, is_mentioned);
 
-    let rewritten = argv::rewrite(&tokens, &program).map_err(|problem| program.error(problem.kind(), problem))?;
+    let rewritten = FRONT_END
+        .rewrite(&tokens, &program)
+        .map_err(|problem| program.error(problem.kind(), problem))?;
     let command = SelectedCommand::find(&program, &rewritten)
         .map_err(|problem| program.error(clap::error::ErrorKind::ArgumentConflict, problem))?;
     if wants_help || command.is_incomplete {
@@ -210,6 +212,7 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
     cli.options.complete(&PROGRAM, &matches, &rewritten);
     let line = option_checks::ParsedCommandLine {
         program: &program,
+        front_end: FRONT_END,
         tokens: &tokens,
         rewritten: &rewritten,
         command: &command,
@@ -226,7 +229,7 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
 
     let log_outputs = cli.options.log_output.clone();
     let log_json = cli.options.log_json;
-    let code = run_parsed(cli, &matches, &rewritten)?;
+    let code = run_parsed(cli, &matches)?;
     if code != ExitCode::OK {
         output::final_error::write_to_files(&log_outputs, log_json);
     }
@@ -234,8 +237,8 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
 }
 
 /// Runs what a valid command line asks for. After a failure that depends on the seed, says how to repeat it.
-fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -> clap::error::Result<ExitCode> {
-    if rewritten.checks_configuration() {
+fn run_parsed(cli: Cli, matches: &clap::ArgMatches) -> clap::error::Result<ExitCode> {
+    if cli.options.front_end.checks_configuration {
         let checked = cli.options.builder().and_then(|_| cli.options.connection.target());
         return Ok(code_or_report(&cli.options, checked.map(|_| ExitCode::OK)));
     }
@@ -246,7 +249,7 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -
     }
 
     let selected = matches.subcommand().map(|_| Command::from_arg_matches(matches));
-    // The name is empty for the REPL, for stdin and for scripts in arangosh's options.
+    // The name is empty for the REPL, for stdin and for the scripts of the front end.
     let name = matches.subcommand_name().unwrap_or_default();
     // The run consumes the options, and fills in this shared cell.
     let used_seed = cli.options.connection.used_seed();
@@ -254,10 +257,9 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -
     let has_seed = cli.options.connection.seed.is_some();
     let target = cli.options.connection.configured_target(RunKind::Script, &[]);
 
-    let code = if rewritten.steps.is_empty() {
-        dispatch(cli, name, selected.transpose()?)
-    } else {
-        arangosh::run_steps(&repl::pause::enable(cli.options, PausedFailures::None), rewritten)
+    let code = match cli.options.front_end.scripts.clone() {
+        Some(scripts) => (scripts.run)(&repl::pause::enable(cli.options, PausedFailures::None)),
+        None => dispatch(cli, name, selected.transpose()?),
     };
     // `test` reports the seed of each file itself.
     if let Some(seed) = *agencysh_runtime::lock(&used_seed)
@@ -285,7 +287,7 @@ fn seed_note(command: &str, seed: u64, has_seed: bool, arguments: &[String]) -> 
 }
 
 /// Prints an error of the command line, the help or the version, and returns the exit code.
-fn print_clap_error(error: &clap::Error, profile: profile::Profile) -> ExitCode {
+fn print_clap_error(error: &clap::Error, profile: &dyn Profile) -> ExitCode {
     let code = if error.use_stderr() {
         profile.usage_code(error.kind())
     } else {
@@ -336,19 +338,19 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     code_or_report(&options, result)
 }
 
-/// Starts the REPL on a terminal, and otherwise runs stdin as a script: as JavaScript if the command line was written
-/// for arangosh.
+/// Starts the REPL on a terminal, and otherwise runs stdin, in the language that the command line was written for.
 fn run_input(options: &GlobalOptions, args: &repl::ReplArgs) -> CommandResult {
     if output::is_interactive() {
-        repl::run(options, args)
-    } else if options.profile.is_arangosh() {
-        repl::run_piped(options, args)
-    } else if options.connection.arangosh.decisive_option().is_some() {
-        repl::startup_file::check_skipped(options, args)?;
-        arangosh::run_javascript_from_stdin(options)
-    } else {
-        repl::startup_file::check_skipped(options, args)?;
-        run::run_stdin(options, &[])
+        return repl::run(options, args);
+    }
+    if let Some(language) = options.profile().language() {
+        return repl::run_piped(options, args, language);
+    }
+
+    repl::startup_file::check_skipped(options, args)?;
+    match options.front_end.run_stdin {
+        Some(run_stdin) => run_stdin(options),
+        None => run::run_stdin(options, &[]),
     }
 }
 

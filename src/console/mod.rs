@@ -5,15 +5,18 @@
 //! * `interrupt` handles Ctrl-C.
 //! * `run` runs a script. `parent` links it to the script that has started it, `watch` notices changes of its files,
 //!   and `script_files` finds scripts in directories.
+//! * `language` is the interface to a language of the prompt, and `display` has the text for its values.
 //! * `program` is what the layers above supply.
 //! * `command_runner` runs a command that works on an agency. `keys` has those that are scripts.
 
 pub(crate) mod args;
 pub(crate) mod command_runner;
+pub(crate) mod display;
 pub(crate) mod exit;
 pub(crate) mod help;
 pub(crate) mod interrupt;
 pub(crate) mod keys;
+pub(crate) mod language;
 pub(crate) mod output;
 mod parent;
 pub(crate) mod program;
@@ -43,6 +46,6 @@ pub(crate) fn code_or_report(options: &GlobalOptions, result: CommandResult) -> 
             _ => options.origins.rename_in(&error.to_string()),
         };
         options.reporter().usage_error(&message);
-        options.profile.exit_code(ExitCode::USAGE)
+        options.profile().exit_code(ExitCode::USAGE)
     })
 }

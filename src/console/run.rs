@@ -170,7 +170,7 @@ pub(crate) fn after_run(options: &GlobalOptions, host: &Host, result: RunResult)
             output::eprintln(&format!("note: {note}"));
         }
         if !error.is_reported_by_script()
-            && let Some(text) = options.profile.exception_text(error)
+            && let Some(text) = options.profile().exception_text(error)
         {
             host.log_error(&text);
         }
@@ -250,12 +250,12 @@ pub(crate) fn report_result(
         }
         Err(error) => {
             options.reporter().host_error(error);
-            if options.profile.exception_text(error).is_some() {
+            if options.profile().exception_text(error).is_some() {
                 // The log has it already, in arangosh's words.
                 final_error::forget();
             }
             parent::report(error);
-            options.profile.exit_code(ExitCode::of_error(error))
+            options.profile().exit_code(ExitCode::of_error(error))
         }
     }
 }

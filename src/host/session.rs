@@ -29,7 +29,6 @@ use super::kept_handles::{has_stayed_behind, reaches};
 use super::run::is_data;
 use super::target::first_connection;
 use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
-use crate::parts::javascript::SessionNames;
 
 /// The maximum number of values that are inspected to tell the linter what a variable contains.
 const MAX_INSPECTED_VALUES: usize = 100_000;
@@ -82,8 +81,6 @@ pub(crate) struct LeftBehind {
 
 /// A REPL session.
 pub(crate) struct ReplSession {
-    /// Whether the REPL reads entries as JavaScript.
-    pub(crate) uses_javascript: bool,
     host: Host,
     scope: Arc<Mutex<Scope<'static>>>,
     functions: AST,
@@ -114,7 +111,6 @@ impl ReplSession {
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         let scope = Arc::new(Mutex::new(scope));
         Self {
-            uses_javascript: false,
             host,
             scope,
             functions: AST::new_from_module(names.functions),
@@ -164,21 +160,14 @@ impl ReplSession {
         error.stop().is_none().then(|| error.message().to_owned())
     }
 
-    /// After a move to another cluster, finds the variables that have not followed, and drops such modules.
+    /// After a move to another cluster, finds the `variables` that have not followed, and drops such modules.
     ///
     /// These are not loaded again unasked, because their statements may change the new cluster.
-    pub(crate) fn leave_behind(&self, has_left_target: bool) -> LeftBehind {
+    pub(crate) fn leave_behind(&self, mut variables: Vec<(String, Dynamic)>, has_left_target: bool) -> LeftBehind {
         self.host.start_run(None, self.host.timeout);
         let run = &self.host.context;
         let is_behind = |value: &Dynamic| has_stayed_behind(run, value, has_left_target);
 
-        let mut variables = self.variables();
-        // At the Rhai prompt, `:load` runs JavaScript, too.
-        if !self.uses_javascript {
-            let globals = self.objects().globals(run).into_iter();
-            variables.extend(globals.filter(|(name, _)| self.rhai_variable(name).is_none()));
-            variables.extend(self.objects().own_manager(run));
-        }
         variables.extend(self.shadowed_constants());
 
         let resolver = &self.host.interpreter.resolver;
@@ -287,18 +276,28 @@ impl ReplSession {
     /// # Errors
     /// Fails if the input does. Definitions that it made before the error are kept.
     pub(crate) fn eval(&mut self, text: &str) -> RunResult {
-        let name = self.next_input_name();
-        self.input_count += 1;
+        let name = self.begin_input();
         self.report_warnings(&name, text)?;
         self.run(&name, text, None)
             .inspect(|outcome| self.set_last_value(outcome))
     }
 
-    /// Reports the warnings about an input in Rhai, and about the files that it imports.
+    /// As [`Self::eval`], for code that the user has not written, and that therefore gets no warnings.
+    pub(crate) fn eval_translation(&mut self, text: &str) -> RunResult {
+        let name = self.begin_input();
+        self.run(&name, text, None)
+            .inspect(|outcome| self.set_last_value(outcome))
+    }
+
+    /// Counts an input, and returns its name.
+    fn begin_input(&mut self) -> String {
+        let name = self.next_input_name();
+        self.input_count += 1;
+        name
+    }
+
+    /// Reports the warnings about an input, and about the files that it imports.
     fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
-        if self.uses_javascript {
-            return Ok(());
-        }
         self.host.start_run(None, self.host.timeout);
         self.host.checker().report_imported_warnings(&self.host, name, text)?;
 
@@ -449,12 +448,8 @@ impl ReplSession {
         }
     }
 
-    /// The variables of the session's language and their values, by name.
-    pub(crate) fn variables(&self) -> Vec<(String, Dynamic)> {
-        if self.uses_javascript {
-            return self.objects().globals(&self.host.context).into_iter().collect();
-        }
-
+    /// The variables at the Rhai prompt and their values, by name.
+    pub(crate) fn rhai_variables(&self) -> Vec<(String, Dynamic)> {
         // A later variable shadows an earlier one.
         let scope = lock(&self.scope);
         let visible: BTreeMap<&str, Dynamic> = scope.iter().map(|(name, _, value)| (name, value)).collect();
@@ -472,14 +467,6 @@ impl ReplSession {
             .filter(|(name, is_constant, _)| *is_constant && scope.is_constant(name) == Some(false))
             .map(|(name, _, value)| (format!("global::{name}"), value.flatten_clone()))
             .collect()
-    }
-
-    /// Value of a variable.
-    pub(crate) fn variable(&self, name: &str) -> Option<Dynamic> {
-        if self.uses_javascript && name != LAST_VALUE_VARIABLE {
-            return self.objects().globals(&self.host.context).remove(name);
-        }
-        self.rhai_variable(name)
     }
 
     /// Value of a variable at the Rhai prompt, whatever the language of the session is.
@@ -526,29 +513,15 @@ impl ReplSession {
             .map(|(alias, module)| (alias.as_str(), module.path.as_str()))
     }
 
-    /// The names that the translation of an entry can use.
-    pub(crate) fn names(&self) -> SessionNames {
-        let scope = lock(&self.scope);
-        let variables = scope.iter_raw().map(|(name, ..)| name.to_owned()).collect();
+    /// The names of the variables at the Rhai prompt.
+    pub(crate) fn variable_names(&self) -> Vec<String> {
+        lock(&self.scope).iter_raw().map(|(name, ..)| name.to_owned()).collect()
+    }
 
-        // A translation may import one of arangosh's modules again, under the same alias.
-        let imported = self
-            .modules
-            .iter()
-            .filter(|(_, module)| !module.path.starts_with("arangosh/"));
-        let mut modules: Vec<String> = imported.map(|(alias, _)| alias.clone()).collect();
-        modules.extend(self.host.context.catalogue.namespaces().map(str::to_owned));
-
-        SessionNames {
-            variables,
-            globals: self.objects().globals(&self.host.context).into_keys().collect(),
-            functions: self
-                .functions
-                .iter_functions()
-                .map(|function| function.name.to_owned())
-                .collect(),
-            modules,
-        }
+    /// The names of the functions and closures that inputs have defined.
+    pub(crate) fn function_names(&self) -> Vec<String> {
+        let functions = self.functions.iter_functions();
+        functions.map(|function| function.name.to_owned()).collect()
     }
 
     /// Name of the value's type in scripts.

@@ -21,9 +21,6 @@ use agencysh_client::http::Endpoint;
 use agencysh_cluster::BackendKind;
 use serde::{Deserialize, Serialize};
 
-/// The server that arangosh connects to without `--server.endpoint`.
-const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
-
 /// The servers that a setting names, or that a run uses.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case", tag = "kind", content = "value")]
@@ -115,24 +112,6 @@ pub enum RunKind {
     Library,
 }
 
-/// The traces of arangosh in a command line.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ArangoshUsage {
-    /// The program has the name `arangosh`, and gets an option of arangosh or none of our commands.
-    pub replaces_arangosh: bool,
-    /// The names of the options that are spelled as in arangosh, also in its configuration files. This omits a
-    /// `--javascript.…` option after one of our commands, which only says where modules are.
-    pub options: Vec<String>,
-}
-
-impl ArangoshUsage {
-    /// Returns an option that shows that the command line was written for arangosh. `--quiet`, for example, does not.
-    pub fn decisive_option(&self) -> Option<&str> {
-        let mut names = self.options.iter().map(String::as_str);
-        names.find(|name| name.starts_with("--server.") || name.starts_with("--javascript."))
-    }
-}
-
 /// The result of [`choose_target`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TargetChoice {
@@ -149,12 +128,14 @@ pub struct TargetConflict(String);
 
 /// Chooses the servers of a run. This reads no file and no variable, and sends no request.
 ///
+/// If no setting names any, `default` takes the place of the default for this kind of run.
+///
 /// # Errors
 /// Two settings of the same origin name different servers.
 pub fn choose_target(
     kind: RunKind,
     settings: &[TargetSetting],
-    arangosh: &ArangoshUsage,
+    default: Option<&Servers>,
 ) -> Result<TargetChoice, TargetConflict> {
     let mut settings = settings.to_vec();
     if kind == RunKind::Test {
@@ -166,7 +147,7 @@ pub fn choose_target(
     named.sort_by_key(|setting| (setting.origin, !matches!(setting.servers, Servers::Endpoints(_))));
     let Some(first) = named.first() else {
         return Ok(TargetChoice {
-            servers: default_servers(kind, empty.first(), arangosh),
+            servers: default.cloned().unwrap_or_else(|| default_servers(kind, empty.first())),
             setting: None,
         });
     };
@@ -209,22 +190,8 @@ fn servers_at(setting: &str, endpoints: &[String]) -> Result<Servers, TargetConf
 }
 
 /// The servers of a run in which no setting names any.
-fn default_servers(kind: RunKind, empty_variable: Option<&TargetSetting>, arangosh: &ArangoshUsage) -> Servers {
-    let option = arangosh.decisive_option();
-    if kind == RunKind::Test && (arangosh.replaces_arangosh || option.is_some()) {
-        let remedy = "--server.endpoint URL, or --embedded for servers of their own";
-        return Servers::Missing(format!("with options of arangosh, tests need {remedy}"));
-    }
-    if arangosh.replaces_arangosh {
-        return Servers::Endpoints(vec![ARANGOSH_ENDPOINT.to_owned()]);
-    }
-
-    // These two were meant for running servers. A health check must not pass on the emulator in their place.
-    if let Some(option) = option {
-        return Servers::Missing(format!(
-            "{option} needs an endpoint, since none is assumed: add --server.endpoint {ARANGOSH_ENDPOINT} or another"
-        ));
-    }
+fn default_servers(kind: RunKind, empty_variable: Option<&TargetSetting>) -> Servers {
+    // It was meant for running servers. A health check must not pass on the emulator in their place.
     if let Some(TargetSetting { name, .. }) = empty_variable {
         return Servers::Missing(format!(
             "{name} is set but empty: give it a value, name an endpoint, or unset it"

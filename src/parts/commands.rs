@@ -1,4 +1,6 @@
-//! The commands of all parts. The program has every part, so there are no switches here.
+//! What the parts add to the program: commands, a front end and a language.
+//!
+//! The program has every part, so there are no switches here.
 
 use clap::Subcommand;
 
@@ -7,8 +9,16 @@ use super::emulation::commands::EmulationCommand;
 use super::javascript::commands::JavaScriptCommand;
 use super::operator::OperatorCommand;
 use super::testing::commands::TestingCommand;
+use crate::console::args::front_end::FrontEnd;
+use crate::console::language::PromptLanguage;
 use crate::console::{CommandResult, GlobalOptions};
 use crate::host::debugging::PausedFailures;
+
+/// The other program whose command line this one takes.
+pub(crate) static FRONT_END: &dyn FrontEnd = &super::javascript::commands::arangosh::Arangosh;
+
+/// The language that the prompt has besides Rhai, into which it is translated.
+pub(crate) static TRANSLATED_LANGUAGE: &dyn PromptLanguage = &super::javascript::prompt::JavaScript;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {

@@ -46,7 +46,9 @@ pub static CATALOGUE: Catalogue = Catalogue::new(
         #[cfg(feature = "cli")]
         &crate::console::keys::LIBRARY,
         #[cfg(feature = "cli")]
-        &crate::repl::LIBRARY,
+        &crate::console::display::LIBRARY,
+        #[cfg(feature = "cli")]
+        &javascript::prompt::LIBRARY,
         #[cfg(feature = "doctor")]
         &agencysh_doctor_library::LIBRARY,
         #[cfg(feature = "testing")]

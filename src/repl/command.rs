@@ -1,12 +1,45 @@
-//! Commands of the REPL, such as `:load`.
+//! Commands of the REPL, such as `:load`. [`COMMANDS`] lists them, and `run_command` runs them.
 
-use std::path::PathBuf;
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
+use agencysh_client::truncated;
+use agencysh_natives as natives;
 use agencysh_runtime::nearest;
+use rhai::Dynamic;
 
+use super::arguments;
 use super::in_home;
+use super::languages::{self, LANGUAGES};
+use super::runner::EntryRunner;
+use crate::console::ExitCode;
+use crate::console::display::is_opaque;
 use crate::console::keys;
+use crate::console::language::Vocabulary;
+use crate::console::output::{self};
+use crate::parts::operator::command_context;
 use crate::parts::operator::command_context::AgencyCommand;
+
+const HELP: &str = "\
+Enter code; its value is printed and stored as `_last`, in Rhai also as `_`. Unfinished code continues on the next line.
+The prompt shows the language, and `:language` switches it. At the Rhai prompt, JavaScript is only translated.
+  help NAME       reference of a function, namespace or arangosh name: help agency::cas, help fs, help SYS_DOWNLOAD
+  help VALUE      the methods of a variable, or one of them: help leader, help leader.suspend
+  help functions  all built-in functions
+  :help           commands such as :doc, :load, :time, :vars
+  exit            exits, like Ctrl-D; Ctrl-C interrupts running code, or clears the line
+Tab completes names, methods, collections, servers, paths of the agency, and the arguments of commands.
+";
+
+/// The message that `:vars` prints at a pause instead of an empty list.
+const NO_VARIABLES: &str = "\
+No variables are known here. Those of a block are lost after a soft check, or if the failed statement has no call.
+To see them, call breakpoint() before that line.
+";
+
+/// Maximum length of a value in `:vars`, in characters.
+const MAX_VALUE_CHARS: usize = 60;
 
 /// The operation that a REPL command selects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -174,6 +207,12 @@ impl<'a> ReplCommand<'a> {
     }
 }
 
+/// The text of `help`.
+fn introduction() -> String {
+    let languages = LANGUAGES.map(|language| language.vocabulary().help);
+    format!("{HELP}{}\n", languages.join("\n"))
+}
+
 /// The text of `:help`.
 pub(super) fn help_text() -> String {
     let commands = program_commands();
@@ -231,7 +270,7 @@ pub(super) fn with_colon(code: &str) -> Option<String> {
 }
 
 /// Returns the code for a command of other database shells, such as `show collections` or `use shop`.
-pub(super) fn equivalent_code(entry: &str, is_javascript: bool) -> Option<String> {
+pub(super) fn equivalent_code(entry: &str, vocabulary: &Vocabulary) -> Option<String> {
     let (verb, argument) = entry.trim().trim_end_matches(';').split_once(' ')?;
     let name = argument.trim_matches([' ', '"', '\'', '`']);
 
@@ -243,13 +282,12 @@ pub(super) fn equivalent_code(entry: &str, is_javascript: bool) -> Option<String
         return None;
     }
 
-    let (rhai, javascript, argument) = match (verb.to_lowercase().as_str(), name.to_lowercase().as_str()) {
-        ("show", "collections" | "tables") => ("db::collections", "db._collections", String::new()),
-        ("show", "databases" | "dbs") => ("db::databases", "db._databases", String::new()),
-        ("use", _) => ("db::use_database", "db._useDatabase", format!("{name:?}")),
+    let (function, argument) = match (verb.to_lowercase().as_str(), name.to_lowercase().as_str()) {
+        ("show", "collections" | "tables") => (vocabulary.list_collections, String::new()),
+        ("show", "databases" | "dbs") => (vocabulary.list_databases, String::new()),
+        ("use", _) => (vocabulary.use_database, format!("{name:?}")),
         _ => return None,
     };
-    let function = if is_javascript { javascript } else { rhai };
     Some(format!("{function}({argument})"))
 }
 
@@ -286,6 +324,217 @@ pub(super) fn expand_path(text: &str) -> PathBuf {
     path.strip_prefix("~/").and_then(in_home).unwrap_or_else(|| path.into())
 }
 
+impl EntryRunner<'_> {
+    pub(super) fn run_command(&mut self, command: ReplCommand<'_>) -> ControlFlow<()> {
+        // `exit` keeps the exit code of the previous entry
+        if !command.is_exit() {
+            self.code = ExitCode::OK;
+        }
+        if let Some(argument) = command.missing_argument() {
+            self.fail(&format!("missing argument: {} {argument}", command.name), None);
+            return ControlFlow::Continue(());
+        }
+
+        match (command.action, command.argument) {
+            (ReplAction::Continue, "") => return self.resume_script(),
+            (ReplAction::Exit, _) => return ControlFlow::Break(()),
+            (ReplAction::Language, name) => self.switch_language(name),
+            (ReplAction::Load, file) => return self.load(&expand_path(file)),
+            (ReplAction::Page, "") => self.show_paged(),
+            (ReplAction::Page, code) => return self.run_code(code, |runner, _| runner.show_paged()),
+            (ReplAction::Time, code) => return self.run_timed(code),
+            (ReplAction::Type, code) => return self.run_code(code, |runner, value| runner.show_type(value)),
+            (ReplAction::Clear, _) => output::write(output::CLEAR_SCREEN),
+            (ReplAction::Doc, name) => self.show_reference(Some(name), ":doc"),
+            (ReplAction::ListCommands, "") => output::write(&help_text()),
+            (ReplAction::Help, "") => output::write(&introduction()),
+            (ReplAction::Help | ReplAction::ListCommands, "functions") => self.show_reference(None, ""),
+            (ReplAction::Help | ReplAction::ListCommands, name) => self.show_help(name),
+            (ReplAction::Save, file) => self.save(file),
+            (ReplAction::Target, "") => {
+                self.show_target();
+                // The note about a reconnect is repeated.
+                self.target_refusal = None;
+            }
+            (ReplAction::Target, url) => self.switch_target(url),
+            (ReplAction::Vars, "") => output::write(&self.variables()),
+            (ReplAction::Vars | ReplAction::Continue, _) => {
+                self.fail(&format!("{} takes no argument", command.name), None)
+            }
+            (ReplAction::Other, arguments) => self.run_other_command(command.name, arguments),
+        }
+
+        ControlFlow::Continue(())
+    }
+
+    /// Runs `:language`. It takes the variables along, and names those that do not arrive as they were in Rhai.
+    fn switch_language(&mut self, word: &str) {
+        let Some(language) = languages::named(word) else {
+            let names = LANGUAGES.map(|language| language.vocabulary().name).join(" or ");
+            return self.fail(&format!("unknown language '{word}'"), Some(&format!("choose {names}")));
+        };
+        let mut session = self.session.borrow_mut();
+        if session.is_in(language) {
+            return;
+        }
+
+        let mut variables = session.variables();
+        variables.retain(|(name, value)| name != "_last" && !languages::is_predefined(&session, name, value));
+        let former = std::mem::replace(&mut session.language, language);
+
+        let mut converted = Vec::new();
+        let mut left_behind = Vec::new();
+        for (name, value) in variables {
+            let in_rhai = session.rhai_variable(&name);
+            let code = language.assignment(&session, &name, &former.expression(&session, &name, &value));
+            // The code fails for a name such as `match`, which Rhai reserves.
+            if !rhai::is_valid_identifier(&name) || session.eval_aside(&code).is_err() {
+                left_behind.push(natives::escape_control_characters(&name).to_string());
+                continue;
+            }
+
+            self.transcript.add_code(&code, true);
+            if let Some((before, after)) = in_rhai.zip(session.variable(&name))
+                && before.type_name() != after.type_name()
+                && session.objects().handle(&after).is_none()
+            {
+                let [before, after] = [&before, &after].map(|value| session.type_name(value));
+                converted.push(format!("{name} from {before} to {after}"));
+            }
+        }
+
+        if !converted.is_empty() {
+            output::note(&format!("note: converted {}", converted.join(", ")));
+        }
+        if !left_behind.is_empty() {
+            let names = left_behind.join(", ");
+            output::note(&format!("note: not available in this language: {names}"));
+        }
+    }
+
+    /// Runs `:continue`, which leaves the REPL of a paused script.
+    fn resume_script(&mut self) -> ControlFlow<()> {
+        if !self.session.borrow().host().is_paused() {
+            self.fail(
+                "no script is paused",
+                Some("`run` and `test` pause at breakpoint(), and with --debug"),
+            );
+            return ControlFlow::Continue(());
+        }
+        self.has_continued = true;
+        ControlFlow::Break(())
+    }
+
+    /// Runs `:time`.
+    fn run_timed(&mut self, code: &str) -> ControlFlow<()> {
+        let begin = Instant::now();
+        self.run_code(code, |runner, value| {
+            let took = begin.elapsed();
+            runner.show(value);
+            output::eprintln(&format!("took {}", format_duration(took)));
+        })
+    }
+
+    fn show_type(&self, value: &Dynamic) {
+        let session = self.session.borrow();
+        output::write(&format!("{}\n", session.type_name(value)));
+    }
+
+    /// Runs `:load`.
+    fn load(&mut self, file: &Path) -> ControlFlow<()> {
+        let path = self.session.borrow().permitted_path(file);
+        match path {
+            Ok(path) => self.run_file(&path, Self::show),
+            Err(error) => self.finish(Err(error), Self::show),
+        }
+    }
+
+    /// The output of `:vars`: a line for each variable, with its type and its shortened value.
+    fn variables(&self) -> String {
+        let session = self.session.borrow();
+        let mut lines = String::new();
+        for (name, value) in session.variables() {
+            if name == "_last" && value.is_unit() {
+                continue;
+            }
+            let value = session.objects().handle(&value).unwrap_or(value);
+            if is_opaque(&value) {
+                lines.push_str(&format!("{name}: {}\n", session.type_name(&value)));
+                continue;
+            }
+            let shown = truncated(&natives::compact(&value), MAX_VALUE_CHARS);
+            lines.push_str(&format!("{name}: {} = {shown}\n", session.type_name(&value)));
+        }
+
+        if lines.is_empty() && session.host().is_paused() {
+            return NO_VARIABLES.to_owned();
+        }
+        lines
+    }
+
+    /// Runs an agencysh command, or reports that there is none with this name.
+    fn run_other_command(&mut self, name: &str, arguments: &str) {
+        if program_commands().iter().any(|known| known == name) {
+            self.code = self.run_program_command(&name[1..], arguments);
+            return;
+        }
+
+        let hint = match nearest_command(name) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => "`:help` lists all commands".to_owned(),
+        };
+        self.fail(&format!("unknown REPL command '{name}'"), Some(&hint));
+    }
+
+    /// Runs an agencysh command. `arguments` are separated and quoted as in a shell.
+    ///
+    /// The output of a command that only reports is collected, so that it can be paged. Other commands print as they
+    /// go, and are noted in the transcript, because later entries may depend on their effects.
+    fn run_program_command(&mut self, name: &str, arguments: &str) -> ExitCode {
+        let Some(words) = shlex::split(arguments) else {
+            self.reporter.message("a quote is not closed", None);
+            return ExitCode::USAGE;
+        };
+
+        if !arguments::is_report(name, &words) {
+            let is_trial = words
+                .iter()
+                .any(|word| ["-h", "--help", "--dry-run"].contains(&word.as_str()));
+            let code = self.run_words(name, words);
+            if code == ExitCode::OK && !is_trial {
+                self.transcript.add_command(&format!(":{name} {arguments}"));
+            }
+            return code;
+        }
+
+        let (code, held) = output::hold(|| self.run_words(name, words));
+        if !self.page_if_long(&held.text) {
+            output::write(&held.text);
+        }
+        held.notes.iter().for_each(|note| output::eprintln(note));
+        code
+    }
+
+    fn run_words(&self, name: &str, words: Vec<String>) -> ExitCode {
+        let session = self.session.borrow();
+        if keys::source(name).is_some() {
+            return keys::run_words(session.host(), &self.reporter, name, words);
+        }
+        command_context::run_words(self.options, session.host(), [vec![name.to_owned()], words].concat())
+    }
+}
+
+fn format_duration(duration: Duration) -> String {
+    let seconds = duration.as_secs_f64();
+    if seconds < 1e-3 {
+        format!("{:.1} µs", seconds * 1e6)
+    } else if seconds < 1.0 {
+        format!("{:.2} ms", seconds * 1e3)
+    } else {
+        format!("{seconds:.3} s")
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -315,5 +564,11 @@ mod tests {
         assert_eq!(nearest_command(":tmie").as_deref(), Some(":time"));
         assert_eq!(nearest_command(":staus").as_deref(), Some(":status"));
         assert_eq!(nearest_command(":something"), None);
+    }
+
+    #[test]
+    fn durations_have_the_unit_that_fits() {
+        let shown = [1_500, 2_500_000, 3_000_000_000].map(|n| format_duration(Duration::from_nanos(n)));
+        assert_eq!(shown, ["1.5 µs", "2.50 ms", "3.000 s"]);
     }
 }

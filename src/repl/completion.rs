@@ -8,75 +8,20 @@
 
 use agencysh_natives::handle;
 use agencysh_natives::{escape_control_characters, open_tree};
-use agencysh_runtime::reference::methods_by_type;
 use agencysh_runtime::reference::{NativeDoc, Signature};
 use agencysh_syntax::cursor::{CursorContext, Receiver, unfinished_call};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
 
+use super::languages;
 use super::lookup::{ClusterNames, NameKind};
 use super::tokens::KEYWORDS;
-use crate::host::ReplSession;
+use crate::console::language::ObjectKind;
+use crate::console::language::PromptSession;
 use crate::parts::CATALOGUE;
 use crate::parts::doc;
 use crate::parts::editor::Inference;
-use crate::parts::javascript::{inspection, member_name};
-
-/// The module of arangosh's `db`, whose members include the collections.
-const DB: &str = "arangosh/db";
-
-/// The objects that the JavaScript prompt has without a declaration, each with its module.
-const JAVASCRIPT_OBJECTS: [(&str, &str); 3] = [
-    ("agencyMgr", "arangosh/agency_mgr"),
-    ("arango", "arangosh/arango"),
-    ("db", DB),
-];
-
-/// The other words with which JavaScript usually begins.
-const JAVASCRIPT_WORDS: &[&str] = &[
-    "Array",
-    "Date",
-    "Error",
-    "JSON",
-    "Map",
-    "Math",
-    "Number",
-    "Object",
-    "Set",
-    "String",
-    "break",
-    "case",
-    "catch",
-    "class",
-    "console",
-    "const",
-    "continue",
-    "delete",
-    "else",
-    "false",
-    "finally",
-    "for",
-    "function",
-    "if",
-    "instanceManager",
-    "instanceof",
-    "let",
-    "new",
-    "null",
-    "print(",
-    "require(",
-    "return",
-    "switch",
-    "this",
-    "throw",
-    "true",
-    "try",
-    "typeof",
-    "undefined",
-    "var",
-    "while",
-];
 
 /// A candidate that is inserted as it is shown.
 pub(super) fn candidate(name: impl Into<String>) -> Pair {
@@ -111,24 +56,18 @@ pub(super) fn matching(mut candidates: Vec<Pair>, prefix: &str) -> Vec<Pair> {
 
 /// Sources of the completion candidates.
 pub(super) struct CompletionSources<'a> {
-    pub(super) session: &'a ReplSession,
+    pub(super) session: &'a PromptSession,
     pub(super) names: &'a ClusterNames,
 }
 
 impl CompletionSources<'_> {
     /// The candidates for the word or string that follows `before`. `typed` is the part that has been typed so far.
     pub(super) fn candidates(&self, context: &CursorContext<'_>, before: &str, typed: &str) -> Vec<Pair> {
-        let is_javascript = self.session.uses_javascript;
+        if let Some(words) = self.session.language.words_at(self.session, context, before) {
+            return words.into_iter().map(candidate).collect();
+        }
         match context {
-            CursorContext::Name if is_javascript => self.names(before.trim().is_empty()),
-            CursorContext::Import
-            | CursorContext::ModuleItem { .. }
-            | CursorContext::StringArgument { module: Some(_), .. }
-                if is_javascript =>
-            {
-                Vec::new()
-            }
-            CursorContext::ModuleItem { module } => self.module_items(module),
+            CursorContext::Name => self.names(before.trim().is_empty()),
             CursorContext::Member { receiver } => self.members(receiver),
             CursorContext::Key { receiver } => self.keys(receiver),
             CursorContext::StringArgument {
@@ -140,36 +79,13 @@ impl CompletionSources<'_> {
                 let kind = callee.and_then(|callee| argument_kind(callee, before, typed));
                 kind.map_or_else(Vec::new, |kind| name_candidates(self.names, &kind, escaped))
             }
-            CursorContext::Import => CATALOGUE.public_module_names().into_iter().map(candidate).collect(),
-            CursorContext::Name => {
-                // Within the options map of a call, only its keys are offered.
-                let option_keys = infer(self.session, before, |types| types.option_keys(types.index.text.len()));
-                match option_keys {
-                    Some(keys) => keys.into_iter().map(|key| candidate(format!("{key}: "))).collect(),
-                    None => self.names(before.trim().is_empty()),
-                }
-            }
+            CursorContext::Import | CursorContext::ModuleItem { .. } => Vec::new(),
         }
-    }
-
-    /// What may follow `module::`. A module that the session has imported hides a namespace of the same name.
-    fn module_items(&self, module: &str) -> Vec<Pair> {
-        let functions = self.session.functions();
-        let imported = functions
-            .iter()
-            .filter(|function| function.module.as_deref() == Some(module));
-        let mut items: Vec<Pair> = imported.map(|function| call(&function.name)).collect();
-        if items.is_empty() {
-            let listed = CATALOGUE.function_docs(module).filter(|doc| !doc.is_internal);
-            items.extend(listed.map(|doc| call(&doc.name)));
-            items.extend(CATALOGUE.constants(module).into_iter().flatten().map(candidate));
-        }
-        items
     }
 
     /// The keys of a value, as they are written in a string.
     fn keys(&self, receiver: &Receiver<'_>) -> Vec<Pair> {
-        if session_namespace(self.session, receiver).as_deref() == Some(DB) {
+        if session_namespace(self.session, receiver).is_some_and(|namespace| is_database(&namespace)) {
             return name_candidates(self.names, &NameKind::Collections, escaped);
         }
 
@@ -192,12 +108,8 @@ impl CompletionSources<'_> {
         let documented = documented_methods(&namespace);
         let mut members: Vec<Pair> = documented.iter().filter_map(|doc| documented_member(doc)).collect();
         if documented.is_empty() {
-            if !self.session.uses_javascript {
-                members.extend(rhai_methods(&namespace).into_iter().map(call));
-            }
-            for name in inspection::built_in_methods(&value) {
-                members.push(call(name));
-            }
+            members.extend(self.session.language.methods_of_type(&namespace).into_iter().map(call));
+            members.extend(languages::methods_of_object(&value).map(call));
         } else {
             // The other members of a handle are private if they start with an underscore.
             properties.retain(|(name, value)| !name.starts_with('_') && !value.is_fnptr());
@@ -207,7 +119,7 @@ impl CompletionSources<'_> {
             members.extend(handle.properties.iter().copied().map(candidate));
         }
 
-        if namespace == DB {
+        if is_database(&namespace) {
             let collections = self.names.get(&NameKind::Collections).into_iter();
             members.extend(collections.filter(|name| is_identifier(name)).map(candidate));
             if self.names.is_pending(&NameKind::Collections) {
@@ -231,39 +143,13 @@ impl CompletionSources<'_> {
             names.extend(["clear", "exit", "help"].map(candidate));
         }
 
-        if self.session.uses_javascript {
-            names.extend(JAVASCRIPT_OBJECTS.map(|(name, _)| candidate(name)));
-            names.extend(JAVASCRIPT_WORDS.iter().copied().map(candidate));
-        } else {
-            names.extend(self.rhai_names());
-        }
-        names
-    }
-
-    /// Functions, modules and keywords.
-    fn rhai_names(&self) -> Vec<Pair> {
-        let mut names = Vec::new();
-        for function in self.session.functions() {
-            if function.module.is_none() {
-                names.push(call(&function.name));
-            }
-        }
-
-        for namespace in CATALOGUE.namespaces() {
-            names.push(candidate(format!("{namespace}::")));
-        }
-        for (alias, _) in self.session.modules() {
-            names.push(candidate(format!("{alias}::")));
-        }
-
-        names.extend(KEYWORDS.iter().copied().map(candidate));
-        names.extend(["print", "sleep", "exit", "type_of", "breakpoint"].map(call));
+        names.extend(self.session.language.names(self.session).into_iter().map(candidate));
         names
     }
 }
 
 /// Asks the language server's inference about code that follows the imports and variables of the session.
-fn infer<T>(session: &ReplSession, code: &str, query: impl Fn(&Inference<'_>) -> T) -> T {
+pub(super) fn infer<T>(session: &PromptSession, code: &str, query: impl Fn(&Inference<'_>) -> T) -> T {
     let imports = session
         .modules()
         .map(|(alias, path)| format!("import {path:?} as {alias};"));
@@ -275,7 +161,7 @@ fn infer<T>(session: &ReplSession, code: &str, query: impl Fn(&Inference<'_>) ->
 }
 
 /// The value of an expression, if it is known without running code.
-pub(super) fn value_of(session: &ReplSession, receiver: &Receiver<'_>) -> Option<Dynamic> {
+pub(super) fn value_of(session: &PromptSession, receiver: &Receiver<'_>) -> Option<Dynamic> {
     match receiver {
         Receiver::String => Some("".into()),
         Receiver::Variable { name, keys } => keys.iter().try_fold(session.variable(name)?, |value, key| {
@@ -289,16 +175,16 @@ pub(super) fn value_of(session: &ReplSession, receiver: &Receiver<'_>) -> Option
     }
 }
 
-/// The members of a map, a tree, or an object of JavaScript.
+/// The members of a map, a tree, or an object.
 fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
     match open_tree(value.clone()).try_cast::<Map>() {
         Some(map) => map.into_iter().map(|(key, value)| (key.into(), value)).collect(),
-        None => crate::parts::CATALOGUE.objects().properties(value),
+        None => CATALOGUE.objects().properties(value),
     }
 }
 
 /// The name under which the reference documents the methods of an expression: a type, or a module.
-pub(super) fn namespace_of(session: &ReplSession, receiver: &Receiver<'_>) -> Option<String> {
+pub(super) fn namespace_of(session: &PromptSession, receiver: &Receiver<'_>) -> Option<String> {
     session_namespace(session, receiver).or_else(|| {
         let code = match receiver {
             Receiver::Expression(code) => (*code).to_owned(),
@@ -313,9 +199,9 @@ pub(super) fn namespace_of(session: &ReplSession, receiver: &Receiver<'_>) -> Op
 }
 
 /// The namespace of an expression, if it follows from the session's variables without inference.
-fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<String> {
+fn session_namespace(session: &PromptSession, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
-        let value = crate::parts::CATALOGUE.objects().handle(&value).unwrap_or(value);
+        let value = CATALOGUE.objects().handle(&value).unwrap_or(value);
         // Some types have another name in signatures.
         let type_name = match session.type_name(&value) {
             "()" => return None,
@@ -331,57 +217,52 @@ fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<S
     }
 
     match receiver {
-        Receiver::Variable { name, keys } if keys.is_empty() && session.uses_javascript => {
-            let (_, module) = JAVASCRIPT_OBJECTS.into_iter().find(|(object, _)| object == name)?;
-            Some(module.to_owned())
+        Receiver::Variable { name, keys } if keys.is_empty() => {
+            let mut objects = session.language.vocabulary().objects.iter();
+            let (_, namespace) = objects.find(|(object, _)| object == name)?;
+            Some((*namespace).to_owned())
         }
         Receiver::Variable { name, keys } if keys.len() == 1 => {
-            // Any member of `db`, such as `db.orders`, is taken for a collection.
+            // Any member of a database is taken for a collection.
             let owner = session_namespace(session, &Receiver::Variable { name, keys: Vec::new() })?;
-            if owner != DB {
-                return None;
+            match languages::object_kind(&owner)? {
+                ObjectKind::Database(of_collections) => Some(of_collections.to_owned()),
+                _ => None,
             }
-            Some("arangosh/collection".to_owned())
         }
         _ => None,
     }
 }
 
-/// The methods in a namespace of the reference. In an arangosh module, every function is a method of the module object.
+/// Returns whether the members of a namespace's object include the collections.
+fn is_database(namespace: &str) -> bool {
+    matches!(languages::object_kind(namespace), Some(ObjectKind::Database(_)))
+}
+
+/// The methods in a namespace of the reference. If that documents an object, every function is a method of it.
 pub(super) fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
     if let Some(handle) = handle::type_named(namespace) {
         return CATALOGUE.method_docs(handle).collect();
     }
 
-    let is_object = namespace.starts_with(doc::ARANGOSH_PREFIX);
+    let is_object = languages::object_kind(namespace).is_some();
     let docs = doc::functions().iter();
     docs.filter(|doc| doc.namespace == namespace && (doc.is_method || is_object))
         .collect()
 }
 
-/// The names of the methods that Rhai itself has for a type.
-pub(super) fn rhai_methods(type_name: &str) -> Vec<&'static str> {
-    let of_type = methods_by_type()
-        .iter()
-        .filter(|(name, _)| name.eq_ignore_ascii_case(type_name));
-    of_type.flat_map(|(_, names)| names).map(String::as_str).collect()
-}
-
-/// The candidate for a method, by the conventions of `crates/javascript/js/arangosh/README.md` where they apply.
+/// The candidate for a method, as the language writes it whose object has that method.
 fn documented_member(doc: &NativeDoc) -> Option<Pair> {
-    if !doc.namespace.starts_with(doc::ARANGOSH_PREFIX) {
-        return Some(call(&doc.name));
-    }
-    match doc.name.strip_prefix("get_") {
-        Some(property) => Some(candidate(property)),
-        None if ["member", "assigned"].contains(&doc.name.as_str()) => None,
-        None => Some(call(member_name(&doc.name))),
+    let mut languages = languages::LANGUAGES.iter();
+    match languages.find(|language| language.object_kind(&doc.namespace).is_some()) {
+        Some(language) => language.member(doc).map(candidate),
+        None => Some(call(&doc.name)),
     }
 }
 
 /// The reference of a method of `receiver`, or else of a function of `module`.
 fn documented_function(
-    session: &ReplSession,
+    session: &PromptSession,
     module: Option<&str>,
     receiver: Option<&Receiver<'_>>,
     name: &str,
@@ -404,7 +285,8 @@ fn argument_kind(callee: &NativeDoc, before: &str, typed: &str) -> Option<NameKi
     let kind = NameKind::of_parameter(&parameter.name, &parent)?;
 
     // Other functions take the path of a file or of a request, or the key of a document.
-    let is_of_agency = ["agency", "arangosh/agency_mgr"].contains(&callee.namespace.as_str());
+    let is_of_agency =
+        callee.namespace == "agency" || languages::object_kind(&callee.namespace) == Some(ObjectKind::Agency);
     match kind {
         NameKind::Keys(_) if !is_of_agency => None,
         kind => Some(kind),
@@ -434,13 +316,16 @@ pub(super) fn help_topics(prefix: &str) -> Vec<Pair> {
     matching(topics.into_iter().map(candidate).collect(), prefix)
 }
 
-/// Returns the topic that a call such as `help()`, `help("fs")` or arangosh's `db._help()` asks for.
-pub(super) fn topic_of_help_call(session: &ReplSession, entry: &str) -> Option<String> {
+/// Returns the topic that a call such as `help()` or `help("fs")`, or an object's method for help, asks for.
+pub(super) fn topic_of_help_call(session: &PromptSession, entry: &str) -> Option<String> {
     let call = entry.trim().trim_end_matches(';').strip_suffix(')')?;
     let (context, name, _) = unfinished_call(call)?;
     let (callee, argument) = call.split_once('(')?;
     let is_only_call = !callee.contains([' ', '\n', ';', '=']) && !argument.contains('(');
-    if !is_only_call || !["help", "_help"].contains(&name) || session.has_function(name) {
+    let is_help = languages::LANGUAGES
+        .iter()
+        .any(|language| language.vocabulary().help_function == name);
+    if !is_only_call || !is_help || session.has_function(name) {
         return None;
     }
 
@@ -476,7 +361,7 @@ fn is_identifier(key: &str) -> bool {
 }
 
 /// The rest of the signature for the unfinished call at the end of `line`.
-pub(super) fn signature_hint(line: &str, session: &ReplSession) -> Option<String> {
+pub(super) fn signature_hint(line: &str, session: &PromptSession) -> Option<String> {
     let is_before_argument = line.trim_end().ends_with(['(', ',']);
     if !is_before_argument {
         return None;
@@ -494,7 +379,7 @@ pub(super) fn signature_hint(line: &str, session: &ReplSession) -> Option<String
 }
 
 /// The signature of a function of the session, or else of a documented one.
-fn signature(context: &CursorContext<'_>, function: &str, session: &ReplSession) -> Option<Signature> {
+fn signature(context: &CursorContext<'_>, function: &str, session: &PromptSession) -> Option<Signature> {
     let module = match context {
         CursorContext::ModuleItem { module } => Some(*module),
         _ => None,

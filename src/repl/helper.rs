@@ -18,13 +18,14 @@ use super::completion::{self, CompletionSources};
 use super::indentation::Indentation;
 use super::lookup::ClusterNames;
 use super::pasted::without_prompts;
-use super::{command, language, tokens};
-use crate::host::{ReplSession, TargetProbe};
+use super::{command, languages, tokens};
+use crate::console::language::PromptSession;
+use crate::host::TargetProbe;
 use crate::parts::CATALOGUE;
 
 /// Uses the session without running code.
 pub(super) struct LineHelper {
-    session: Rc<RefCell<ReplSession>>,
+    session: Rc<RefCell<PromptSession>>,
     names: ClusterNames,
     files: FilenameCompleter,
     indentation: Indentation,
@@ -38,7 +39,7 @@ pub(super) struct LineHelper {
 }
 
 impl LineHelper {
-    pub(super) fn new(session: Rc<RefCell<ReplSession>>, probe: TargetProbe, indentation: Indentation) -> Self {
+    pub(super) fn new(session: Rc<RefCell<PromptSession>>, probe: TargetProbe, indentation: Indentation) -> Self {
         Self {
             session,
             names: ClusterNames::new(probe),
@@ -53,7 +54,7 @@ impl LineHelper {
     pub(super) fn is_complete(&self, lines: &str) -> bool {
         let text = &without_prompts(lines);
         let code = ReplCommand::parse(text).map_or(Some(text.as_str()), |command| command.code());
-        code.is_none_or(|code| !language::is_incomplete(&self.session.borrow(), code))
+        code.is_none_or(|code| !languages::is_incomplete(&self.session.borrow(), code))
     }
 
     /// Completes a file name. `typed` is the part typed so far, at the end of `before`.

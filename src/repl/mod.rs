@@ -8,9 +8,10 @@
 //! pass each entry to an `EntryRunner`, which runs it, prints its result, and remembers its exit code. The other
 //! modules have these parts:
 //!
-//! * Running an entry: `runner`, `command` (commands such as `:load`), `language` (Rhai or JavaScript), and
-//!   `transcript` (the script that `:save` writes). `startup_file` checks a pipe against `~/.agencyshrc`.
-//! * Output: `show` (the text for a value), `value_help` (the methods of a value), and `pager`.
+//! * Running an entry: `runner` (code), `command` (commands such as `:load`), `target` (`:target`, and moves to another
+//!   cluster), and `transcript` (`:save`). `startup_file` checks a pipe against `~/.agencyshrc`.
+//! * Languages: `languages` lists them. Each is a `PromptLanguage`, of which `rhai_language` is the one for Rhai.
+//! * Output: `show` (values and help), `value_help` (the methods of a value), and `pager`.
 //! * Input: `prompt`, `history`, `helper` (the callbacks of the line editor), `tokens` (highlighting), `indentation`,
 //!   and `pasted` (prompts in pasted text).
 //! * Completion: `completion` (in code), `arguments` (after a command), and `lookup` (names in the cluster).
@@ -22,15 +23,17 @@ mod completion;
 mod helper;
 mod history;
 mod indentation;
-mod language;
+mod languages;
 mod lookup;
 mod pager;
 mod pasted;
 pub(crate) mod pause;
 mod prompt;
+mod rhai_language;
 mod runner;
-pub(crate) mod show;
+mod show;
 pub(crate) mod startup_file;
+mod target;
 mod tokens;
 mod transcript;
 mod value_help;
@@ -53,24 +56,17 @@ use history::ReplHistory;
 use indentation::Indentation;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use prompt::Prompt;
+use rhai_language::Rhai;
 use runner::EntryRunner;
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
 use crate::console::args::connection::TargetSummary;
+use crate::console::language::PromptLanguage;
+use crate::console::language::PromptSession;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::{ReplSession, TargetProbe};
-use crate::parts::javascript;
-
-use agencysh_runtime::library::{Library, rhai_modules};
-
-/// The module `display`, which shows lists of handles as tables.
-pub(crate) static LIBRARY: Library = Library {
-    modules: rhai_modules!("src/repl"),
-    internal: &["display"],
-    ..Library::EMPTY
-};
 
 /// Interval at which a dumb terminal is checked for Ctrl-C, and the silence that ends a paste.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -103,8 +99,7 @@ enum ReplEnding {
 pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let host = crate::console::args::options::build(options.announcing_builder()?)?;
-    let mut session = ReplSession::new(host);
-    session.uses_javascript = options.profile.is_arangosh();
+    let session = PromptSession::new(ReplSession::new(host), options.profile().language().unwrap_or(&Rhai));
     interrupt::on_ctrl_c_in_repl(session.host().interrupt_handle());
     output::eprintln(concat!(
         "agencysh ",
@@ -122,7 +117,7 @@ pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
 fn run_in_terminal(
     options: &GlobalOptions,
     args: &ReplArgs,
-    session: ReplSession,
+    session: PromptSession,
     target: TargetSummary,
 ) -> ReplEnding {
     let Ok(mut repl) = TerminalRepl::new(options, args, session, target) else {
@@ -147,7 +142,7 @@ struct TerminalRepl<'a> {
     history: ReplHistory,
     prompt: Prompt,
     /// The runner changes the session, and the editor reads it for completion.
-    session: Rc<RefCell<ReplSession>>,
+    session: Rc<RefCell<PromptSession>>,
     /// Sends the requests that no entry has asked for: those for the prompt and for completion.
     background_probe: TargetProbe,
 }
@@ -158,7 +153,7 @@ impl<'a> TerminalRepl<'a> {
     fn new(
         options: &'a GlobalOptions,
         args: &'a ReplArgs,
-        session: ReplSession,
+        session: PromptSession,
         target: TargetSummary,
     ) -> rustyline::Result<Self> {
         // In a simulation, requests take time. None may pass during a pause unless the user runs something.
@@ -244,8 +239,8 @@ impl<'a> TerminalRepl<'a> {
             Default::default()
         } else {
             let has_failed = self.runner.code != ExitCode::OK;
-            let uses_javascript = self.session.borrow().uses_javascript;
-            self.prompt.text(has_failed, self.runner.last_duration, uses_javascript)
+            let language = self.session.borrow().language.vocabulary().short_name;
+            self.prompt.text(has_failed, self.runner.last_duration, language)
         };
 
         if let Some(helper) = self.editor.helper_mut() {
@@ -319,7 +314,7 @@ fn editor_config(options: &GlobalOptions) -> rustyline::Result<Config> {
 /// Creates the line editor, with completion and automatic indentation.
 fn new_editor(
     options: &GlobalOptions,
-    session: &Rc<RefCell<ReplSession>>,
+    session: &Rc<RefCell<PromptSession>>,
     probe: &TargetProbe,
     history: FileHistory,
 ) -> rustyline::Result<LineEditor> {
@@ -359,13 +354,16 @@ fn read_unedited(prompt: &str, helper: &LineHelper) -> rustyline::Result<String>
     }
 }
 
-/// Runs each statement of JavaScript on stdin as soon as it is complete, as arangosh does with a pipe.
+/// Runs each statement on stdin as soon as it is complete, as arangosh does with a pipe.
 ///
 /// An entry that fails makes the exit code a failure. It stops the later ones only if it was to leave the server.
-pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
+pub(crate) fn run_piped(
+    options: &GlobalOptions,
+    args: &ReplArgs,
+    language: &'static dyn PromptLanguage,
+) -> CommandResult {
     let target = options.connection.target_summary()?;
-    let mut session = ReplSession::new(options.script_host()?);
-    session.uses_javascript = true;
+    let session = PromptSession::new(ReplSession::new(options.script_host()?), language);
     interrupt::on_ctrl_c(session.host().interrupt_handle());
 
     let probe = session.probe(target.exists);
@@ -395,7 +393,7 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         }
 
         // It may have failed before the call, for example at an undefined password.
-        let has_stayed = target.use_number() == uses && names_reconnect(&entry);
+        let has_stayed = target.use_number() == uses && names_reconnect(&entry, language);
         let is_move = target.excursion().is_some() || has_stayed || is_meant_as_target(&entry);
         match next {
             ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_move => {
@@ -421,13 +419,15 @@ fn is_meant_as_target(entry: &str) -> bool {
 }
 
 /// Returns whether an entry calls a method that changes the connection, perhaps misspelt.
-fn names_reconnect(entry: &str) -> bool {
+fn names_reconnect(entry: &str, language: &dyn PromptLanguage) -> bool {
     let mut methods = entry
         .split('.')
         .skip(1)
         .filter_map(|rest| Some(rest.split_once('(')?.0));
     methods.any(|name| {
-        ["reconnect", "connectHandle"]
+        language
+            .vocabulary()
+            .connecting_methods
             .iter()
             .any(|known| strsim::damerau_levenshtein(known, name) <= 1)
     })
@@ -437,17 +437,17 @@ fn names_reconnect(entry: &str) -> bool {
 #[derive(PartialEq, Eq)]
 enum Completeness {
     Complete,
-    /// They end inside brackets or a template of JavaScript.
+    /// They end inside brackets or a string.
     Unclosed,
     /// Something else is missing, as after `1 +`.
     Unfinished,
 }
 
 impl Completeness {
-    fn of(entry: &str, session: &ReplSession) -> Self {
-        if session.uses_javascript && javascript::has_open_end(entry) {
+    fn of(entry: &str, session: &PromptSession) -> Self {
+        if session.language.has_open_end(entry) {
             Self::Unclosed
-        } else if language::is_incomplete(session, entry) {
+        } else if languages::is_incomplete(session, entry) {
             Self::Unfinished
         } else {
             Self::Complete
@@ -456,7 +456,7 @@ impl Completeness {
 }
 
 /// Reads lines until they form a complete entry, or stdin ends. Returns `None` if no line is left.
-fn read_piped_entry(input: impl BufRead, session: &RefCell<ReplSession>) -> CommandResult<Option<String>> {
+fn read_piped_entry(input: impl BufRead, session: &RefCell<PromptSession>) -> CommandResult<Option<String>> {
     // Reading from a pipe may block forever, and no script is running that Ctrl-C could interrupt.
     interrupt::exit_on_next();
 
@@ -475,7 +475,8 @@ fn read_piped_entry(input: impl BufRead, session: &RefCell<ReplSession>) -> Comm
         // Parsing a long list or function again after each of its lines would take quadratic time. So two kinds of
         // lines are taken not to complete the entry: one that is valid by itself, and therefore closes no bracket, and
         // one that ends in a comma or an opening bracket outside of a comment.
-        let stays_unclosed = completeness == Completeness::Unclosed && javascript::is_valid(&line);
+        let stays_unclosed =
+            completeness == Completeness::Unclosed && session.borrow().language.is_self_contained(&line);
         let is_continued = line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//");
         if stays_unclosed || is_continued {
             continue;

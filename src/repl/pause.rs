@@ -6,7 +6,9 @@ use agencysh_natives::escape_control_characters;
 use agencysh_os::lock;
 use agencysh_runtime::script::debugger::{AfterPause, PauseReason};
 
+use super::rhai_language::Rhai;
 use super::{ReplArgs, ReplEnding, run_in_terminal};
+use crate::console::language::PromptSession;
 use crate::console::{GlobalOptions, interrupt, output};
 use crate::host::debugging::{Debugging, Pause, PausedFailures};
 
@@ -80,7 +82,7 @@ fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -
     let mut target = options.connection.target_summary().unwrap_or_default();
     target.name = Some("that of the paused script".to_owned());
     let ending = interrupt::during_pause(session.host().interrupt_handle(), || {
-        run_in_terminal(options, &args, session, target)
+        run_in_terminal(options, &args, PromptSession::new(session, &Rhai), target)
     });
 
     match (ending, reason) {

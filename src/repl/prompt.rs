@@ -73,10 +73,10 @@ impl Prompt {
     }
 
     /// The prompt without and with colours; `last` is the duration of the last command.
-    pub(super) fn text(&self, has_failed: bool, last: Duration, uses_javascript: bool) -> (String, String) {
+    pub(super) fn text(&self, has_failed: bool, last: Duration, language: &str) -> (String, String) {
         let plain = match &self.template {
             Some(template) => self.expand(template, last),
-            None => self.default_text(if uses_javascript { "js" } else { "rhai" }),
+            None => self.default_text(language),
         };
 
         let color = if has_failed { BOLD_RED } else { BOLD_GREEN };

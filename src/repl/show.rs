@@ -1,219 +1,106 @@
-//! Formats values for display in the REPL.
-//!
-//! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor. To show a
-//! handle, `display.rhai` asks the cluster for its present state.
+//! Shows values and help: in the pager if they are long, and in colours.
 
-use agencysh_model::words;
-use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
-use agencysh_runtime::handle::HandleType;
-use rhai::{Array, Dynamic};
-use serde::Deserialize;
+use rhai::Dynamic;
 
+use super::languages::LANGUAGES;
+use super::runner::EntryRunner;
 use super::tokens::{Token, TokenKind, colorize};
-use crate::console::output;
-use crate::host::{HostError, ReplSession, RunResult, ScriptOutcome};
-
-/// Maximum number of rows that a cursor shows, as in mongosh.
-const MAX_CURSOR_ROWS: usize = 20;
+use super::{has_typed_ahead, pager, value_help};
+use crate::console::command_runner;
+use crate::console::display::{self, ShownValue};
+use crate::console::output::{self};
+use crate::parts::doc;
 
 const KEY: &str = "\x1b[1;34m";
 const STRING: &str = "\x1b[1;35m";
 const NUMBER: &str = "\x1b[1;32m";
 const LITERAL: &str = "\x1b[33m";
 
-/// A value as text.
-pub(super) struct ShownValue {
-    pub(super) text: String,
-    /// Whether the text is JSON, which can be coloured.
-    pub(super) is_data: bool,
-    /// Lines that follow the text, such as the number of rows.
-    pub(super) notes: Vec<String>,
-}
-
-impl ShownValue {
-    fn data(text: String) -> Self {
-        Self {
-            is_data: true,
-            ..Self::plain(text)
+impl EntryRunner<'_> {
+    /// Shows the value of the last entry: in the pager if it is long, and shortened if it cannot be paged.
+    pub(super) fn show(&mut self, value: &Dynamic) {
+        if value.is_unit() {
+            return;
         }
-    }
-
-    fn plain(text: String) -> Self {
-        Self {
-            text,
-            is_data: false,
-            notes: Vec::new(),
+        // A program that reads the output expects all of it, in the layout of the language that it has asked for.
+        if !output::is_interactive() {
+            let print = self.first_language.vocabulary().print_function;
+            let printed = self.session.borrow_mut().eval_aside(&format!("{print}(_last)"));
+            if let Err(error) = printed {
+                self.reporter.host_error(&error);
+            }
+            return;
         }
-    }
-}
+        let Some(mut shown) = self.last_value() else { return };
 
-/// The result of `display::cursor`.
-#[derive(Deserialize)]
-struct CursorRows {
-    rows: Vec<serde_json::Value>,
-    has_more: bool,
-    warnings: Vec<String>,
-    /// The name of the method that returns all remaining rows.
-    reader: String,
-}
-
-/// The result of `display::states`.
-#[derive(Deserialize)]
-struct States {
-    /// The keys of a row that identify its handle.
-    names: Vec<String>,
-    /// The keys of a row that describe the state of its handle.
-    columns: Vec<String>,
-    rows: Vec<serde_json::Value>,
-}
-
-/// Returns the text for `_`, the last value of a session.
-///
-/// # Errors
-/// The query of a cursor fails, or the user interrupts the requests.
-pub(super) fn last_value(session: &mut ReplSession) -> Result<ShownValue, HostError> {
-    let value = session.variable("_last").unwrap_or_default();
-
-    if let Some(kind) = kind_of(session, &value) {
-        if let Some(cursor) = call_display(session, "cursor", &kind, "_")? {
-            return Ok(cursor_text(cursor));
+        let paint = |text: &str| self.paint(shown.is_data, text);
+        let is_paged = self.may_page() && pager::page_if_long(&shown.text, paint);
+        if !is_paged && !shown.text.is_empty() {
+            let (text, omitted) = pager::truncate(&shown.text);
+            output::write(&format!("{}\n", paint(&text)));
+            if let Some(omitted) = omitted {
+                shown.notes.insert(0, format!("… {omitted}; `:page` shows all"));
+            }
         }
-        if let Some(states) = call_display(session, "states", &kind, "[_]")? {
-            return Ok(ShownValue::plain(state_line(&value, &states)));
-        }
-    } else if let Some(kind) = kind_of_elements(session, &value)
-        && let Some(states) = call_display(session, "states", &kind, "_")?
-    {
-        return Ok(ShownValue::plain(table(states)?));
-    }
-
-    if is_opaque(&value) {
-        return Ok(ShownValue::plain(format!("[{}]", session.type_name(&value))));
-    }
-    Ok(ShownValue::data(natives::pretty(&value)))
-}
-
-/// Prints the value of a script if it is a handle or a list of them. Any other value is returned as plain data.
-pub(crate) fn print_handles(session: &mut ReplSession, mut outcome: ScriptOutcome) -> RunResult {
-    if kind_of(session, &outcome.value).is_some() || kind_of_elements(session, &outcome.value).is_some() {
-        session.set_last_value(&outcome);
-        let shown = last_value(session)?;
-        shown.text.lines().for_each(|line| output::write(&format!("{line}\n")));
         shown.notes.iter().for_each(|note| output::note(note));
-        outcome.value = Dynamic::UNIT;
-    }
-    outcome.value = natives::into_plain(outcome.value.flatten());
-    Ok(outcome)
-}
-
-/// Returns whether the value prints as its type name only, such as a dump.
-pub(super) fn is_opaque(value: &Dynamic) -> bool {
-    let is_data = value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
-    // Handles print with their names.
-    !is_data && value.to_string() == value.type_name() && natives::compact(value) == value.type_name()
-}
-
-/// Returns the type of a handle, or the module that has its methods; `None` for data.
-fn kind_of(session: &ReplSession, value: &Dynamic) -> Option<String> {
-    let value = &crate::parts::CATALOGUE
-        .objects()
-        .handle(value)
-        .unwrap_or_else(|| value.clone());
-    match session.type_name(value) {
-        // These have no state to show.
-        "Agency" | "Cell" | "Cluster" | "Writer" => None,
-        name if HandleType::of(value).is_some() => Some(name.to_owned()),
-        _ => crate::parts::CATALOGUE.objects().module(value),
-    }
-}
-
-/// Returns the kind that all elements of a list have.
-fn kind_of_elements(session: &ReplSession, list: &Dynamic) -> Option<String> {
-    let of_javascript = crate::parts::CATALOGUE.objects().elements(list);
-    let of_rhai = list.read_lock::<Array>();
-    let elements = of_javascript.as_deref().or(of_rhai.as_deref().map(Vec::as_slice))?;
-
-    let mut kinds = elements.iter().map(|element| kind_of(session, element));
-    let first = kinds.next().flatten()?;
-    let is_uniform = kinds.all(|kind| kind.as_ref() == Some(&first));
-    if is_uniform { Some(first) } else { None }
-}
-
-/// Calls a function of the module `display`. The result is `None` if the function is not meant for this kind.
-///
-/// `argument` is Rhai code, in which `_` is the last value of the session.
-fn call_display<T: serde::de::DeserializeOwned>(
-    session: &mut ReplSession,
-    function: &str,
-    kind: &str,
-    argument: &str,
-) -> Result<Option<T>, HostError> {
-    // Looking at a variable must neither advance the simulation of a paused script, nor read from its cursor.
-    if session.host().is_paused() && (function == "cursor" || session.probe(false).is_simulated()) {
-        return Ok(None);
     }
 
-    // The block keeps the import out of the session.
-    let code = format!("{{ import \"<stdlib>/display\" as display; display::{function}({kind:?}, {argument}) }}");
-    session.eval_aside(&code)?.deserialize()
-}
+    /// Runs `:page`.
+    pub(super) fn show_paged(&mut self) {
+        let Some(shown) = self.last_value() else { return };
 
-/// Formats the first of the rows that a cursor has fetched. Its warnings and the number of rows become notes.
-fn cursor_text(cursor: CursorRows) -> ShownValue {
-    let at_hand = cursor.rows.len();
-    let rows = cursor.rows.into_iter().take(MAX_CURSOR_ROWS);
-    let lines: Vec<String> = rows.map(|row| row_text(&natives::from_json(row))).collect();
-
-    let count = if lines.len() == at_hand && !cursor.has_more {
-        format!("({})", words::count(at_hand, "row"))
-    } else {
-        let more = if cursor.has_more { "more than " } else { "" };
-        let shown = lines.len();
-        let reader = cursor.reader;
-        format!(
-            "({shown} of {more}{at_hand} rows; `_.{reader}()` returns all of them, `let rows = _` keeps the cursor)"
-        )
-    };
-
-    let warnings = cursor.warnings.iter().map(|warning| format!("warning: {warning}"));
-    ShownValue {
-        notes: warnings.chain([count]).collect(),
-        ..ShownValue::data(lines.join("\n"))
+        let text = self.paint(shown.is_data, &shown.text);
+        if !pager::page(&text) {
+            output::write(&format!("{text}\n"));
+        }
+        shown.notes.iter().for_each(|note| output::note(note));
     }
-}
 
-/// Returns a row of a cursor, on one line if it fits.
-fn row_text(row: &Dynamic) -> String {
-    let line = natives::compact(row);
-    if line.chars().count() <= output::columns() {
-        line
-    } else {
-        natives::pretty(row)
+    /// Returns the text for the last value, or reports why there is none.
+    fn last_value(&mut self) -> Option<ShownValue> {
+        let shown = display::last_value(&mut self.session.borrow_mut(), &LANGUAGES);
+        if let Err(error) = &shown {
+            self.code = command_runner::report(&self.reporter, error);
+        }
+        shown.ok()
     }
-}
 
-/// Returns a line such as `[job 7] state: Finished, type: moveShard`.
-fn state_line(handle: &Dynamic, states: &States) -> String {
-    let cells = states.columns.iter().filter_map(|column| {
-        let cell = states.rows.first()?.get(column).filter(|cell| !is_empty(cell))?;
-        let text = cell.as_str().map_or_else(|| cell.to_string(), str::to_owned);
-        Some(format!("{}: {text}", column.replace('_', " ")))
-    });
-    let state = escape_control_characters(&cells.collect::<Vec<_>>().join(", "));
-    format!("{} {state}", natives::compact(handle))
-}
+    fn paint(&self, is_data: bool, text: &str) -> String {
+        if is_data && self.options.colors_stdout() {
+            highlight_json(text)
+        } else {
+            text.to_owned()
+        }
+    }
 
-/// Returns a table without the columns that are empty in all rows.
-fn table(states: States) -> Result<String, HostError> {
-    let mut columns = [states.names, states.columns].concat();
-    columns.retain(|column| states.rows.iter().any(|row| !is_empty(&row[column])));
+    /// Returns false if lines have been pasted or typed ahead, because a pager would read them as its own commands.
+    fn may_page(&self) -> bool {
+        !self.has_more_entries && !has_typed_ahead()
+    }
 
-    let rows: Array = states.rows.into_iter().map(natives::from_json).collect();
-    Ok(natives::table(&rows, Some(columns))?)
-}
+    /// Shows long output in the pager. Returns false if the caller has to print it.
+    pub(super) fn page_if_long(&self, text: &str) -> bool {
+        self.may_page() && pager::page_if_long(text.trim_end(), str::to_owned)
+    }
 
-fn is_empty(cell: &serde_json::Value) -> bool {
-    cell.is_null() || cell == ""
+    /// Runs `help` for a value, a method of a value, or a name in the reference.
+    pub(super) fn show_help(&mut self, topic: &str) {
+        let text = value_help::text(&self.session.borrow(), topic);
+        let Some(text) = text else {
+            return self.show_reference(Some(topic), "help functions");
+        };
+        if !self.page_if_long(&text) {
+            output::write(&text);
+        }
+    }
+
+    /// Shows the reference of a name, or the list of all names. `list_command` is the command that shows that list.
+    pub(super) fn show_reference(&mut self, name: Option<&str>, list_command: &str) {
+        let is_paged = doc::text(name).is_some_and(|text| self.page_if_long(&text));
+        if !is_paged {
+            self.code = doc::print(name, list_command);
+        }
+    }
 }
 
 /// Colours a printed value like arangosh.

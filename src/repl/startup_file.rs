@@ -8,7 +8,7 @@ use crate::console::{CommandResult, GlobalOptions, UsageError};
 
 /// Fails if the startup file chooses a server, since stdin is about to run as a script, and so without that file.
 pub(crate) fn check_skipped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult<()> {
-    let name = options.profile.init_file();
+    let name = options.profile().init_file();
     let Some(file) = in_home(name) else { return Ok(()) };
     let Ok(bytes) = std::fs::read(&file) else { return Ok(()) };
     if args.no_init || !options.connection.needs_guard()? {

@@ -4,23 +4,22 @@
 //! the last definition of each, followed by the remaining statements in their order.
 
 use std::ops::Range;
+use std::path::Path;
 
-use agencysh_logging::secrets::mask;
+use agencysh_logging::secrets::{mask, mask_source};
 use agencysh_natives::escape_control_characters;
+use agencysh_os::atomic_file;
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
 
-use crate::parts::javascript;
+use super::command::expand_path;
+use super::runner::EntryRunner;
+use crate::console::output::{self, option_hints};
+use crate::parts::commands::TRANSLATED_LANGUAGE;
 
 const FAILURE_WARNING: &str = "entries that failed are not saved, so the script lacks any effects that they had";
 
 /// The signature of a function: the code up to the parameters, such as `fn int.twice`, and their number.
 type FunctionKey = (String, usize);
-
-/// The code that is written for an entry in a saved session.
-pub(super) enum Saved<'a> {
-    Rhai(&'a str),
-    JavaScript(&'a str),
-}
 
 /// The entries of a session.
 #[derive(Default)]
@@ -28,11 +27,11 @@ pub(super) struct Transcript {
     /// The last definition of each function, since a script can have only one.
     functions: Vec<(FunctionKey, String)>,
     statements: String,
-    /// The entries that were typed while the session's language was JavaScript.
-    javascript: Vec<String>,
-    pub(super) entry_count: usize,
+    /// The entries that have been translated, as they were typed.
+    sources: Vec<String>,
+    entry_count: usize,
     /// The ways in which the script differs from the session.
-    pub(super) warnings: Vec<String>,
+    warnings: Vec<String>,
 }
 
 impl Transcript {
@@ -65,24 +64,12 @@ impl Transcript {
         }
     }
 
-    /// Records JavaScript that has run as the Rhai `code`.
-    pub(super) fn add_javascript(&mut self, text: &str, code: &str, has_succeeded: bool) {
+    /// As [`Self::add_code`], for `code` that may be the translation of a `source`.
+    pub(super) fn add_entry(&mut self, code: &str, source: Option<&str>, has_succeeded: bool) {
         self.add_code(code, has_succeeded);
         if has_succeeded {
-            self.javascript.push(text.to_owned());
+            self.sources.extend(source.map(str::to_owned));
         }
-    }
-
-    /// Returns the entries as they were typed, if all of them are JavaScript and they form one program.
-    pub(super) fn javascript(&self) -> Option<String> {
-        if self.javascript.len() != self.entry_count {
-            return None;
-        }
-        javascript::join_entries(&self.javascript)
-    }
-
-    pub(super) fn has_javascript(&self) -> bool {
-        !self.javascript.is_empty()
     }
 
     /// Records a command on which later entries may depend.
@@ -95,9 +82,47 @@ impl Transcript {
     }
 
     /// Returns the text of the script.
-    pub(super) fn script(&self) -> String {
+    fn script(&self) -> String {
         let functions = self.functions.iter().map(|(_, definition)| definition.as_str());
         functions.chain([self.statements.as_str()]).collect()
+    }
+}
+
+impl EntryRunner<'_> {
+    /// Runs `:save`.
+    pub(super) fn save(&mut self, file: &str) {
+        let path = self.session.borrow().permitted_path(&expand_path(file));
+        let path = path.map_err(|error| std::io::Error::other(option_hints::append(error.kind(), error.message())));
+        if let Err(error) = path.and_then(|path| self.write_transcript(&path)) {
+            self.fail(&format!("cannot write '{file}': {error}"), None);
+        }
+    }
+
+    /// Writes the entries so far as a script, and notes what it lacks. Fails if the file exists.
+    fn write_transcript(&self, path: &Path) -> std::io::Result<()> {
+        let session = self.session.borrow();
+        let Transcript {
+            sources,
+            entry_count,
+            warnings,
+            ..
+        } = &self.transcript;
+        let has_others = sources.len() != *entry_count;
+        let script = TRANSLATED_LANGUAGE.script(session.host(), path, sources, has_others)?;
+        let script = script.unwrap_or_else(|| self.transcript.script());
+        atomic_file::create(path, &script, atomic_file::OWNER_ONLY)?;
+
+        output::eprintln(&format!("saved {entry_count} entries to '{}'", path.display()));
+        for warning in warnings {
+            output::note(warning);
+        }
+        if session.host().is_paused() {
+            output::note("the variables, functions and imports of the paused script are not saved");
+        }
+        if mask_source(&script) != script {
+            output::note("the script contains a secret; read it before you share it");
+        }
+        Ok(())
     }
 }
 

@@ -4,14 +4,15 @@ use agencysh_runtime::reference::NativeDoc;
 use agencysh_runtime::reference::language_reference;
 use agencysh_syntax::cursor::{self, CursorContext};
 
-use super::completion::{documented_methods, namespace_of, rhai_methods, value_of};
-use super::language::is_agency_manager;
-use crate::host::ReplSession;
+use super::completion::{documented_methods, namespace_of, value_of};
+use super::languages::{self, LANGUAGES};
+use super::rhai_language::Rhai;
+use crate::console::language::PromptLanguage;
+use crate::console::language::PromptSession;
 use crate::parts::doc;
-use crate::parts::javascript::inspection;
 
 /// Returns the help for an expression; `None` if `topic` is a name in the reference, or has no known type.
-pub(super) fn text(session: &ReplSession, topic: &str) -> Option<String> {
+pub(super) fn text(session: &PromptSession, topic: &str) -> Option<String> {
     // The reference also matches parts of names, so it would have an answer for nearly every short variable.
     if !starts_with_own_variable(session, topic) && doc::text(Some(topic)).is_some() {
         return None;
@@ -19,16 +20,16 @@ pub(super) fn text(session: &ReplSession, topic: &str) -> Option<String> {
     of_method(session, topic.trim_end_matches("()")).or_else(|| of_value(session, topic))
 }
 
-fn starts_with_own_variable(session: &ReplSession, topic: &str) -> bool {
+fn starts_with_own_variable(session: &PromptSession, topic: &str) -> bool {
     let name = topic.split(['.', '[', '?']).next().unwrap_or(topic);
     session
         .variable(name)
-        .is_some_and(|value| !is_agency_manager(name, &value))
+        .is_some_and(|value| !languages::is_predefined(session, name, &value))
 }
 
 /// Returns the help for code such as `leader.suspend`. The method is looked up in agencysh's reference first, then
-/// among the built-in methods of JavaScript, and then among those of Rhai.
-fn of_method(session: &ReplSession, code: &str) -> Option<String> {
+/// among the built-in methods of its object, and then among those of Rhai.
+fn of_method(session: &PromptSession, code: &str) -> Option<String> {
     let (CursorContext::Member { receiver }, start) = cursor::context(code)? else {
         return None;
     };
@@ -39,10 +40,13 @@ fn of_method(session: &ReplSession, code: &str) -> Option<String> {
         return Some(doc::details(method));
     }
     let value = value_of(session, &receiver).unwrap_or_default();
-    if inspection::built_in_methods(&value).any(|method| method == name) {
-        return Some(format!("`{name}` is JavaScript's built-in method of that name.\n"));
+    for language in LANGUAGES {
+        if language.methods_of_object(&value).contains(&name) {
+            let title = language.vocabulary().title;
+            return Some(format!("`{name}` is {title}'s built-in method of that name.\n"));
+        }
     }
-    if !rhai_methods(&namespace).contains(&name) {
+    if !Rhai.methods_of_type(&namespace).contains(&name) {
         return None;
     }
 
@@ -59,7 +63,7 @@ fn of_method(session: &ReplSession, code: &str) -> Option<String> {
 }
 
 /// Returns the reference page for the type of an expression, or else the names of the type and its methods.
-fn of_value(session: &ReplSession, code: &str) -> Option<String> {
+fn of_value(session: &PromptSession, code: &str) -> Option<String> {
     // Completion knows the type of what precedes a dot, so ask it as if the user had typed one.
     let with_dot = format!("{code}.");
     let (CursorContext::Member { receiver }, _) = cursor::context(&with_dot)? else {
@@ -76,8 +80,8 @@ fn of_value(session: &ReplSession, code: &str) -> Option<String> {
     }
 
     let value = value_of(session, &receiver).unwrap_or_default();
-    let mut methods = rhai_methods(&namespace);
-    methods.extend(inspection::built_in_methods(&value));
+    let mut methods = Rhai.methods_of_type(&namespace);
+    methods.extend(languages::methods_of_object(&value));
     if methods.is_empty() {
         return Some(heading);
     }

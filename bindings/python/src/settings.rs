@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use agencysh::unstable::target_choice::{self, ArangoshUsage, RunKind, TargetSetting};
+use agencysh::unstable::target_choice::{self, RunKind, TargetSetting};
 use agencysh::unstable::{ConnectionSettings, decode_document, share_cluster};
 use agencysh::{HostBuilder, LaunchOptions};
 use pyo3::exceptions::{PyTypeError, PyValueError};
@@ -143,7 +143,7 @@ pub(crate) fn decode_text(content: &[u8]) -> PyResult<String> {
 pub(crate) fn choose_target(settings: &str) -> PyResult<String> {
     let choose = || -> Result<String, Box<dyn std::error::Error>> {
         let settings: Vec<TargetSetting> = serde_json::from_str(settings)?;
-        let choice = target_choice::choose_target(RunKind::Pytest, &settings, &ArangoshUsage::default())?;
+        let choice = target_choice::choose_target(RunKind::Pytest, &settings, None)?;
         Ok(serde_json::to_string(&choice)?)
     };
     choose().map_err(|error| PyValueError::new_err(error.to_string()))

@@ -4,7 +4,9 @@ use std::ffi::OsString;
 
 use super::*;
 use crate::console::args::shared_options::SelectedCommand;
-use crate::console::args::{argv, tokens};
+use crate::console::args::tokens;
+use crate::console::help::MAX_COLUMNS;
+use crate::parts::commands::FRONT_END;
 
 const SHELL_OPERATORS: [&str; 6] = ["|", "&", "&&", ">", "<", "<<<"];
 
@@ -53,7 +55,9 @@ fn parse(words: &[String], program: &Command) -> String {
 
     let command = SelectedCommand::find(
         program,
-        &argv::rewrite(&tokens::tokenize(args, program), program).unwrap(),
+        &FRONT_END
+            .rewrite(&tokens::tokenize(args, program, FRONT_END), program)
+            .unwrap(),
     )
     .unwrap();
     let matches = command

@@ -17,7 +17,22 @@ use agencysh_os::settings_file;
 use agencysh_os::text::decode_document;
 use agencysh_runtime::{did_you_mean, nearest};
 
+use super::tokens::ArgToken;
 use super::values::built_in_placeholder;
+
+pub(crate) const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
+pub(crate) const DEFINE: &str = "--define";
+
+/// Maps an option in a configuration file to the other agencysh options that override it.
+const OVERRIDES: &[(&str, &[&str])] = &[
+    ("server.username", &["--jwt-secret-file", "--jwt-token"]),
+    (
+        "server.password",
+        &["--jwt-secret-file", "--jwt-token", "--password-file"],
+    ),
+    ("server.jwt-secret-keyfile", &["--jwt-token", "--username"]),
+    ("server.jwt-token", &["--jwt-secret-file", "--username"]),
+];
 
 /// Nesting limit of `@include`.
 const MAX_INCLUDES: usize = 10;
@@ -242,6 +257,20 @@ fn included_file(mut file: PathBuf, including: &Path) -> PathBuf {
         return file;
     }
     including.parent().unwrap_or(Path::new("")).join(file)
+}
+
+/// Returns whether `args` contain an agencysh option, under any of its names.
+pub(crate) fn is_given(name: &str, args: &[ArgToken], command: &clap::Command) -> bool {
+    let option = ArgToken::new(name).declared_in(command);
+    option.is_some_and(|option| args.iter().any(|token| token.names(option)))
+}
+
+/// Returns whether `args` contain one of the [`OVERRIDES`] for an option of a configuration file.
+pub(crate) fn is_overridden(name: &str, args: &[ArgToken], command: &clap::Command) -> bool {
+    OVERRIDES
+        .iter()
+        .filter(|(option, _)| *option == name)
+        .any(|(_, ours)| ours.iter().any(|option| is_given(option, args, command)))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Reads the command line, the environment and the configuration files.
 //!
-//! `tokens` splits the arguments, and `argv` rewrites arangosh's options before clap parses them. `options`,
-//! `connection`, `restrictions` and `project` then configure the host. `shared_options` says which of these options
+//! `tokens` splits the arguments, and a `front_end` rewrites them as `argv` describes before clap parses them.
+//! `options`, `connection` and `restrictions` then configure the host. `shared_options` says which of these options
 //! each command takes.
 
 mod advised;
@@ -9,11 +9,11 @@ pub(crate) mod argv;
 mod cluster_size;
 pub(crate) mod config_file;
 pub(crate) mod connection;
+pub(crate) mod front_end;
 pub(crate) mod option_checks;
 pub(crate) mod options;
 pub(crate) mod origins;
 mod password;
-pub(crate) mod profile;
 pub(crate) mod restrictions;
 pub(crate) mod seconds;
 pub(crate) mod secrets;

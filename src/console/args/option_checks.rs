@@ -21,9 +21,10 @@ use agencysh_client::http::Endpoint;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
-use super::argv::{self, RewrittenArgs};
-use super::config_file::{AllowedNames, ConfigFiles};
+use super::argv::RewrittenArgs;
+use super::config_file::{AllowedNames, CONFIG_OPTIONS, ConfigFiles, DEFINE};
 use super::connection::ConnectionArgs;
+use super::front_end::FrontEnd;
 use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_protective};
 use super::tokens::{ArgToken, takes_next_word, words};
 use crate::console::{CommandResult, UsageError, output};
@@ -34,6 +35,7 @@ use crate::host::target_choice::Servers;
 pub(crate) struct ParsedCommandLine<'a> {
     /// The declarations of all commands and options.
     pub(crate) program: &'a Command,
+    pub(crate) front_end: &'a dyn FrontEnd,
     /// The command line as it was typed.
     pub(crate) tokens: &'a [ArgToken],
     /// The same after arangosh's options have been translated, and those of configuration files added.
@@ -93,7 +95,7 @@ impl ParsedCommandLine<'_> {
     fn check_values(&self) -> CommandResult<()> {
         for token in self.own_tokens().iter().filter(|token| token.words.len() == 2) {
             let name = ArgToken::new(&token.words[1]).option;
-            if self.protective_option(&name).is_some() || argv::CONFIG_OPTIONS.contains(&name.as_str()) {
+            if self.protective_option(&name).is_some() || CONFIG_OPTIONS.contains(&name.as_str()) {
                 return Err(UsageError::option(
                     &token.option,
                     format!("its value is missing, since {name} follows"),
@@ -129,8 +131,8 @@ impl ParsedCommandLine<'_> {
     /// Refuses a protective option among the arguments of a script, unless `--` precedes it.
     fn check_script_arguments(&self) -> CommandResult<()> {
         // Among the arguments of `--javascript.execute`, options have their effect.
-        if !self.rewritten.steps.is_empty() {
-            let all = &self.rewritten.script_args;
+        if let Some(scripts) = &self.rewritten.settings.scripts {
+            let all = &scripts.arguments;
             let separated = words(self.tokens)
                 .iter()
                 .skip_while(|word| *word != "--")
@@ -271,7 +273,7 @@ impl ParsedCommandLine<'_> {
 
     fn starts_repl(&self) -> bool {
         // arangosh's options, such as `--javascript.execute`, run scripts without a command.
-        let has_scripts = !self.rewritten.steps.is_empty();
+        let has_scripts = self.rewritten.settings.scripts.is_some();
         self.command.path.is_empty() && !has_scripts && output::is_interactive()
     }
 
@@ -304,12 +306,12 @@ impl ParsedCommandLine<'_> {
             return Some(format!("{name} FILE"));
         }
 
-        if name == argv::DEFINE && value.is_some_and(|value| self.changes_protection(&value.to_string_lossy())) {
+        if name == DEFINE && value.is_some_and(|value| self.changes_protection(&value.to_string_lossy())) {
             return Some(format!("{name} NAME=VALUE"));
         }
 
         // An option of arangosh such as `--javascript.allow-port-testing` stands for one of our flags if it is false.
-        if let Some(flag) = argv::flag_for_false(name) {
+        if let Some(flag) = self.front_end.flag_for_false(name) {
             return self.protective_option(flag).map(|_| format!("{name} false"));
         }
 
@@ -326,7 +328,7 @@ impl ParsedCommandLine<'_> {
         let configurations = self
             .own_tokens()
             .iter()
-            .filter(|token| argv::CONFIG_OPTIONS.contains(&token.option.as_str()));
+            .filter(|token| CONFIG_OPTIONS.contains(&token.option.as_str()));
         let mut files = configurations.filter_map(|token| token.value.as_deref()).map(Path::new);
         if files.any(|file| file.exists() && !file.is_file()) {
             return true;
@@ -336,11 +338,11 @@ impl ParsedCommandLine<'_> {
         let name = definition.split('=').next();
         let mut tokens = self.tokens.to_vec();
         tokens.retain(|token| {
-            token.option != argv::DEFINE || token.value.as_deref().and_then(|value| value.split('=').next()) != name
+            token.option != DEFINE || token.value.as_deref().and_then(|value| value.split('=').next()) != name
         });
-        tokens.insert(1, ArgToken::new(format!("{}={definition}", argv::DEFINE)));
+        tokens.insert(1, ArgToken::new(format!("{}={definition}", DEFINE)));
 
-        let Ok(changed) = argv::rewrite(&tokens, self.program) else {
+        let Ok(changed) = self.front_end.rewrite(&tokens, self.program) else {
             return true;
         };
         self.protective_words(&changed) != self.protective_words(self.rewritten)

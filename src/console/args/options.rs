@@ -19,10 +19,10 @@ use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
 use rhai::Dynamic;
 
 use super::advised::advised_options;
-use super::argv::{self, RewrittenArgs};
+use super::argv::RewrittenArgs;
 use super::connection::ConnectionArgs;
+use super::front_end::{FrontEndSettings, OwnProfile, Profile};
 use super::origins::OptionOrigins;
-use super::profile::Profile;
 use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
 use super::tokens::ArgToken;
@@ -83,18 +83,9 @@ pub(crate) struct GlobalOptions {
     pub(crate) connection: ConnectionArgs,
     #[command(flatten)]
     restrictions: Restrictions,
-    /// The options in arangosh's spelling that clap does not see
+    /// The settings that clap does not see
     #[arg(skip)]
-    arangosh_settings: serde_json::Map<String, serde_json::Value>,
-    /// The scripts that an option of arangosh declares to be JavaScript
-    #[arg(skip)]
-    javascript_files: Vec<PathBuf>,
-    /// Whether servers are asked to compress their responses
-    #[arg(skip)]
-    compresses_responses: bool,
-    /// The size in bytes from which requests are compressed, or 0 for no compression
-    #[arg(skip)]
-    compression_threshold: usize,
+    pub(crate) front_end: FrontEndSettings,
     /// The option that selects servers, if it was typed rather than configured
     #[arg(skip)]
     pub(crate) target_option: Option<&'static str>,
@@ -104,11 +95,6 @@ pub(crate) struct GlobalOptions {
     /// What the commands in advice need from this command line
     #[arg(skip)]
     advised: Arc<AdvisedOptions>,
-    #[arg(skip)]
-    pub(crate) profile: Profile,
-    /// Whether `print` writes a line for each element even if the output is not a terminal
-    #[arg(skip)]
-    prints_pretty: bool,
     /// Set by `complete`
     #[arg(skip)]
     program: Option<&'static Program>,
@@ -129,32 +115,26 @@ impl GlobalOptions {
         }
     }
 
-    /// Adds what clap does not derive: `--json`, the precedence of options, and the defaults of arangosh.
+    /// Adds what clap does not derive: `--json`, the precedence of options, and the settings of the front end.
     pub(crate) fn complete(&mut self, program: &'static Program, matches: &ArgMatches, rewritten: &RewrittenArgs) {
         self.program = Some(program);
         if self.json && !is_format_after_json(matches) {
             self.format = OutputFormat::Json;
         }
-        self.module_path.extend(rewritten.module_folders());
-        self.arangosh_settings = rewritten.settings_json();
-        (self.compresses_responses, self.compression_threshold) = rewritten.compression();
-        self.javascript_files = rewritten.javascript_files();
+        self.front_end = rewritten.settings.clone();
+        self.module_path.extend_from_slice(&self.front_end.module_folders);
 
         self.connection.collect_settings(rewritten);
         self.connection.collect_route_variables(matches);
         self.connection.register_secrets();
         self.connection.prefer_command_line(matches);
         self.advised = Arc::new(advised_options(matches));
+        self.connection.resolve_trust();
+    }
 
-        self.profile = rewritten.profile;
-        let is_arangosh = self.profile.is_arangosh();
-        self.prints_pretty = rewritten.flag(argv::PRETTY_PRINT).unwrap_or(is_arangosh);
-        if is_arangosh {
-            self.arangosh_settings.insert("as-arangosh".to_owned(), true.into());
-            self.connection.asks_for_root = rewritten.flag(argv::AUTHENTICATION) != Some(false);
-            self.connection.omits_expiry = true;
-            self.connection.trust_like_arangosh();
-        }
+    /// The program that this process behaves as.
+    pub(crate) fn profile(&self) -> &'static dyn Profile {
+        self.front_end.profile.unwrap_or(&OwnProfile)
     }
 
     pub(crate) fn program(&self) -> &'static Program {
@@ -163,7 +143,7 @@ impl GlobalOptions {
 
     /// Returns whether a script is JavaScript, by its name or by the option that gives it.
     pub(crate) fn is_javascript(&self, file: &Path) -> bool {
-        is_javascript(file) || self.javascript_files.iter().any(|known| known == file)
+        is_javascript(file) || self.front_end.javascript_files.iter().any(|known| known == file)
     }
 
     /// Returns whether to colour what goes to stdout.
@@ -275,7 +255,7 @@ impl GlobalOptions {
             .notes(output::eprintln)
             .log_sink(move |record| output::log(record, json, &logs))
             .color(self.colors_stdout())
-            .pretty(self.prints_pretty || std::io::stdout().is_terminal())
+            .pretty(self.front_end.prints_pretty || std::io::stdout().is_terminal())
             .deadline(self.deadline))
     }
 
@@ -315,11 +295,10 @@ impl GlobalOptions {
             .limits(self.restrictions.limits())
             .options(self.to_json())
             .force_json(self.connection.force_json)
-            .compression(self.compresses_responses, self.compression_threshold)
             .route(self.connection.route()?)
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
-        builder.javascript_files.clone_from(&self.javascript_files);
+        builder.javascript_files.clone_from(&self.front_end.javascript_files);
         builder.context = builder.context.extension(Arc::clone(&self.advised));
         // A variable that an option has outranked or rerouted would lead the programs of a script to another cluster.
         let is_misleading = self.connection.has_outranked_variable() || self.connection.has_typed_route();
@@ -328,8 +307,9 @@ impl GlobalOptions {
             variables.withhold(&TARGET_VARIABLES);
             builder.context = builder.context.extension(Arc::new(variables));
         }
-        builder.context.is_arangosh = self.profile.is_arangosh();
-        builder.context.has_startup_directory = self.arangosh_settings.contains_key(argv::STARTUP_DIRECTORY);
+        if let Some(configure) = &self.front_end.configure_host {
+            builder = configure(builder);
+        }
         builder.debugging.clone_from(&self.debugging);
         builder.waits = self.shown_waits();
         if let Ok(program) = std::env::current_exe() {
@@ -359,9 +339,9 @@ impl GlobalOptions {
         Ok(builder)
     }
 
-    /// The list of the waits that the status line shows; `None` without a terminal, and in arangosh's place.
+    /// The list of the waits that the status line shows; `None` without a terminal, and in another program's place.
     pub(crate) fn shown_waits(&self) -> Option<&'static Waits> {
-        if self.profile.is_arangosh() {
+        if !self.profile().shows_waits() {
             return None;
         }
         output::status::waits()
@@ -393,7 +373,7 @@ impl GlobalOptions {
             .into();
 
         let mut options = options.as_object().cloned().unwrap_or_default();
-        options.extend(self.arangosh_settings.clone());
+        options.extend(self.front_end.env_options.clone());
         options
     }
 }

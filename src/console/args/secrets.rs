@@ -2,8 +2,7 @@
 
 use agencysh_logging::secrets::{self, MASK, is_secret_option, mask_argument, mask_endpoint};
 
-use super::argv::DEFINE;
-use super::config_file::ConfigFiles;
+use super::config_file::{ConfigFiles, DEFINE};
 use super::tokens::ArgToken;
 
 /// Options whose value is a URL, even if it has no scheme.

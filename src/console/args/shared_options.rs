@@ -472,7 +472,8 @@ mod tests {
 
     use super::*;
     use crate::cli::{Cli, base_command, full_command};
-    use crate::console::args::{argv, restrictions, tokens};
+    use crate::console::args::{restrictions, tokens};
+    use crate::parts::commands::FRONT_END;
 
     #[test]
     fn options_are_moved_behind_the_command() {
@@ -491,7 +492,7 @@ mod tests {
             ("a --seed 1 x.rhai y --seed 2", "a run --seed 1 x.rhai y --seed 2"),
         ] {
             let program = base_command();
-            let rewritten = argv::rewrite(&tokens::of_line(line), &program).unwrap();
+            let rewritten = FRONT_END.rewrite(&tokens::of_line(line), &program).unwrap();
             let args = SelectedCommand::find(&program, &rewritten).unwrap().args;
             assert_eq!(tokens::words(&args).join(" ".as_ref()), expected);
         }

@@ -1,12 +1,14 @@
 //! Splits a command line into options and other words. Whatever looks at it before clap does uses these tokens.
 //!
-//! Only the shared options and those of arangosh are known here. The value of any other option is a token of its own,
+//! Only the shared options and those of the front end are known here. The value of any other option is a token of its own,
 //! unless `=` joins them. A token keeps its words as they were typed, since they may turn out to belong to a script.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
 
 use clap::{Arg, Command};
+
+use super::front_end::FrontEnd;
 
 /// An option with its value, or another word.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -107,21 +109,25 @@ impl ArgToken {
     }
 
     /// Returns whether the next word is the value of this option.
-    fn takes(&self, next: &OsString, program: &Command) -> bool {
+    fn takes(&self, next: &OsString, program: &Command, front_end: &dyn FrontEnd) -> bool {
         if self.value.is_some() || next == "--" {
             return false;
         }
-        super::argv::takes_word(&self.option, next) || self.declared_in(program).is_some_and(takes_next_word)
+        front_end.takes_word(&self.option, next) || self.declared_in(program).is_some_and(takes_next_word)
     }
 }
 
 /// Splits a command line that begins with the program's name. After `--`, no word is an option.
-pub(crate) fn tokenize(argv: impl IntoIterator<Item = OsString>, program: &Command) -> Vec<ArgToken> {
+pub(crate) fn tokenize(
+    argv: impl IntoIterator<Item = OsString>,
+    program: &Command,
+    front_end: &dyn FrontEnd,
+) -> Vec<ArgToken> {
     let mut rest = VecDeque::from_iter(argv);
     let mut tokens = Vec::from_iter(rest.pop_front().map(ArgToken::literal));
     while let Some(word) = rest.pop_front_if(|word| word != "--") {
         let token = ArgToken::new(word);
-        tokens.push(match rest.pop_front_if(|next| token.takes(next, program)) {
+        tokens.push(match rest.pop_front_if(|next| token.takes(next, program, front_end)) {
             Some(value) => token.followed_by(value),
             None => token,
         });
@@ -147,7 +153,11 @@ pub(crate) fn long_names(option: &Arg) -> impl Iterator<Item = &str> {
 
 #[cfg(test)]
 pub(crate) fn of_line(line: &str) -> Vec<ArgToken> {
-    tokenize(line.split_whitespace().map(OsString::from), &crate::cli::base_command())
+    tokenize(
+        line.split_whitespace().map(OsString::from),
+        &crate::cli::base_command(),
+        crate::parts::commands::FRONT_END,
+    )
 }
 
 #[cfg(test)]

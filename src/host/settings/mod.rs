@@ -18,7 +18,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 use serde_path_to_error::Segment;
 
-use super::target_choice::{ArangoshUsage, RunKind, Servers, TargetSetting, choose_target};
+use super::target_choice::{RunKind, Servers, TargetSetting, choose_target};
 use super::target_settings::SharedTargetSettings;
 use super::{Frontend, HostBuilder, Limits, SettingsError, Target};
 
@@ -151,7 +151,7 @@ impl HostSettings {
         if let Some(file) = &self.topology {
             settings.push(TargetSetting::argument("topology", Servers::Topology(file.clone())));
         }
-        let choice = choose_target(RunKind::Library, &settings, &ArangoshUsage::default())
+        let choice = choose_target(RunKind::Library, &settings, None)
             .map_err(|conflict| SettingsError::Invalid(conflict.to_string()))?;
         self.check_needs()?;
 

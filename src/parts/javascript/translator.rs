@@ -11,7 +11,7 @@ use agencysh_runtime::{Permission, Permissions};
 use crate::host::{ErrorName, Host, HostError, ScriptError};
 
 /// The translation of an input of a session.
-pub(crate) struct TranslatedEntry {
+pub(crate) struct PortedEntry {
     pub(crate) script: TranslatedScript,
     /// The names that are not declared anywhere, not even in JavaScript.
     pub(crate) undeclared_names: Vec<String>,
@@ -60,7 +60,7 @@ impl Host {
         name: &str,
         source: &str,
         session: &SessionNames,
-    ) -> Result<TranslatedEntry, HostError> {
+    ) -> Result<PortedEntry, HostError> {
         let _running = self.lock_run()?;
         self.reset_limits(self.timeout);
 
@@ -96,7 +96,7 @@ impl Host {
 }
 
 /// Converts a result of the translator.
-fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Result<TranslatedEntry, NativeError> {
+fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Result<PortedEntry, NativeError> {
     let translation = result.map_err(|reason| {
         if let TranslateError::Stopped(stop) = reason {
             return stop.into();
@@ -124,7 +124,7 @@ fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Resul
         error.location = Some(script.source_location(text.name, line));
         script.findings.push(error);
     }
-    Ok(TranslatedEntry {
+    Ok(PortedEntry {
         script,
         undeclared_names: translation.undeclared_names,
     })

@@ -68,7 +68,7 @@ impl ConnectionArgs {
         }
 
         self.settings = settings;
-        self.arangosh = rewritten.arangosh.clone();
+        self.defaults = rewritten.settings.connection.clone();
         if rewritten.has_configured("--server.database") {
             self.configured_database.clone_from(&self.database);
         }
@@ -76,7 +76,12 @@ impl ConnectionArgs {
 
     /// Chooses the servers of a run. `further` are the settings that only its command has.
     pub(crate) fn choose(&self, kind: RunKind, further: &[TargetSetting]) -> CommandResult<TargetChoice> {
-        choose_target(kind, &[further, &self.settings].concat(), &self.arangosh).map_err(UsageError::of)
+        choose_target(
+            kind,
+            &[further, &self.settings].concat(),
+            self.defaults.servers_of(kind),
+        )
+        .map_err(UsageError::of)
     }
 
     /// The servers that do not depend on the kind of the run. A conflict is reported when the target is made.
@@ -87,7 +92,7 @@ impl ConnectionArgs {
 
     /// Returns whether an option, a variable or the name of the program selects the servers.
     pub(crate) fn has_target(&self) -> bool {
-        self.arangosh.replaces_arangosh
+        matches!(self.defaults.servers, Some(Servers::Endpoints(_)))
             || self
                 .choose(RunKind::Command, &[])
                 .is_ok_and(|choice| choice.setting.is_some())
@@ -186,7 +191,7 @@ impl ConnectionArgs {
     pub(crate) fn announced_topology_file(&self) -> Option<PathBuf> {
         let mut settings = self.settings.clone();
         settings.retain(|setting| matches!(setting.servers, Servers::Topology(_)));
-        let choice = choose_target(RunKind::Command, &settings, &self.arangosh).ok()?;
+        let choice = choose_target(RunKind::Command, &settings, None).ok()?;
         if let Some(assignment) = variable_of(&choice) {
             output::announce(&assignment);
         }

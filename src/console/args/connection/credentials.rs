@@ -107,7 +107,7 @@ impl ConnectionArgs {
             timeout: self.timeout,
             connect_timeout: self.connect_timeout,
             discovery: Some(!self.no_discovery),
-            omits_expiry: self.omits_expiry,
+            omits_expiry: self.defaults.omits_expiry,
         }
     }
 
@@ -149,9 +149,9 @@ impl ConnectionArgs {
         tls
     }
 
-    /// Accepts any certificate of the target, unless an option or the topology names a CA.
-    pub(crate) fn trust_like_arangosh(&mut self) {
-        if self.ca_file.is_some() {
+    /// Accepts any certificate of the target if that is the default, unless an option or the topology names a CA.
+    pub(crate) fn resolve_trust(&mut self) {
+        if !self.defaults.trusts_target || self.ca_file.is_some() {
             return;
         }
 

@@ -20,8 +20,9 @@ use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 
 use super::cluster_size::{AGENTS_ONLY, ClusterSize, parse_servers, servers_json};
+use super::front_end::ConnectionDefaults;
 use super::seconds::parse_seconds;
-use crate::host::target_choice::{ArangoshUsage, Servers, TargetSetting};
+use crate::host::target_choice::{Servers, TargetSetting};
 
 pub(crate) use target::TargetSummary;
 
@@ -79,9 +80,6 @@ pub(crate) struct ConnectionArgs {
     /// The token that was read for `--jwt-token -`
     #[arg(skip)]
     typed_token: OnceLock<String>,
-    /// Whether the tokens that the secret signs have no end
-    #[arg(skip)]
-    pub(crate) omits_expiry: bool,
     /// User name, for a coordinator; agents have no users
     #[arg(long, value_name = "NAME", env = "AGENCYSH_USERNAME", alias = "server.username")]
     username: Option<String>,
@@ -148,10 +146,7 @@ pub(crate) struct ConnectionArgs {
     #[arg(skip)]
     pub(crate) has_switched: AtomicBool,
     #[arg(skip)]
-    pub(crate) arangosh: ArangoshUsage,
-    /// Whether a terminal is asked for root's password if there are no credentials
-    #[arg(skip)]
-    pub(crate) asks_for_root: bool,
+    defaults: ConnectionDefaults,
     /// Whether the target may have any certificate. Unlike --insecure, this never applies to other servers.
     #[arg(skip)]
     trusts_target: bool,

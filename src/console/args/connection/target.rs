@@ -60,7 +60,7 @@ impl ConnectionArgs {
 
         match choice.servers {
             Servers::Endpoints(endpoints) => {
-                let settings = self.client_settings(self.asks_for_root)?;
+                let settings = self.client_settings(self.defaults.asks_for_root)?;
                 settings
                     .target_of_endpoints(&endpoints)
                     .map_err(|error| blame_option(error, option))
@@ -97,7 +97,7 @@ impl ConnectionArgs {
     /// The agents at one endpoint, with the credentials of the command line.
     pub(crate) fn target_from_url(&self, url: &str) -> CommandResult<Target> {
         let setting = TargetSetting::argument(":target", Servers::Endpoints(vec![url.to_owned()]));
-        self.target_of(choose_target(RunKind::Script, &[setting], &self.arangosh).map_err(UsageError::of)?)
+        self.target_of(choose_target(RunKind::Script, &[setting], None).map_err(UsageError::of)?)
     }
 
     fn processes_target(&self, size: ClusterSize) -> CommandResult<Target> {

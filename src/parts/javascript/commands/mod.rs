@@ -1,4 +1,4 @@
-//! The command `port`, and the scripts that arangosh's options name.
+//! The command `port`, and arangosh's command line.
 
 pub(crate) mod arangosh;
 mod port;

@@ -267,6 +267,7 @@ mod tests {
     use std::sync::mpsc::sync_channel;
 
     use super::*;
+    use crate::{INTERRUPT_REASON, TIMEOUT_REASON};
 
     #[test]
     fn no_deadline_never_stops() {

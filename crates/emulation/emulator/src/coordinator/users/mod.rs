@@ -21,9 +21,9 @@ pub(super) fn is_users_collection(database: &str, collection: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value as Json, json};
+    use agencysh_model::Transaction;
+    use serde_json::json;
 
-    use super::*;
     use crate::coordinator::tests::{TestCluster, parse_request};
 
     #[tokio::test(start_paused = true)]

@@ -1,29 +1,14 @@
-//! Recognizes JavaScript at the Rhai prompt, and decides whether an entry is complete.
+//! Recognizes JavaScript at the Rhai prompt.
 //!
 //! An entry runs only in the language of the session. One that cannot be meant as Rhai is refused with advice.
 
-use rhai::{Dynamic, ParseErrorType};
+use agencysh_syntax::tokens::{KEYWORDS, TokenKind, tokenize};
+use rhai::ParseErrorType;
 
-use super::tokens::{KEYWORDS, TokenKind, tokenize};
+use super::{AGENCY_MANAGER, port};
+use crate::console::language::Refusal;
 use crate::host::{HostError, ReplSession};
-use crate::parts::javascript;
-use crate::parts::javascript::TranslatedEntry;
-
-/// The lines that can complete a statement of JavaScript in which no bracket is open.
-///
-/// If appending one of them makes an invalid entry valid, the entry is unfinished rather than wrong. For example, `x`
-/// completes `1 +`, and `catch {}` completes `try {}`.
-const ENDINGS: [&str; 9] = [
-    "x",
-    "{}",
-    "*/",
-    "`",
-    ": x",
-    "x : x",
-    "catch {}",
-    "while (x)",
-    "x; while (x)",
-];
+use crate::parts::javascript::translator::PortedEntry;
 
 /// The language of an entry.
 #[derive(Debug, PartialEq, Eq)]
@@ -54,7 +39,7 @@ pub(super) fn language_of(session: &ReplSession, text: &str) -> EntryLanguage {
         return EntryLanguage::Rhai;
     }
 
-    match (translate(session, text), objection) {
+    match (port(session, text), objection) {
         // A name that JavaScript does not know either is a typo.
         (Ok(translated), Objection::UnknownName(name)) if translated.undeclared_names.contains(&name) => {
             EntryLanguage::Rhai
@@ -63,6 +48,59 @@ pub(super) fn language_of(session: &ReplSession, text: &str) -> EntryLanguage {
         (Err(_), Objection::ObjectLiteral) => EntryLanguage::Mixed,
         (Err(_), _) => EntryLanguage::Rhai,
     }
+}
+
+/// Says why an entry at the Rhai prompt must not run, and suggests its translation, or says why there is none.
+pub(super) fn refusal(session: &ReplSession, code: &str) -> Option<Refusal> {
+    const SWITCH: &str = "switch with `:language javascript`";
+
+    let mut refusal = Refusal::default();
+    match language_of(session, code) {
+        EntryLanguage::Rhai => return None,
+        EntryLanguage::Mixed => {
+            refusal.message = "in Rhai, `{}` and `{name}` are blocks";
+            refusal.hint = "write `#{}` or `#{ name: name }` for a map".to_owned();
+            return Some(refusal);
+        }
+        EntryLanguage::JavaScript => {
+            refusal.message = "this is JavaScript, and the session is in Rhai, so nothing has run";
+            refusal.hint = SWITCH.to_owned();
+        }
+    }
+
+    match port(session, code) {
+        Ok(entry) if would_run(session, &entry) => {
+            refusal.hint += ", or enter this translation:";
+            refusal.note = note_on_copies(session, &entry.script.text);
+            refusal.translation = Some(entry.script.text);
+        }
+        // After the switch, this name exists.
+        Ok(entry) if entry.undeclared_names == [AGENCY_MANAGER] => {}
+        Ok(entry) => refusal
+            .errors
+            .extend(entry.script.findings.into_iter().map(HostError::from)),
+        Err(error) => refusal.errors.push(error),
+    }
+    Some(refusal)
+}
+
+/// Warns that a translation may not change Rhai's arrays and maps as the JavaScript would change its own.
+fn note_on_copies(session: &ReplSession, translation: &str) -> Option<String> {
+    let words = words_of(translation);
+    let mut names = Vec::new();
+    for (name, value) in session.rhai_variables() {
+        if (value.is_array() || value.is_map()) && words.contains(&name.as_str()) {
+            names.push(name);
+        }
+    }
+    if names.is_empty() {
+        return None;
+    }
+
+    let names = names.join(", ");
+    Some(format!(
+        "note: unlike in JavaScript, a function or another variable gets only a copy of: {names}"
+    ))
 }
 
 /// Returns whether an entry calls a function of a namespace with a dot. `db.create(…)` means `db::create(…)`, and not
@@ -75,7 +113,7 @@ fn calls_with_dot(session: &ReplSession, text: &str, namespace: &str) -> bool {
 }
 
 /// Returns whether the translation of an entry is complete, and has only names and members that the Rhai prompt knows.
-pub(super) fn would_run(session: &ReplSession, entry: &TranslatedEntry) -> bool {
+fn would_run(session: &ReplSession, entry: &PortedEntry) -> bool {
     let script = &entry.script;
     if !script.findings.is_empty() || !entry.undeclared_names.is_empty() {
         return false;
@@ -84,7 +122,7 @@ pub(super) fn would_run(session: &ReplSession, entry: &TranslatedEntry) -> bool 
     // The translator takes each variable for a value of JavaScript, but Rhai's arrays have no `length`, for example.
     let is_container = |name: &str| {
         session
-            .variable(name)
+            .rhai_variable(name)
             .is_some_and(|value| value.is_array() || value.is_map())
     };
     let words = words_of(&script.text);
@@ -98,60 +136,6 @@ pub(super) fn would_run(session: &ReplSession, entry: &TranslatedEntry) -> bool 
 fn words_of(text: &str) -> Vec<&str> {
     let tokens = tokenize(text).into_iter().filter(|token| !token.is_trivia());
     tokens.map(|token| token.text(text)).collect()
-}
-
-/// Returns the brackets that are outside of strings and comments.
-fn brackets_of(text: &str) -> String {
-    let tokens = tokenize(text).into_iter();
-    let brackets = tokens.filter(|token| matches!(token.kind, TokenKind::Open | TokenKind::Close));
-    brackets.map(|token| token.text(text)).collect()
-}
-
-/// Returns whether a variable is the `agencyMgr` of the JavaScript prompt, and so not one of the user's.
-pub(super) fn is_agency_manager(name: &str, value: &Dynamic) -> bool {
-    name == "agencyMgr" && crate::parts::CATALOGUE.objects().module(value).as_deref() == Some("arangosh/agency_mgr")
-}
-
-/// Translates the next input of a session.
-///
-/// # Errors
-/// It is not valid JavaScript.
-pub(super) fn translate(session: &ReplSession, text: &str) -> Result<TranslatedEntry, HostError> {
-    // A visit to the JavaScript prompt does not add a name to Rhai's.
-    let mut names = session.names();
-    names.globals.retain(|name| name != "agencyMgr");
-    session.host().translate_input(&session.next_input_name(), text, &names)
-}
-
-/// Returns whether an entry continues on the next line.
-pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
-    // If its `if` has run as an entry of its own, an `else` is an error. The lines of its branch are part of that.
-    if words_of(text).first() == Some(&"else") {
-        return is_incomplete(session, &format!("if (true) {{}} {text}"));
-    }
-
-    let may_be_rhai = !session.uses_javascript;
-    if may_be_rhai && session.is_incomplete(text) {
-        return true;
-    }
-
-    // Rhai stops at the first JavaScript keyword, before it can notice what is missing at the end. So an entry that
-    // Rhai rejects may still be unfinished JavaScript.
-    if may_be_rhai && session.parse_error(text).is_none() {
-        // Rhai lets the end of the text close a comment. Only an open one hides a mistake on the next line.
-        return text.contains("/*") && session.parse_error(&format!("{text}\n)")).is_none();
-    }
-
-    let is_valid_with = |next_line: &str| javascript::is_valid(&format!("{text}\n{next_line}"));
-    if is_valid_with("") {
-        return false;
-    }
-
-    // A mistake such as a missing quote hides the structure from both parsers. If the entry ended there, the rest of
-    // its block would run without the condition.
-    let has_open_brace = |code: &str| code.matches('{').count() > code.matches('}').count();
-    let has_open_block = has_open_brace(text) || has_open_brace(&brackets_of(text));
-    has_open_block || javascript::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
 }
 
 /// Returns the first reason not to read an entry as Rhai, or `None` if there is none.
@@ -241,44 +225,5 @@ mod tests {
             );
         }
         assert_eq!(language_of(&session, "#{ a: {} }"), EntryLanguage::Mixed);
-    }
-
-    #[test]
-    fn an_unfinished_entry_continues_in_both_languages() {
-        let session = session();
-        for open in [
-            "half(",
-            "1 +",
-            "function f() {",
-            "f({\n a: '}',",
-            "var text = `a",
-            "var y = 1 +",
-            "for (var j = 0; j < 2; j++)",
-            "function f()",
-            "var a; /* x",
-            "if (false) { var s = `a\nit's\n",
-            "if (false) { var s = t.replace(/\"/g, '')",
-            "if (false) { var r = /}/\n",
-            "if (false) { var a; /* it's }\n",
-            "if (false) { var s = 'a\\\n",
-            "if (false) { var s = `it's ${1} }\n",
-            "if count == 2 {\n\n\n",
-            "if count == \"a {",
-            "if (false) {\nprint('a);\nhalf(1);",
-            "else",
-            "else if (count)",
-        ] {
-            assert!(is_incomplete(&session, open), "{open}");
-        }
-        for complete in [
-            "half(1)",
-            "function f() {}",
-            "var open = /\\(/",
-            "half(\"a",
-            "1 + )",
-            "else\n{ 1 }",
-        ] {
-            assert!(!is_incomplete(&session, complete), "{complete}");
-        }
     }
 }

@@ -1,9 +1,9 @@
-//! Asks the cluster about the handles that the REPL shows. `src/repl/show.rs` lays out the answers.
+//! Asks the cluster about the handles that the REPL shows. `mod.rs` lays out the answers.
 //!
-//! A `kind` is the type of a handle, such as `Server`, or the module of an arangosh object, such as `arangosh/cursor`.
+//! A `kind` is the type of a handle, such as `Server`. A language with objects of its own has a module with the same
+//! functions `cursor` and `states`, which builds on this one.
 
 import "<stdlib>/agency/support/store" as store;
-import "<stdlib>/arangosh/support/servers" as instances;
 
 // Showing a value must not hang on a server that is down, nor take long for a list of thousands.
 const ROW_SECONDS = 2;
@@ -17,25 +17,25 @@ const EDGE_TYPE = 3;
 ///
 /// The map has `rows`, `has_more`, `warnings`, and `reader`: the method that returns all remaining rows.
 fn cursor(kind, handle) {
-    if kind !in ["Cursor", "arangosh/cursor", "arangosh/example_cursor"] {
+    if kind != "Cursor" {
         return;
     }
 
-    // This runs the query of an example cursor, and fetches the next batch if the script has read all of the last one.
-    let state = if kind == "Cursor" {
-        handle.has_next();
-        handle._state.get()
-    } else {
-        handle.hasNext();
-        let cursor = handle._cursor ?? handle;
-        #{ batch: js::plain(cursor.data), position: cursor._position }
-    };
+    // This fetches the next batch if the script has read all of the last one.
+    handle.has_next();
+    let state = handle._state.get();
+    fetched_rows(state.batch, state.position, "rest")
+}
 
+/// Returns the result of `cursor` for a response of the server, of which the script has read `position` rows.
+///
+/// `display::fetched_rows(batch: map, position: integer, reader: string) -> map`
+fn fetched_rows(batch, position, reader) {
     #{
-        rows: state.batch.result.extract(state.position),
-        has_more: state.batch?.hasMore == true,
-        warnings: (state.batch?.extra?.warnings ?? []).map(|warning| warning.message),
-        reader: if kind == "Cursor" { "rest" } else { "toArray" },
+        rows: batch.result.extract(position),
+        has_more: batch?.hasMore == true,
+        warnings: (batch?.extra?.warnings ?? []).map(|warning| warning.message),
+        reader: reader,
     }
 }
 
@@ -45,19 +45,12 @@ fn cursor(kind, handle) {
 ///
 /// The map has `rows` and two lists of row keys: `names` identify a handle, and `columns` describe its state.
 fn states(kind, handles) {
-    // JavaScript has each of our handles inside an object.
-    if !kind.starts_with("arangosh/") {
-        handles = js::plain(handles);
-    }
-
     switch kind {
         "Server" => servers(handles),
-        "arangosh/server" => servers(handles.map(|server| instances::instance_of(server))),
         "Shard" => shards(handles),
         "Log" => logs(handles),
-        "arangosh/replicated_log" => logs(handles.map(|of| store::log_handle(cluster::current(), of._dbName, of._id))),
         "Job" => jobs(handles),
-        "arangosh/collection" | "Collection" => collections(handles),
+        "Collection" => collections(handles, |collection| collection.name),
     }
 }
 
@@ -82,13 +75,16 @@ private fn jobs(handles) {
     table(handles, ["job"], columns, |job| #{ job: job.id }, |job| job_state(job))
 }
 
-private fn collections(handles) {
+/// Returns the result of `states` for collections, whose names are found by `name_of`.
+///
+/// `display::collections(handles: array, name_of: function) -> map`
+fn collections(handles, name_of) {
     let identify = |collection| #{
-        name: name_of(collection),
+        name: name_of.call(collection),
         type: if collection._type == global::EDGE_TYPE { "edge" } else { "document" },
     };
     let columns = ["type", "shards", "replicas", "documents"];
-    table(handles, ["name"], columns, identify, |collection| collection_state(collection))
+    table(handles, ["name"], columns, identify, |collection| collection_state(collection, name_of.call(collection)))
 }
 
 /// Builds a row for each handle. `identify` fills in what needs no request, and `read` asks the cluster if time allows.
@@ -160,11 +156,9 @@ private fn job_state(job) {
     record + #{ server: if server != () { store::server_name(job, server) } }
 }
 
-private fn name_of(collection) { if type_of(collection) == "Collection" { collection.name } else { collection._name } }
-
-private fn collection_state(collection) {
+private fn collection_state(collection, name) {
     let properties = collection.properties();
     // The emulator keeps its users elsewhere, and would report this count as an unsupported request.
-    let documents = if name_of(collection) != "_users" { collection.count() };
+    let documents = if name != "_users" { collection.count() };
     #{ shards: properties?.numberOfShards, replicas: properties?.replicationFactor, documents: documents }
 }

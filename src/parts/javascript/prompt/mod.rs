@@ -1,0 +1,295 @@
+//! JavaScript as a language of the prompt. Its variables are the members of the global object.
+
+mod recognition;
+
+use std::io;
+use std::path::Path;
+
+use agencysh_js::member_name;
+use agencysh_js::output::inspection::built_in_methods;
+use agencysh_port::{SessionNames, global_entry, has_open_end, is_valid, join_entries, split_entries};
+use agencysh_runtime::library::{Library, rhai_modules};
+use agencysh_runtime::reference::NativeDoc;
+use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
+use agencysh_runtime::script::paths::is_javascript;
+use agencysh_syntax::cursor::CursorContext;
+use agencysh_syntax::tokens::{TokenKind, tokenize};
+use rhai::Dynamic;
+
+use self::recognition::EntryLanguage;
+use super::translator::PortedEntry;
+use crate::console::language::{
+    Declaration, ObjectKind, PromptLanguage, PromptSession, Refusal, TranslatedEntry, Vocabulary,
+};
+use crate::console::output;
+use crate::host::{Host, HostError, ReplSession};
+use crate::parts::doc::ARANGOSH_PREFIX;
+
+const DISPLAY_MODULE: &str = "javascript_display";
+
+/// The module that shows arangosh's objects.
+pub(crate) static LIBRARY: Library = Library {
+    modules: rhai_modules!("src/parts/javascript/prompt"),
+    internal: &[DISPLAY_MODULE],
+    ..Library::EMPTY
+};
+
+const AGENCY_MANAGER: &str = "agencyMgr";
+const AGENCY_MANAGER_MODULE: &str = "arangosh/agency_mgr";
+const DB_MODULE: &str = "arangosh/db";
+
+static VOCABULARY: Vocabulary = Vocabulary {
+    title: "JavaScript",
+    name: "javascript",
+    short_name: "js",
+    help: "JavaScript has arangosh's `db`, `arango` and `agencyMgr`: \
+           db._collections(), agencyMgr.getAt(\"Plan/Version\")",
+    help_function: "_help",
+    print_function: "js::print_line",
+    list_collections: "db._collections",
+    list_databases: "db._databases",
+    use_database: "db._useDatabase",
+    connecting_methods: &["reconnect", "connectHandle"],
+    objects: &[
+        (AGENCY_MANAGER, AGENCY_MANAGER_MODULE),
+        ("arango", "arangosh/arango"),
+        ("db", DB_MODULE),
+    ],
+};
+
+/// The other words with which JavaScript usually begins.
+const WORDS: &[&str] = &[
+    "Array",
+    "Date",
+    "Error",
+    "JSON",
+    "Map",
+    "Math",
+    "Number",
+    "Object",
+    "Set",
+    "String",
+    "break",
+    "case",
+    "catch",
+    "class",
+    "console",
+    "const",
+    "continue",
+    "delete",
+    "else",
+    "false",
+    "finally",
+    "for",
+    "function",
+    "if",
+    "instanceManager",
+    "instanceof",
+    "let",
+    "new",
+    "null",
+    "print(",
+    "require(",
+    "return",
+    "switch",
+    "this",
+    "throw",
+    "true",
+    "try",
+    "typeof",
+    "undefined",
+    "var",
+    "while",
+];
+
+/// The lines that can complete a statement of JavaScript in which no bracket is open.
+///
+/// If appending one of them makes an invalid entry valid, the entry is unfinished rather than wrong. For example, `x`
+/// completes `1 +`, and `catch {}` completes `try {}`.
+const ENDINGS: [&str; 9] = [
+    "x",
+    "{}",
+    "*/",
+    "`",
+    ": x",
+    "x : x",
+    "catch {}",
+    "while (x)",
+    "x; while (x)",
+];
+
+pub(crate) struct JavaScript;
+
+impl PromptLanguage for JavaScript {
+    fn vocabulary(&self) -> &'static Vocabulary {
+        &VOCABULARY
+    }
+
+    fn is_incomplete(&self, _: &PromptSession, text: &str) -> bool {
+        let is_valid_with = |next_line: &str| is_valid(&format!("{text}\n{next_line}"));
+        if is_valid_with("") {
+            return false;
+        }
+
+        // A mistake such as a missing quote hides the structure from both parsers. If the entry ended there, the rest of
+        // its block would run without the condition.
+        let has_open_brace = |code: &str| code.matches('{').count() > code.matches('}').count();
+        let has_open_block = has_open_brace(text) || has_open_brace(&brackets_of(text));
+        has_open_block || has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
+    }
+
+    fn has_open_end(&self, lines: &str) -> bool {
+        has_open_end(lines)
+    }
+
+    fn is_self_contained(&self, line: &str) -> bool {
+        is_valid(line)
+    }
+
+    /// arangosh shows the value of each pasted line.
+    fn split<'a>(&self, code: &'a str) -> Vec<&'a str> {
+        split_entries(code)
+    }
+
+    fn recognizes(&self, session: &PromptSession, code: &str) -> bool {
+        recognition::language_of(session, code) == EntryLanguage::JavaScript
+    }
+
+    fn refusal(&self, session: &PromptSession, code: &str) -> Option<Refusal> {
+        recognition::refusal(session, code)
+    }
+
+    fn translate(&self, session: &PromptSession, entry: &str) -> Result<Option<TranslatedEntry>, HostError> {
+        // The translator reports a syntax error without the Rhai that wraps the entry.
+        if !is_valid(entry) {
+            port(session, entry)?;
+        }
+
+        let mut declaration = None;
+        if entry.contains(AGENCY_MANAGER) && self.variable(session, AGENCY_MANAGER).is_none() {
+            declaration = Some(Declaration {
+                source: "globalThis.agencyMgr = instanceManager.agencyMgr;",
+                code: r#"js::set_member(js::globals(), "agencyMgr", js::globals().instanceManager.agencyMgr);"#,
+            });
+        }
+
+        let name = session.next_input_name().replace("input", "JavaScript");
+        let code = global_entry(&name, entry);
+        Ok(Some(TranslatedEntry { declaration, code }))
+    }
+
+    /// A file `*.js` gets the entries as they were typed, and any other their port.
+    fn script(&self, host: &Host, file: &Path, entries: &[String], has_others: bool) -> io::Result<Option<String>> {
+        let program = if has_others { None } else { join_entries(entries) };
+        if is_javascript(file) {
+            let problem = "the entries do not form one program in JavaScript; save them under a name with .rhai";
+            return program.map(Some).ok_or_else(|| io::Error::other(problem));
+        }
+
+        let port = program.and_then(|text| host.ported(&text));
+        if port.is_none() && !entries.is_empty() {
+            output::note("the entries cannot be ported as one program, so each stays JavaScript in js::execute_script");
+        }
+        Ok(port)
+    }
+
+    fn variables(&self, session: &ReplSession) -> Vec<(String, Dynamic)> {
+        session.objects().globals(&session.host().context).into_iter().collect()
+    }
+
+    fn variable(&self, session: &ReplSession, name: &str) -> Option<Dynamic> {
+        if name == LAST_VALUE_VARIABLE {
+            return session.rhai_variable(name);
+        }
+        session.objects().globals(&session.host().context).remove(name)
+    }
+
+    fn is_predefined(&self, session: &ReplSession, name: &str, value: &Dynamic) -> bool {
+        name == AGENCY_MANAGER && session.objects().module(value).as_deref() == Some(AGENCY_MANAGER_MODULE)
+    }
+
+    fn expression(&self, session: &ReplSession, name: &str, value: &Dynamic) -> String {
+        let global = format!("js::property(js::globals(), \"{name}\")");
+        match session.objects().handle(value) {
+            Some(_) => format!("js::plain({global})"),
+            None => global,
+        }
+    }
+
+    fn assignment(&self, _: &ReplSession, name: &str, expression: &str) -> String {
+        format!("js::set_member(js::globals(), \"{name}\", js::to_javascript({expression}));")
+    }
+
+    fn names(&self, _: &PromptSession) -> Vec<String> {
+        let objects = VOCABULARY.objects.iter().map(|(name, _)| name);
+        objects.chain(WORDS).map(|&word| word.to_owned()).collect()
+    }
+
+    fn words_at(&self, _: &PromptSession, context: &CursorContext<'_>, _: &str) -> Option<Vec<String>> {
+        // A function of a namespace is Rhai.
+        match context {
+            CursorContext::StringArgument { module: Some(_), .. } => Some(Vec::new()),
+            _ => None,
+        }
+    }
+
+    fn methods_of_object(&self, value: &Dynamic) -> Vec<&'static str> {
+        built_in_methods(value).collect()
+    }
+
+    fn object_kind(&self, namespace: &str) -> Option<ObjectKind> {
+        match namespace {
+            DB_MODULE => Some(ObjectKind::Database("arangosh/collection")),
+            AGENCY_MANAGER_MODULE => Some(ObjectKind::Agency),
+            _ if namespace.starts_with(ARANGOSH_PREFIX) => Some(ObjectKind::Other),
+            _ => None,
+        }
+    }
+
+    /// This follows the conventions of `crates/javascript/js/arangosh/README.md`.
+    fn member(&self, doc: &NativeDoc) -> Option<String> {
+        match doc.name.strip_prefix("get_") {
+            Some(property) => Some(property.to_owned()),
+            None if ["member", "assigned"].contains(&doc.name.as_str()) => None,
+            None => Some(format!("{}(", member_name(&doc.name))),
+        }
+    }
+
+    fn display_module(&self, session: &ReplSession, value: &Dynamic) -> Option<&'static str> {
+        let is_object = |value: &Dynamic| session.objects().identity(value).is_some();
+        let has_object = is_object(value) || value.as_array_ref().is_ok_and(|list| list.iter().any(is_object));
+        if has_object { Some(DISPLAY_MODULE) } else { None }
+    }
+}
+
+/// Translates the next input of a session as `port` would write it.
+///
+/// # Errors
+/// It is not valid JavaScript.
+fn port(session: &ReplSession, text: &str) -> Result<PortedEntry, HostError> {
+    let run = &session.host().context;
+
+    // A translation may import one of arangosh's modules again, under the same alias.
+    let imported = session.modules().filter(|(_, path)| !path.starts_with(ARANGOSH_PREFIX));
+    let mut modules: Vec<String> = imported.map(|(alias, _)| alias.to_owned()).collect();
+    modules.extend(run.catalogue.namespaces().map(str::to_owned));
+
+    // A visit to the JavaScript prompt does not add a name to Rhai's.
+    let mut globals = session.objects().globals(run);
+    globals.remove(AGENCY_MANAGER);
+
+    let names = SessionNames {
+        variables: session.variable_names(),
+        globals: globals.into_keys().collect(),
+        functions: session.function_names(),
+        modules,
+    };
+    session.host().translate_input(&session.next_input_name(), text, &names)
+}
+
+/// Returns the brackets that are outside of strings and comments.
+fn brackets_of(text: &str) -> String {
+    let tokens = tokenize(text).into_iter();
+    let brackets = tokens.filter(|token| matches!(token.kind, TokenKind::Open | TokenKind::Close));
+    brackets.map(|token| token.text(text)).collect()
+}

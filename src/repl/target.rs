@@ -1,0 +1,133 @@
+//! `:target`, and the notes after a session has moved to another cluster.
+
+use agencysh_client::{AgencyClient, ClientError};
+use agencysh_logging::secrets::mask_endpoint;
+use agencysh_natives as natives;
+
+use super::command::expand_path;
+use super::prompt::{self, REQUEST_TIMEOUT};
+use super::runner::EntryRunner;
+use crate::console::UsageError;
+use crate::console::args::connection::TargetSummary;
+use crate::console::output::{self};
+use crate::host::Target;
+
+impl EntryRunner<'_> {
+    /// Runs `:target URL`.
+    pub(super) fn switch_target(&mut self, url: &str) {
+        if self.session.borrow().host().is_paused() {
+            self.fail(
+                "the target of a paused script cannot be changed",
+                Some("use agency::connect"),
+            );
+            return;
+        }
+        if url.starts_with('-') || expand_path(url).is_file() {
+            self.fail(
+                "`:target` needs a URL, and takes no file or option",
+                Some("for a topology file, start another session with --topology"),
+            );
+            return;
+        }
+        match self.connect(url) {
+            Ok(()) => {
+                self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));
+                self.show_target();
+                self.target_refusal = None;
+                self.note_left_behind();
+            }
+            Err(error) => self.fail(&error.to_string(), None),
+        }
+    }
+
+    /// Connects the session to the agents at an endpoint.
+    fn connect(&mut self, url: &str) -> Result<(), UsageError> {
+        let Target::Running { agency, .. } = self.options.connection.target_from_url(url)? else {
+            return Err(UsageError::Needs("`:target`", "the endpoint of an agent"));
+        };
+
+        self.session.borrow().connect(*agency).map_err(UsageError::of)?;
+        self.target = TargetSummary {
+            endpoint: Some(mask_endpoint(url)),
+            user: self.target.user.take(),
+            exists: true,
+            ..TargetSummary::default()
+        };
+        Ok(())
+    }
+
+    /// Prints endpoints, leader and term.
+    pub(super) fn show_target(&self) {
+        let target = &self.target;
+        let Some(name) = target.name.as_ref().or(target.endpoint.as_ref()) else {
+            return output::write("no target\n");
+        };
+
+        let details = match self.probe.client(REQUEST_TIMEOUT) {
+            None => "not started yet: the first use in a script starts it\n".to_owned(),
+            Some(client) => agency_lines(&client, target),
+        };
+        output::write(&format!("target:    {name}\n{details}"));
+    }
+
+    /// Tells the user at once if a reconnect has led to another cluster. A pipe has no prompt that would mislead.
+    pub(super) fn note_left_target(&mut self) {
+        if !output::is_interactive() {
+            return;
+        }
+
+        let refusal = self.session.borrow().refusal_of_target();
+        if refusal == self.target_refusal {
+            return;
+        }
+
+        if let Some(text) = &refusal
+            && self.target.name.as_ref().or(self.target.endpoint.as_ref()).is_some()
+        {
+            output::note(&format!("note: {text}"));
+        }
+        self.target_refusal = refusal;
+        self.note_left_behind();
+    }
+
+    /// Names the variables and modules that have not followed to another cluster.
+    pub(super) fn note_left_behind(&self) {
+        self.has_moved.set(true);
+        let session = self.session.borrow();
+        let values = session.language.reachable_values(&session);
+        let left_behind = session.leave_behind(values, self.target_refusal.is_some());
+        for (text, names) in [
+            ("these variables still use the former cluster", left_behind.variables),
+            (
+                "these modules used the former cluster, and need a new `import` or `require`",
+                left_behind.modules,
+            ),
+        ] {
+            if !names.is_empty() {
+                let names = natives::escape_control_characters(&names.join(", "));
+                output::note(&format!("note: {text}: {names}"));
+            }
+        }
+    }
+}
+
+/// The lines of `:target` about a running agency.
+fn agency_lines(client: &AgencyClient, target: &TargetSummary) -> String {
+    let mut endpoints = client.endpoints();
+    endpoints.sort();
+
+    let status = match client.leader_and_term() {
+        Err(ClientError::NotAnAgent { .. }) => "leader:    unknown (this endpoint is not an agent)\n".to_owned(),
+        Err(error) => {
+            let reason = natives::escape_control_characters(&natives::with_causes(&error));
+            format!("no response: {reason}\n")
+        }
+        Ok((leader, term)) => {
+            let leader = leader.map(|leader| prompt::leader_name(&leader, client, target));
+            let leader = leader.as_deref().unwrap_or("none");
+            let term = term.map_or_else(String::new, |term| term.to_string());
+            format!("leader:    {leader}\nterm:      {term}\n")
+        }
+    };
+    format!("endpoints: {}\n{status}", endpoints.join(" "))
+}
