@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, bail, ensure};
 use xshell::Shell;
 
+use crate::layers;
 use crate::workspace::{self, Package};
 
 /// The optional parts: each is a directory in `crates`, and a module of `src/parts`.
@@ -93,16 +94,20 @@ pub(crate) fn check(sh: &Shell, packages: &[Package]) -> Result<()> {
         }
     }
 
+    let mut sources = Vec::new();
     let mut scripts = Vec::new();
     for file in workspace::files(sh)? {
         let extension = file.extension().unwrap_or_default();
         if file.starts_with("src") && extension == "rs" {
-            check_source(&file, &sh.read_file(&file)?, &crates_of_parts)?;
+            let text = sh.read_file(&file)?;
+            check_source(&file, &text, &crates_of_parts)?;
+            sources.push((file, text));
         } else if file.starts_with("stdlib") && extension == "rhai" {
             let code = without_comments(&sh.read_file(&file)?);
             scripts.push((file, code));
         }
     }
+    layers::check(&sources)?;
     check_stdlib(&scripts)
 }
 
@@ -137,8 +142,6 @@ fn check_package(package: &Package) -> Result<()> {
 
 /// Checks which parts a Rust file in `src` names, and that it has no switch for one. `crates_of_parts` has the name of
 /// each crate with that of its part.
-///
-/// This only reads the text, so it does not see the call of a method that a part has added to `Host`.
 fn check_source(file: &Path, text: &str, crates_of_parts: &[(String, &str)]) -> Result<()> {
     let name = file.display();
     let code = without_comments(text);

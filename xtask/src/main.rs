@@ -13,6 +13,7 @@ mod compatibility;
 mod conformance;
 mod crates;
 mod features;
+mod layers;
 mod layout;
 mod links;
 mod package;
