@@ -1,6 +1,6 @@
 //! Tests of the program: stdout, stderr and exit codes.
 //!
-//! The directories match those of `src/cli`, and `parts` matches `src/parts`. `connections` covers proxies and TLS,
+//! The directories follow the commands, and `parts` matches `src/parts`. `connections` covers proxies and TLS,
 //! `docs` replays the book, and `support` runs the program. Tests that need other programs, such as a browser or a
 //! debugger, are in `tests/tools`.
 
