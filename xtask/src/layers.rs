@@ -3,7 +3,8 @@
 //! The compiler allows any cycle within a crate, so this reads the tokens of each file. It follows paths, also through
 //! the re-exports of `lib.rs`, and the methods that one layer adds to a type of a lower one. Tests are exempt.
 //!
-//! It knows no types. So a lower layer must not call any method with the name of an added one.
+//! It knows no types. So a lower layer must not call any method with the name of an added one, and a call that leaves
+//! the type to inference, such as `Default::default()`, goes unnoticed.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -154,12 +155,12 @@ impl FileFacts {
                     .unwrap_or(0)
             };
             match words[at..] {
-                ["#", "[cfg(test)]", ..] => at = end(),
+                ["#", "[cfg(test)]", "mod" | "use" | "fn" | "impl" | "pub", ..] => at = end(),
                 ["mod", name, "{}", ..] => {
                     at += 2;
                     self.scan(content(&tokens[at]), &[module, &[name.to_owned()]].concat(), "");
                 }
-                ["impl", ..] if previous.ends_with([';', '}', ']']) => {
+                ["impl", ..] if previous.ends_with([';', '}', ']']) && words[end()] == "{}" => {
                     let end = end();
                     self.scan(tokens[at + 1..end].iter().cloned().collect(), module, owner);
                     self.scan_impl(&words[at + 1..end], content(&tokens[end]), module);
@@ -167,7 +168,9 @@ impl FileFacts {
                 }
                 ["struct" | "enum" | "trait", name, ..] => drop(self.types.insert(name.to_owned())),
                 ["use", ..] => self.imports.extend(leaves(&tokens[at + 1..], Segments::new())),
-                ["crate" | "super" | "self", ":", ":", ..] | ["crate" | "super", "as", ..] if previous != ":" => {
+                ["crate" | "super" | "self", ":", ":", ..] | ["crate" | "super", "as", ..]
+                    if !words[..at].ends_with(&[":", ":"]) =>
+                {
                     let paths = leaves(&tokens[at..], Segments::new());
                     self.paths.extend(paths.iter().map(|(path, _)| resolve(module, path)));
                 }
@@ -310,6 +313,11 @@ mod tests {
             ("src/parts/mod.rs", "mod inner { use super::super::repl; }"),
             ("src/repl/mod.rs", r#"fn f() { println!("{}", crate::cli::VERSION) }"#),
             ("src/host/run.rs", "impl From<crate::TestRun> for Host {}"),
+            ("src/host/run.rs", "fn f(cli: crate::cli::Cli) {}"),
+            (
+                "src/host/run.rs",
+                "struct S { #[cfg(test)] a: u8, b: crate::repl::Args }",
+            ),
             ("src/host/run.rs", "use crate::Harness;"),
             ("src/cli/mod.rs", "use crate::unstable::CATALOGUE;"),
             ("src/host/run.rs", "use crate::*;"),
@@ -330,6 +338,7 @@ mod tests {
             ),
             ("src/host/run.rs", "#[cfg(test)] mod tests { use crate::cli; }"),
             ("src/host/tests.rs", "use crate::cli;"),
+            ("src/host/run.rs", "fn f(a: &(impl Debug + ?Sized)) {}"),
         ] {
             assert!(is_allowed(path, text), "{path}: {text}");
         }
