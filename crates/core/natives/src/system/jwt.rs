@@ -1,8 +1,7 @@
 //! `jwt`: tokens signed with a shared secret or a private key. Error messages never contain keys.
 
-use agencysh_client::auth::{JwtKey, JwtSecret, is_der_public_key, is_pem};
-use agencysh_client::auth::{create_signature, is_valid_signature};
-use agencysh_runtime::argument::bytes;
+use agencysh_client::auth::{JwtKey, JwtSecret, create_signature, is_der_public_key, is_pem, is_valid_signature};
+use agencysh_runtime::argument::{bytes, string};
 use agencysh_runtime::convert::OrderedJson;
 use agencysh_runtime::prelude::*;
 use base64::Engine as _;
@@ -272,7 +271,9 @@ pub(crate) mod natives {
     /// let token = jwt::encode("secret", #{ user: "root" });
     /// assert::throws(|| jwt::ordered_claims("other", token, true), "jwt.bad_signature");
     /// ```
-    fn ordered_claims(key: Dynamic, token: &str, verify: bool) -> Result<Dynamic> {
+    fn ordered_claims(key: Dynamic, token: Dynamic, verify: bool) -> Result<Dynamic> {
+        // The error for a typed parameter would name this function.
+        let token = &string(&token, "the token")?;
         let claims = if verify {
             verified_claims(&key, token, None)?
         } else {
