@@ -204,12 +204,15 @@ private fn resign(server, limit) {
 
 /// Applies a `change` that switches maintenance mode `on` or off. `options` has `wait`, `cluster` and `timeout`.
 private fn switch_maintenance(change, on, options) {
-    let write = |cluster| {
-        model::apply(cluster.agency(), change, #{ timeout: options.timeout ?? global::SWITCH_SECONDS });
-        cluster
+    let prepare = || {
+        let cluster = operation::cluster_in(options);
+        #{ cluster: cluster, agency: cluster.agency() }
+    };
+    let write = |target| {
+        model::apply(target.agency, change, #{ timeout: options.timeout ?? global::SWITCH_SECONDS });
+        target.cluster
     };
 
-    let prepare = || operation::cluster_in(options);
     operation::write_prepared("the switch of maintenance mode", options, prepare, write, |cluster| {
         if options.wait && cluster.capabilities().supervision != false {
             wait_for_mode(cluster.agency(), on, options.timeout);
