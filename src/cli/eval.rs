@@ -8,9 +8,8 @@ use agencysh_natives::{open_source, source_error};
 
 use crate::console::args::options;
 use crate::console::args::source::SourceOptions;
-use crate::console::output::{self};
 use crate::console::run::{after_run, print_result};
-use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::host::{Host, HostError, RunResult, Script, ScriptOutcome, Target};
 
 /// Runs code and prints its value, which determines the exit code.

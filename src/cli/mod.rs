@@ -1,8 +1,7 @@
-//! The command line of agencysh: options, commands and their output.
+//! The command line of agencysh: parses it, and calls a command.
 //!
-//! This file lists the commands of the host and calls them. Those of the optional parts are in `crate::parts`.
-//!
-//! * `eval`, `watch`, `fmt`, `cluster` and `help` contain the commands.
+//! This file lists the commands of the host. `eval`, `watch`, `fmt`, `cluster` and `help` contain those that only the
+//! command line has. The commands of the optional parts are in `crate::parts`, and what all share in `crate::console`.
 
 mod cluster;
 mod eval;
@@ -24,11 +23,10 @@ use crate::console::program::Program;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, code_or_report, keys, output, run};
 use crate::host::debugging::PausedFailures;
 use crate::host::target_choice::RunKind;
-use crate::parts;
 use crate::parts::commands::FRONT_END;
 use crate::parts::doc;
 use crate::parts::emulation::arangod;
-use crate::repl;
+use crate::{parts, repl};
 use help::{completions, reference_pages};
 
 /// The version. Package builds add the commit through this variable. Other builds leave it unset to avoid rebuilds.

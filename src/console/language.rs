@@ -36,6 +36,9 @@ pub(crate) trait PromptLanguage: Sync {
     /// Splits pasted code into the entries that run one after the other.
     fn split<'a>(&self, code: &'a str) -> Vec<&'a str>;
 
+    /// Returns whether the name of a file says that it is written in this language.
+    fn is_source_file(&self, file: &Path) -> bool;
+
     /// Returns whether code for the prompt of another language is written in this one.
     fn recognizes(&self, _session: &PromptSession, _code: &str) -> bool {
         false

@@ -18,8 +18,7 @@ use agencysh_runtime::script::read_script_lossy_from;
 
 use crate::console::args::options;
 use crate::console::output::{self, final_error};
-use crate::console::parent;
-use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt, parent};
 use crate::host::script_file::TEST_FILE_KIND;
 use crate::host::{Host, HostError, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, read_script_from};
 

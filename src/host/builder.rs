@@ -7,12 +7,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_control::{Backoff, RunControl, RunLock, Waits};
-use agencysh_natives::ChildShell;
 use agencysh_natives::cluster::arango::TargetGuard;
 use agencysh_natives::system::env::HostOptions;
 use agencysh_natives::system::fs::TempDirectory;
 use agencysh_natives::system::log::{LogFunction, LogLevels, LogRecord, LogSink};
-use agencysh_natives::{NativeContext, NativeContextBuilder, Permissions};
+use agencysh_natives::{ChildShell, NativeContext, NativeContextBuilder, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;

@@ -7,12 +7,10 @@ use agencysh_natives::handle::{self, HandleType};
 use agencysh_natives::reference::arangosh_names::{self, UnmappedName};
 use agencysh_natives::{Permission, required_permissions};
 use agencysh_runtime::nearest;
-use agencysh_runtime::reference::NativeDoc;
-use agencysh_runtime::reference::{LANGUAGE_NAMESPACE, language_reference};
+use agencysh_runtime::reference::{LANGUAGE_NAMESPACE, NativeDoc, language_reference};
 
-use crate::console::ExitCode;
-use crate::console::keys;
 use crate::console::output::{self, option_hints};
+use crate::console::{ExitCode, keys};
 use crate::parts::CATALOGUE;
 use crate::parts::operator::{finding_ids, finding_text};
 

@@ -1,8 +1,9 @@
 //! The five optional parts. Each has a module here with all that connects it: its commands, and its side of `Host` and
-//! of the public API. The rest of `src` calls these modules, and never a part's crates.
+//! of the public API. The layers above call these modules, and never a part's crates. Those below get values from here.
 //!
-//! This file has the switches: which feature adds what, and what a build without it does instead. Code of the program
-//! needs no switches, because the feature `cli` includes every part.
+//! This file has the switches: which feature adds what to the [`CONTRIBUTIONS`], which `constructors` pass to the host.
+//! Code of the program needs no switches, because the feature `cli` includes every part. `commands` lists what the
+//! parts add to it, and `doc` has the reference of them all.
 //!
 //! A part consists of:
 //!

@@ -9,15 +9,12 @@ use agencysh_natives as natives;
 use agencysh_runtime::nearest;
 use rhai::Dynamic;
 
-use super::arguments;
-use super::in_home;
 use super::languages::{self, LANGUAGES};
 use super::runner::EntryRunner;
-use crate::console::ExitCode;
+use super::{arguments, in_home};
 use crate::console::display::is_opaque;
-use crate::console::keys;
 use crate::console::language::Vocabulary;
-use crate::console::output::{self};
+use crate::console::{ExitCode, keys, output};
 use crate::parts::operator::command_context;
 use crate::parts::operator::command_context::AgencyCommand;
 

@@ -6,8 +6,7 @@
 //!
 //! The same lookups give the signature hint for an unfinished call, and the topics of `help`.
 
-use agencysh_natives::handle;
-use agencysh_natives::{escape_control_characters, open_tree};
+use agencysh_natives::{escape_control_characters, handle, open_tree};
 use agencysh_runtime::reference::{NativeDoc, Signature};
 use agencysh_syntax::cursor::{CursorContext, Receiver, unfinished_call};
 use agencysh_syntax::index::ScriptIndex;
@@ -17,11 +16,9 @@ use rustyline::completion::Pair;
 use super::languages;
 use super::lookup::{ClusterNames, NameKind};
 use super::tokens::KEYWORDS;
-use crate::console::language::ObjectKind;
-use crate::console::language::PromptSession;
-use crate::parts::CATALOGUE;
-use crate::parts::doc;
+use crate::console::language::{ObjectKind, PromptSession};
 use crate::parts::editor::Inference;
+use crate::parts::{CATALOGUE, doc};
 
 /// A candidate that is inserted as it is shown.
 pub(super) fn candidate(name: impl Into<String>) -> Pair {
@@ -210,7 +207,7 @@ fn session_namespace(session: &PromptSession, receiver: &Receiver<'_>) -> Option
             "timestamp" => "Instant",
             other => other,
         };
-        return crate::parts::CATALOGUE
+        return CATALOGUE
             .objects()
             .module(&value)
             .or_else(|| Some(type_name.to_lowercase()));

@@ -63,8 +63,7 @@ use rustyline::history::FileHistory;
 use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
 use crate::console::args::connection::TargetSummary;
-use crate::console::language::PromptLanguage;
-use crate::console::language::PromptSession;
+use crate::console::language::{PromptLanguage, PromptSession};
 use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::{ReplSession, TargetProbe};
 

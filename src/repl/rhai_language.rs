@@ -1,5 +1,7 @@
 //! Rhai as a language of the prompt.
 
+use std::path::Path;
+
 use agencysh_runtime::reference::methods_by_type;
 use agencysh_syntax::cursor::CursorContext;
 use rhai::Dynamic;
@@ -55,6 +57,10 @@ impl PromptLanguage for Rhai {
         } else {
             vec![code]
         }
+    }
+
+    fn is_source_file(&self, file: &Path) -> bool {
+        file.extension().is_some_and(|extension| extension == "rhai")
     }
 
     fn variables(&self, session: &ReplSession) -> Vec<(String, Dynamic)> {

@@ -11,19 +11,15 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use agencysh_natives as natives;
-use agencysh_runtime::script::paths::is_javascript;
 use rhai::Dynamic;
 
 use super::command::{self, ReplCommand};
-use super::languages::{self};
+use super::languages::{self, LANGUAGES};
 use super::transcript::Transcript;
 use super::{completion, tokens};
 use crate::console::args::connection::TargetSummary;
-use crate::console::language::PromptSession;
-use crate::console::language::{PromptLanguage, Refusal, TranslatedEntry};
-use crate::console::output::{self};
-use crate::console::run;
-use crate::console::{ExitCode, GlobalOptions, Reporter, interrupt};
+use crate::console::language::{PromptLanguage, PromptSession, Refusal, TranslatedEntry};
+use crate::console::{ExitCode, GlobalOptions, Reporter, interrupt, output, run};
 use crate::host::{HostError, RunResult, TargetProbe};
 
 /// Precedes each line when the translation of an entry is shown.
@@ -170,7 +166,7 @@ impl<'o> EntryRunner<'o> {
             Err(error) => return self.finish(Err(error), show),
         };
 
-        let names_language = is_javascript(file) || file.extension().is_some_and(|extension| extension == "rhai");
+        let names_language = LANGUAGES.iter().any(|language| language.is_source_file(file));
         if !names_language {
             let language = self.session.borrow().language;
             let translated = language.translate(&self.session.borrow(), &text);

@@ -6,9 +6,8 @@ use super::languages::LANGUAGES;
 use super::runner::EntryRunner;
 use super::tokens::{Token, TokenKind, colorize};
 use super::{has_typed_ahead, pager, value_help};
-use crate::console::command_runner;
 use crate::console::display::{self, ShownValue};
-use crate::console::output::{self};
+use crate::console::{command_runner, output};
 use crate::parts::doc;
 
 const KEY: &str = "\x1b[1;34m";

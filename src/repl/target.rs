@@ -7,9 +7,8 @@ use agencysh_natives as natives;
 use super::command::expand_path;
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::runner::EntryRunner;
-use crate::console::UsageError;
 use crate::console::args::connection::TargetSummary;
-use crate::console::output::{self};
+use crate::console::{UsageError, output};
 use crate::host::Target;
 
 impl EntryRunner<'_> {

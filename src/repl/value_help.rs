@@ -1,14 +1,12 @@
 //! `help leader` and `help leader.suspend`: the reference of a value or of its method, found without running code.
 
-use agencysh_runtime::reference::NativeDoc;
-use agencysh_runtime::reference::language_reference;
+use agencysh_runtime::reference::{NativeDoc, language_reference};
 use agencysh_syntax::cursor::{self, CursorContext};
 
 use super::completion::{documented_methods, namespace_of, value_of};
 use super::languages::{self, LANGUAGES};
 use super::rhai_language::Rhai;
-use crate::console::language::PromptLanguage;
-use crate::console::language::PromptSession;
+use crate::console::language::{PromptLanguage, PromptSession};
 use crate::parts::doc;
 
 /// Returns the help for an expression; `None` if `topic` is a name in the reference, or has no known type.

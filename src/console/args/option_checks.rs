@@ -340,7 +340,7 @@ impl ParsedCommandLine<'_> {
         tokens.retain(|token| {
             token.option != DEFINE || token.value.as_deref().and_then(|value| value.split('=').next()) != name
         });
-        tokens.insert(1, ArgToken::new(format!("{}={definition}", DEFINE)));
+        tokens.insert(1, ArgToken::new(format!("{DEFINE}={definition}")));
 
         let Ok(changed) = self.front_end.rewrite(&tokens, self.program) else {
             return true;

@@ -27,15 +27,13 @@ use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
 use super::tokens::ArgToken;
 use crate::console::exit::ExitCode;
-use crate::console::output::option_hints;
 use crate::console::output::report::Reporter;
-use crate::console::output::{self, LogOutput, OutputFormat};
+use crate::console::output::{self, LogOutput, OutputFormat, option_hints};
 use crate::console::program::Program;
 use crate::console::{CommandResult, UsageError};
-use crate::host::WarningSink;
 use crate::host::debugging::Debugging;
 use crate::host::target_choice::RunKind;
-use crate::host::{Host, HostBuilder, Permissions, Target};
+use crate::host::{Host, HostBuilder, Permissions, Target, WarningSink};
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "General")]

@@ -1,7 +1,8 @@
 //! Splits a command line into options and other words. Whatever looks at it before clap does uses these tokens.
 //!
-//! Only the shared options and those of the front end are known here. The value of any other option is a token of its own,
-//! unless `=` joins them. A token keeps its words as they were typed, since they may turn out to belong to a script.
+//! Only the shared options and those of the front end are known here. The value of any other option is a token of its
+//! own, unless `=` joins them. A token keeps its words as they were typed, since they may turn out to belong to a
+//! script.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;

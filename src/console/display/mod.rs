@@ -131,10 +131,7 @@ pub(crate) fn is_opaque(value: &Dynamic) -> bool {
 
 /// Returns the type of a handle, or the module that has its methods; `None` for data.
 fn kind_of(session: &ReplSession, value: &Dynamic) -> Option<String> {
-    let value = &crate::parts::CATALOGUE
-        .objects()
-        .handle(value)
-        .unwrap_or_else(|| value.clone());
+    let value = &session.objects().handle(value).unwrap_or_else(|| value.clone());
     match session.type_name(value) {
         // These have no state to show.
         "Agency" | "Cell" | "Cluster" | "Writer" => None,
@@ -155,7 +152,7 @@ fn kind_of_elements(session: &ReplSession, list: &Dynamic) -> Option<String> {
     if is_uniform { Some(first) } else { None }
 }
 
-/// Calls a function of `display`, or of the `module` in its place. The result is `None` if the function is not meant for this kind.
+/// Calls a function of a `module` such as `display`. The result is `None` if the function is not meant for this kind.
 ///
 /// `argument` is Rhai code, in which `_` is the last value of the session.
 fn call_display<T: serde::de::DeserializeOwned>(

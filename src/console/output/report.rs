@@ -9,8 +9,7 @@ use agencysh_runtime::script::FoldedFrame;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet, Title};
 
-use super::final_error;
-use super::option_hints;
+use super::{final_error, option_hints};
 use crate::console::output;
 use crate::host::{HostError, ScriptError};
 

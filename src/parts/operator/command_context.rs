@@ -17,8 +17,7 @@ use serde_json::Value as Json;
 
 use super::admin::AdminCommand;
 use super::inspect::InspectCommand;
-use crate::console::command_runner;
-use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, command_runner, help, interrupt, output};
 use crate::host::{Host, HostError};
 
 /// The commands that run in a [`CommandContext`], on the command line and in the REPL.

@@ -52,8 +52,9 @@ impl RunServices {
         *lock(&self.backoff) = backoff;
     }
 
-    /// Makes [`Self::begin_wait`] report to a list; a second list is ignored. An [independent](crate::RunControl::independent)
-    /// control does not inherit this, because nobody waits for work in the background.
+    /// Makes [`Self::begin_wait`] report to a list; a second list is ignored. An
+    /// [independent](crate::RunControl::independent) control does not inherit this, because nobody waits for work in
+    /// the background.
     pub fn report_waits(&self, waits: &'static Waits) {
         self.waits.get_or_init(|| waits);
     }

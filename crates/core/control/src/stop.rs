@@ -24,7 +24,7 @@ pub enum Stop {
     /// `time::deadline_reason` returns.
     #[error("{reason}")]
     ScriptDeadline { reason: String },
-    /// An operation has outlasted its [timeout](RunControl::with_timeout); scripts can catch this.
+    /// An operation has outlasted its [timeout](crate::RunControl::with_timeout); scripts can catch this.
     #[error("the timeout of the operation has passed")]
     Timeout,
 }

@@ -9,8 +9,7 @@ use agencysh_natives::system::env::{ENDPOINT_VARIABLE, TARGET_VARIABLES, TOPOLOG
 use super::ConnectionArgs;
 use crate::console::args::argv::RewrittenArgs;
 use crate::console::args::secrets::without_credentials;
-use crate::console::parent;
-use crate::console::{CommandResult, UsageError, output};
+use crate::console::{CommandResult, UsageError, output, parent};
 use crate::host::target_choice::{RunKind, Servers, SettingOrigin, TargetChoice, TargetSetting, choose_target};
 
 impl ConnectionArgs {

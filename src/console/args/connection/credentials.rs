@@ -13,8 +13,7 @@ use clap::parser::ValueSource;
 
 use super::ConnectionArgs;
 use crate::console::args::password::{read_password, read_token};
-use crate::console::parent;
-use crate::console::{CommandResult, UsageError};
+use crate::console::{CommandResult, UsageError, parent};
 use crate::host::HostSettings;
 use crate::host::target_choice::Servers;
 

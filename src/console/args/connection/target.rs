@@ -9,8 +9,7 @@ use super::ConnectionArgs;
 use super::choice::is_from_default_file;
 use super::credentials::blame_setting;
 use crate::console::args::cluster_size::{AGENTS_ONLY, ClusterSize, DEFAULT_SIZE};
-use crate::console::parent;
-use crate::console::{CommandResult, UsageError};
+use crate::console::{CommandResult, UsageError, parent};
 use crate::host::target_choice::{RunKind, Servers, TargetChoice, TargetSetting, choose_target};
 use crate::host::{Frontend, SettingsError, Target};
 

@@ -131,8 +131,8 @@ impl PromptLanguage for JavaScript {
             return false;
         }
 
-        // A mistake such as a missing quote hides the structure from both parsers. If the entry ended there, the rest of
-        // its block would run without the condition.
+        // A mistake such as a missing quote hides the structure from both parsers. If the entry ended there, the rest
+        // of its block would run without the condition.
         let has_open_brace = |code: &str| code.matches('{').count() > code.matches('}').count();
         let has_open_block = has_open_brace(text) || has_open_brace(&brackets_of(text));
         has_open_block || has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
@@ -149,6 +149,10 @@ impl PromptLanguage for JavaScript {
     /// arangosh shows the value of each pasted line.
     fn split<'a>(&self, code: &'a str) -> Vec<&'a str> {
         split_entries(code)
+    }
+
+    fn is_source_file(&self, file: &Path) -> bool {
+        is_javascript(file)
     }
 
     fn recognizes(&self, session: &PromptSession, code: &str) -> bool {

@@ -1,6 +1,6 @@
 //! The commands that change a cluster. `agencysh_model` makes the decisions; this module reads, asks and writes.
 //!
-//! * `change`: the protocol of all changes: show, ask, write the undo file, send
+//! * `change`: the protocol of all changes: decide, show, ask, wait; `confirmed`: their commit, with the undo file
 //! * `progress`: follows jobs until they end
 //! * `shard`, `server`, `settings`: the commands
 

@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_model::repair::collection::{self, Settings};
-use agencysh_model::repair::maintenance;
-use agencysh_model::repair::see_doctor;
+use agencysh_model::repair::{maintenance, see_doctor};
 use agencysh_model::{Tree, advice, paths};
 use agencysh_natives::NativeResult;
 use clap::{ArgGroup, Args, Subcommand};

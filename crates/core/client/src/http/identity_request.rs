@@ -2,12 +2,11 @@
 
 use std::io::Write;
 
-use super::HttpClient;
 use super::client::RequestDeadline;
 use super::identity::ShownIdentity;
 use super::pool::PooledConnection;
 use super::record::recorded;
-use super::{HttpError, Recipient, Request, Response, Result};
+use super::{HttpClient, HttpError, Recipient, Request, Response, Result};
 
 /// Maximum size of the response in which a server shows its id.
 const MAX_IDENTITY_BYTES: u64 = 16 << 20;

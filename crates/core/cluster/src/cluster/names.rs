@@ -109,8 +109,9 @@ impl Cluster {
     }
 
     /// Omits the servers that the tree names although they belong to another cluster: those of the dump from which the
-    /// agency was started, and all members of an agency that is [standalone](AgencyClient::is_standalone). A test
-    /// runner must neither watch nor clean up such servers.
+    /// agency was started, and all members of an agency that is
+    /// [standalone](agencysh_client::AgencyClient::is_standalone). A test runner must neither watch nor clean up such
+    /// servers.
     ///
     /// # Errors
     /// The agency has never said whether it has members.

@@ -14,9 +14,8 @@ use agencysh_testing::reports::{github, jsonl, junit, legacy};
 use clap::ValueEnum;
 
 use super::write_limit::with_write_limit;
-use crate::console::Reporter;
-use crate::console::output;
 use crate::console::output::option_hints;
+use crate::console::{Reporter, output};
 use crate::host::ScriptError;
 use crate::parts::testing::TestRun;
 

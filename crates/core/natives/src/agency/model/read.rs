@@ -9,9 +9,8 @@ use agencysh_dump::source::Source;
 use agencysh_model::{Agents, LivenessReport, Scope, Snapshot, paths};
 use agencysh_runtime::prelude::*;
 
-use super::Model;
 use super::progress::Progress;
-use super::rows;
+use super::{Model, rows};
 use crate::agency::dump::{note_gaps, read_part};
 use crate::agency::{strings, within_timeout};
 use crate::cluster::wait::{heartbeat_wait, liveness_of, observe_until};

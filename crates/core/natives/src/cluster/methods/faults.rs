@@ -1,7 +1,7 @@
 //! The methods that disturb the network of a cluster.
 
 use crate::cluster::activity::{Activity, ClusterChange};
-use agencysh_runtime::argument::{self};
+use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 
 use super::require_control;
