@@ -17,12 +17,12 @@ pub(crate) mod stream;
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, OnceLock};
+use std::sync::{Mutex, OnceLock};
 
 use agencysh_logging::{LogLevelError, TopicLevels};
 use agencysh_natives::system::log::{LogLevel, LogRecord};
 use agencysh_natives::{self as natives, NativeResult, escape_control_characters, escape_within_lines};
-use agencysh_os::lock;
+use agencysh_os::{LockGuard, lock};
 use clap::{ColorChoice, ValueEnum};
 use rhai::{Array, Dynamic, ImmutableString};
 
@@ -59,7 +59,7 @@ pub(crate) fn hold<T>(work: impl FnOnce() -> T) -> (T, HeldOutput) {
 }
 
 /// Waits for the terminal. The REPL of a paused test keeps it, so that the reports of other tests wait.
-pub(crate) fn reserve_terminal() -> MutexGuard<'static, ()> {
+pub(crate) fn reserve_terminal() -> LockGuard<'static, ()> {
     static TERMINAL: Mutex<()> = Mutex::new(());
     lock(&TERMINAL)
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::thread::Builder;
 use std::time::Duration;
 
-use crate::{POLL_INTERVAL, lock};
+use crate::{POLL_INTERVAL, fiber, lock};
 
 /// Starts a thread that nobody joins. Use this instead of dropping the `JoinHandle` of a thread that may end soon:
 /// glibc's `pthread_detach` reads freed memory if the thread ends during the call (glibc bug 19951).
@@ -67,7 +67,7 @@ pub fn run_detached<T: Send + 'static, E>(
     }
 
     loop {
-        match receiver.recv_timeout(remaining()?.min(POLL_INTERVAL)) {
+        match fiber::recv_timeout(&receiver, remaining()?.min(POLL_INTERVAL)) {
             Ok(result) => return Ok(result),
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => {

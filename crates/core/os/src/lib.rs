@@ -1,14 +1,16 @@
 //! Files, ports, threads, processes and memory: what agencysh needs from the operating system beyond `std`.
 //!
 //! The modules are independent of each other, except that `output_file` and `user_cache` write through `atomic_file`,
-//! and that several need to know which process owns something, or whether it still runs.
+//! and that several need to know which process owns something, or whether it still runs. Locks and waits use `fiber`.
 
 pub mod atomic_file;
 pub mod build_id;
 mod causes;
 pub mod detached;
 pub mod directory_lock;
+pub mod fiber;
 pub mod foreign_process;
+mod lock;
 pub mod memory;
 pub mod output_file;
 mod owner;
@@ -22,10 +24,10 @@ pub mod text;
 pub mod user_cache;
 
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 pub use causes::{causes, with_causes};
+pub use lock::{LockGuard, lock, swap_contents};
 pub use owner::{ForkedError, OwnerProcess};
 
 /// Maximum time between two checks of the `RunControl` in a blocking call.
@@ -34,9 +36,4 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Returns whether two paths lead to one existing file.
 pub fn is_same_path(first: &Path, second: &Path) -> bool {
     matches!((first.canonicalize(), second.canonicalize()), (Ok(first), Ok(second)) if first == second)
-}
-
-/// Locks a mutex, even if a thread panicked while holding it.
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -4,11 +4,11 @@
 //! request takes the cursor out of `Cursors`, and puts it back if rows are left.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_aql::QueryResult;
-use agencysh_os::lock;
+use agencysh_os::{LockGuard, lock};
 use agencysh_store::{ErrorCode, Value};
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -195,7 +195,7 @@ impl Cursors {
     }
 
     /// Drops the expired cursors, and returns the others. Every request does this, so no timer is needed.
-    fn lock_and_expire(&self) -> MutexGuard<'_, BTreeMap<CursorKey, QueryCursor>> {
+    fn lock_and_expire(&self) -> LockGuard<'_, BTreeMap<CursorKey, QueryCursor>> {
         let mut cursors = lock(&self.0);
         cursors.retain(|_, cursor| cursor.last_use.elapsed() < cursor.ttl);
         cursors

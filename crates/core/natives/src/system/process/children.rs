@@ -5,13 +5,13 @@
 
 use std::collections::BTreeMap;
 use std::io::{PipeReader, PipeWriter};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
 use agencysh_control::RunControl;
-use agencysh_os::POLL_INTERVAL;
 use agencysh_os::termination::terminate_trees;
+use agencysh_os::{LockGuard, POLL_INTERVAL};
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
@@ -204,8 +204,7 @@ impl SharedTable {
                 // Without living children there is nothing to poll.
                 Duration::MAX
             };
-            let waited = self.changed.wait_timeout(table, timeout);
-            table = waited.unwrap_or_else(PoisonError::into_inner).0;
+            table = table.wait_timeout(&self.changed, timeout);
         }
     }
 }
@@ -219,7 +218,7 @@ pub(super) struct Children {
 }
 
 impl Children {
-    pub(super) fn lock(&self) -> MutexGuard<'_, ChildTable> {
+    pub(super) fn lock(&self) -> LockGuard<'_, ChildTable> {
         lock(&self.shared.table)
     }
 

@@ -7,8 +7,9 @@
 use std::fmt::Debug;
 use std::io;
 use std::ops::RangeBounds;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 
+use agencysh_os::LockGuard;
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, RaftLogReader, StorageIOError};
 use tokio::sync::mpsc::UnboundedSender;
@@ -106,7 +107,7 @@ impl RaftLog {
         self.lock().early_replication = Some(EarlyReplication { own_id, outboxes });
     }
 
-    fn lock(&self) -> MutexGuard<'_, RaftLogState> {
+    fn lock(&self) -> LockGuard<'_, RaftLogState> {
         lock(&self.state)
     }
 
