@@ -6,10 +6,13 @@
 //! the port is only tested.
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs};
 use std::os::unix::net::UnixDatagram;
 
-use socket2::{Domain, Socket, Type};
+use socket2::{Domain, SockRef, Socket, Type};
+
+/// A connection beyond this many that the server has not accepted yet waits a second for its next attempt.
+const BACKLOG: i32 = 4096;
 
 /// A loopback port that is reserved until this is dropped.
 #[derive(Debug)]
@@ -80,10 +83,17 @@ impl PortReservation {
 
     /// Listens on the port, without blocking.
     pub fn listen(&self) -> io::Result<TcpListener> {
-        let listener = TcpListener::bind(loopback(self.port))?;
+        let listener = listen(loopback(self.port))?;
         listener.set_nonblocking(true)?;
         Ok(listener)
     }
+}
+
+/// Listens on an address, with a backlog for many clients that connect at once.
+pub fn listen(address: impl ToSocketAddrs) -> io::Result<TcpListener> {
+    let listener = TcpListener::bind(address)?;
+    SockRef::from(&listener).listen(BACKLOG)?;
+    Ok(listener)
 }
 
 /// The address of a port on the loopback interface.

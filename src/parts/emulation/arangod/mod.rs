@@ -276,7 +276,7 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartupResult<ServerSe
     }
 
     let listen_error = |source| ListenError(address.to_owned(), source);
-    let listener = TcpListener::bind(address).map_err(listen_error)?;
+    let listener = agencysh_os::port_reservation::listen(address).map_err(listen_error)?;
     let bound = listener.local_addr().map_err(listen_error)?;
     if certificate.is_none() && options.ssl_keyfile.is_some() {
         tracing::info!("--ssl.keyfile is ignored: {given} is not an ssl:// endpoint");
