@@ -5,7 +5,9 @@ use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use crate::RunControl;
+use agencysh_os::fiber::{self, Clock, THREAD_POLL_INTERVAL};
+
+use crate::{RunControl, Task};
 
 /// The clock and the randomness of a simulation. The clock advances only during the methods that wait.
 pub trait Simulation: Any + Send + Sync {
@@ -23,6 +25,10 @@ pub trait Simulation: Any + Send + Sync {
 
     /// Lets the servers run for `duration`, or until the run of `control` must end.
     fn sleep(&self, duration: Duration, control: &RunControl);
+
+    /// Lets the servers run until the wait of a fiber is over, or until the run of `control` must end. A simulation
+    /// whose waits never [switch](fiber) has nothing to do here.
+    fn run_until_wake(&self, _control: &RunControl) {}
 }
 
 /// A seed for a new simulation or test run. The seed is short enough to type.
@@ -70,6 +76,12 @@ impl Environment {
         self.0.as_ref()?.network.downcast_ref()
     }
 
+    /// The clock on which its waits take place.
+    pub fn clock(&self) -> Clock {
+        let address = |simulation: &Arc<dyn Simulation>| Arc::as_ptr(simulation).addr();
+        self.simulation().map(address).map_or(Clock::Real, Clock::Simulated)
+    }
+
     /// Monotonic time.
     pub fn now(&self) -> Instant {
         self.simulation()
@@ -104,22 +116,36 @@ impl Environment {
             return items.into_iter().map(work).collect();
         }
 
-        // Credentials and cancel tokens belong to a thread, so each new thread has to take over those of the caller.
+        // Credentials, cancel tokens and the task belong to a thread, so each new one takes over those of the caller.
         let credentials = agencysh_logging::credentials::Credentials::current();
         let inherit_tokens = crate::cancel::inherit_tokens();
+        let task = Task::current();
         let work = |item| {
             inherit_tokens();
+            Task::replace_current(task.clone());
             let _secrets = credentials.enter();
             work(item)
         };
         std::thread::scope(|scope| {
             // The threads are collected, so that all of them run before the first one is joined.
             let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(|| work(item))).collect();
+            while fiber::can_switch(Clock::Real) && !threads.iter().all(|thread| thread.is_finished()) {
+                fiber::sleep(THREAD_POLL_INTERVAL);
+            }
             let results = threads.into_iter().map(|thread| thread.join());
             results
                 .map(|result| result.unwrap_or_else(|panic| resume_unwind(panic)))
                 .collect()
         })
+    }
+
+    /// Calls `work`, whose waits cannot switch, such as those under a lock. If other tasks could run meanwhile, it gets
+    /// a thread of its own.
+    pub fn unblock<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
+        if !fiber::can_switch(Clock::Real) {
+            return work();
+        }
+        self.map_concurrently([work], |work| work()).swap_remove(0)
     }
 }
 

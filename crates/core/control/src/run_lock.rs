@@ -1,10 +1,10 @@
 //! One run at a time.
 
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Condvar, Mutex};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
-use agencysh_os::lock;
+use agencysh_os::{LockGuard, lock};
 
 /// A lock that knows its holder, so that a script that calls back into its host fails instead of waiting for itself.
 ///
@@ -24,18 +24,15 @@ struct Holder {
 impl RunLock {
     /// Waits at most `timeout` for the lock. Returns `None` if it is still held then, even by this thread.
     pub fn try_lock_for(&self, timeout: Duration) -> Option<RunGuard<'_>> {
-        let holder = lock(&self.holder);
-        let waited = self
-            .released
-            .wait_timeout_while(holder, timeout, |holder| holder.is_some());
-        let (holder, _) = waited.unwrap_or_else(PoisonError::into_inner);
-        if holder.is_some() {
-            return None;
+        let start = Instant::now();
+        let mut holder = lock(&self.holder);
+        while holder.is_some() {
+            holder = holder.wait_timeout(&self.released, timeout.checked_sub(start.elapsed())?);
         }
         Some(self.take(holder))
     }
 
-    fn take(&self, mut holder: MutexGuard<'_, Option<Holder>>) -> RunGuard<'_> {
+    fn take(&self, mut holder: LockGuard<'_, Option<Holder>>) -> RunGuard<'_> {
         *holder = Some(Holder {
             thread: thread::current().id(),
             since: Instant::now(),

@@ -27,6 +27,9 @@ pub enum Stop {
     /// An operation has outlasted its [timeout](crate::RunControl::with_timeout); scripts can catch this.
     #[error("the timeout of the operation has passed")]
     Timeout,
+    /// The task has to end, because one beside it has failed; it cannot catch this.
+    #[error("the task was cancelled")]
+    Cancelled,
 }
 
 impl Stop {
@@ -40,10 +43,11 @@ impl Stop {
             Self::TooMuchMemory { .. } => "limit.memory",
             Self::ScriptDeadline { .. } => "deadline.script",
             Self::Timeout => "wait.timeout",
+            Self::Cancelled => "task.cancelled",
         }
     }
 
-    /// Returns whether this ends the run even inside `try`.
+    /// Returns whether this ends the run, or the task, even inside `try`.
     pub fn ends_run(&self) -> bool {
         !matches!(self, Self::ScriptDeadline { .. } | Self::Timeout)
     }

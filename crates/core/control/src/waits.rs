@@ -1,17 +1,23 @@
 //! The waits that are under way, so that a program can show them.
 
+use std::collections::BTreeSet;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use agencysh_os::lock;
 
+use crate::Task;
+
 /// A wait that ends sooner is not shown, since its line would only flicker.
 const MIN_SHOWN_DURATION: Duration = Duration::from_secs(2);
 
+/// The waits of further tasks are only counted.
+const MAX_SHOWN_TASKS: usize = 3;
+
 /// The waits of all runs that [report](crate::RunServices::report_waits) to it. Its times are those of the system.
 pub struct Waits {
-    /// In the order in which they began. So within one run, each is a step of the one before.
+    /// In the order in which they began. So within one task, each is a step of the one before.
     entries: Mutex<Vec<WaitEntry>>,
     next_id: AtomicU64,
     on_change: fn(),
@@ -21,6 +27,7 @@ struct WaitEntry {
     id: u64,
     /// Identifies the run.
     run: usize,
+    task: Option<Task>,
     began: Instant,
     /// Completes "waiting for …". It is `None` while the user or another program is using the terminal.
     goal: Option<String>,
@@ -49,6 +56,7 @@ impl Waits {
         lock(&self.entries).push(WaitEntry {
             id,
             run,
+            task: Task::current(),
             began: Instant::now(),
             goal,
             seen: None,
@@ -58,13 +66,15 @@ impl Waits {
     }
 
     pub(crate) fn note_seen(&self, run: usize, seen: String) {
-        if let Some(innermost) = lock(&self.entries).iter_mut().rfind(|entry| entry.run == run) {
+        let task = Task::current();
+        let is_own = |entry: &&mut WaitEntry| entry.run == run && entry.task == task;
+        if let Some(innermost) = lock(&self.entries).iter_mut().rfind(is_own) {
             innermost.seen = Some(seen);
         }
     }
 
     /// Describes the oldest wait, with the step that it has reached and what it has last seen. Returns `None` unless
-    /// that wait is long. The text may contain secrets.
+    /// that wait is long. The long waits of the other tasks of its run follow. The text may contain secrets.
     pub fn description(&self, now: Instant) -> Option<String> {
         let entries = lock(&self.entries);
         let oldest = entries.first()?;
@@ -73,16 +83,42 @@ impl Waits {
             return None;
         }
 
-        let mut text = format!("waiting {} s for {}", duration.as_secs(), oldest.goal.as_ref()?);
-        let mut innermost_first = entries.iter().rev().filter(|entry| entry.run == oldest.run);
+        let owner = oldest.task.as_ref().map(|task| format!("{task} ")).unwrap_or_default();
+        let mut text = format!("{owner}waiting {} s for {}", duration.as_secs(), oldest.goal.as_ref()?);
+        let of_run = entries.iter().filter(|entry| entry.run == oldest.run);
+        let mut innermost_first = of_run.clone().rev().filter(|entry| entry.task == oldest.task);
         if let Some(step) = innermost_first.clone().find(|entry| entry.goal != oldest.goal) {
             text += &format!(", now for {}", step.goal.as_ref()?);
         }
-        if let Some(seen) = innermost_first.find_map(|entry| entry.seen.as_deref()) {
+
+        let is_long = |entry: &&WaitEntry| now.saturating_duration_since(entry.began) >= MIN_SHOWN_DURATION;
+        let others = describe_tasks(of_run.filter(is_long).filter(|entry| entry.task != oldest.task));
+        if !others.is_empty() {
+            text += &others;
+        } else if let Some(seen) = innermost_first.find_map(|entry| entry.seen.as_deref()) {
             text += &format!("; last seen: {seen}");
         }
         Some(text)
     }
+}
+
+/// Lists the outermost wait of each task, such as `; task 2 for the agency`.
+fn describe_tasks<'a>(entries: impl Iterator<Item = &'a WaitEntry>) -> String {
+    let mut listed = BTreeSet::new();
+    let mut text = String::new();
+    for entry in entries {
+        if let (Some(task), Some(goal)) = (&entry.task, &entry.goal)
+            && listed.insert(task.id())
+            && listed.len() <= MAX_SHOWN_TASKS
+        {
+            text += &format!("; {task} for {goal}");
+        }
+    }
+
+    if listed.len() > MAX_SHOWN_TASKS {
+        text += &format!("; and {} more", listed.len() - MAX_SHOWN_TASKS);
+    }
+    text
 }
 
 impl Drop for WaitGuard {
@@ -127,6 +163,25 @@ mod tests {
         assert_eq!(after_an_hour().unwrap(), "a job; last seen: ToDo");
         drop(unrelated);
         assert_eq!(after_an_hour(), None);
+    }
+
+    #[test]
+    fn each_task_has_its_own_wait() {
+        static WAITS: Waits = Waits::new(|| {});
+        let run = RunControl::default();
+        run.services().report_waits(&WAITS);
+
+        let tasks = [1, 2, 3, 4, 5, 6].map(|number| run.begin_task(number));
+        let _waits = tasks.map(|task| {
+            let goal = format!("job {}", task.number());
+            Task::replace_current(Some(task));
+            run.services().begin_wait(goal)
+        });
+        Task::replace_current(None);
+
+        let text = WAITS.description(Instant::now() + Duration::from_secs(3600)).unwrap();
+        let others = " s for job 1; task 2 for job 2; task 3 for job 3; task 4 for job 4; and 2 more";
+        assert!(text.starts_with("task 1 waiting ") && text.ends_with(others), "{text}");
     }
 
     #[test]

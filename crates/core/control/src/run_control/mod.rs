@@ -5,23 +5,29 @@
 //!
 //! * `deadlines`: the time limits, and the grace periods of cleanups
 //! * `limits`: the limits of operations and memory
+//! * `state`: all that a check compares with the clock
+//! * `tasks`: the tasks of a run, and their cancellation
 
 mod deadlines;
 mod limits;
+mod state;
+mod tasks;
 
 use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use agencysh_os::detached::run_detached;
+use agencysh_os::fiber::{self, Waiter};
 use agencysh_os::memory::MemoryMeter;
-use agencysh_os::{POLL_INTERVAL, lock};
+use agencysh_os::{LockGuard, POLL_INTERVAL, lock};
 
-use self::deadlines::RunState;
+use self::state::RunState;
+pub use self::tasks::Shield;
 use crate::cancel::{OnCancel, is_work_cancellable, is_work_cancelled};
-use crate::{Environment, RunServices, Stop};
+use crate::{Environment, RunServices, Stop, Task};
 
 /// Maximum time between two calls to the hook set with [`RunControl::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
@@ -46,8 +52,8 @@ struct ControlInner {
     /// Wakes sleeping threads when `state` has changed.
     changed: Condvar,
     environment: Environment,
-    /// Whether the state has a reason to end the run; read without a lock.
-    stopped: AtomicBool,
+    /// Whether the state has a reason to end the run or one of its tasks; read without a lock.
+    may_be_stopped: AtomicBool,
     /// Operations of the script in this run.
     operations: AtomicU64,
     max_operations: OnceLock<u64>,
@@ -114,6 +120,7 @@ impl RunControl {
     /// Calls the hook set with [`RunControl::set_wait_hook`], if there is one.
     pub fn run_wait_hook(&self) {
         if let Some(hook) = self.inner.wait_hook.get() {
+            let _pinned = fiber::pin();
             hook();
         }
     }
@@ -135,10 +142,16 @@ impl RunControl {
         self.check_state(&mut lock(&self.inner.state), self.now())
     }
 
-    /// Returns whether an earlier check has found that the run must end; cheap enough for each operation of a script.
+    /// Returns whether an earlier check has found that the run or the task must end; cheap enough for each operation of
+    /// a script.
     #[inline]
     pub fn is_stopped(&self) -> bool {
-        self.inner.stopped.load(Ordering::Relaxed)
+        self.inner.may_be_stopped.load(Ordering::Relaxed) && self.has_due_stop()
+    }
+
+    #[cold]
+    fn has_due_stop(&self) -> bool {
+        lock(&self.inner.state).due_stop(self.now()).is_some()
     }
 
     /// [`RunControl::check`] without the script's own deadline and the timeout of its operation.
@@ -174,6 +187,13 @@ impl RunControl {
         self.check()?;
         let wake = self.now().checked_add(duration);
 
+        let waiter = Waiter::on(self.environment().clock());
+        if duration.is_zero()
+            && let Some(waiter) = &waiter
+        {
+            waiter.yield_now();
+        }
+
         let mut state = lock(&self.inner.state);
         loop {
             let now = self.now();
@@ -188,12 +208,17 @@ impl RunControl {
             }
 
             let wait = state.remaining(now).map_or(left, |remaining| remaining.min(left));
-            state = self.wait_unlocked(state, wait);
+            state = self.wait_unlocked(state, wait, waiter.as_ref());
         }
     }
 
     /// Releases the lock, waits for at most `wait`, runs the wait hook, and takes the lock again.
-    fn wait_unlocked<'a>(&'a self, state: MutexGuard<'a, RunState>, wait: Duration) -> MutexGuard<'a, RunState> {
+    fn wait_unlocked<'a>(
+        &'a self,
+        state: LockGuard<'a, RunState>,
+        wait: Duration,
+        waiter: Option<&Waiter>,
+    ) -> LockGuard<'a, RunState> {
         if let Some(simulation) = self.environment().simulation() {
             // The simulation checks this control, which takes the lock.
             drop(state);
@@ -202,12 +227,24 @@ impl RunControl {
             return lock(&self.inner.state);
         }
 
+        // The scheduler of the tasks runs the hook, and wakes them after each alarm.
+        if let Some(waiter) = waiter {
+            drop(state);
+            // It does not look at an independent control, which another thread may stop.
+            let max_wait = if self.task().is_some() {
+                MAX_WAIT
+            } else {
+                WAIT_HOOK_INTERVAL
+            };
+            waiter.park_timeout(wait.min(max_wait));
+            return lock(&self.inner.state);
+        }
+
         // Neither a hook nor a cancel token can wake this thread, so they have to be polled.
         let has_hook = self.inner.wait_hook.get().is_some();
         let must_poll = has_hook || is_work_cancellable();
         let max_wait = if must_poll { WAIT_HOOK_INTERVAL } else { MAX_WAIT };
-        let woken = self.inner.changed.wait_timeout(state, wait.min(max_wait));
-        let (state, _timed_out) = woken.unwrap_or_else(PoisonError::into_inner);
+        let state = state.wait_timeout(&self.inner.changed, wait.min(max_wait));
         if !has_hook {
             return state;
         }
@@ -230,7 +267,9 @@ impl RunControl {
         self.check()?;
         let remaining = || self.check().map(|()| POLL_INTERVAL);
         let control = self.clone();
+        let task = Task::current();
         let work = move || {
+            Task::replace_current(task);
             let result = work();
             control.count_memory();
             result
@@ -255,9 +294,7 @@ impl RunControl {
         }
 
         let result = state.check(now);
-        self.inner
-            .stopped
-            .store(result.as_ref().is_err_and(Stop::ends_run), Ordering::Relaxed);
+        self.inner.may_be_stopped.store(state.has_stop(), Ordering::Relaxed);
         result
     }
 }
