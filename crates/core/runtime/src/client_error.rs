@@ -55,6 +55,9 @@ impl From<ClientError> for NativeError {
                 .with_context("path", path.clone())
                 .with_context("tries", i64::from(*tries))
                 .with_context("last", last.clone().map_or(Dynamic::UNIT, from_json)),
+            ClientError::Compacted { first, last } => native
+                .with_context("first", from_json((*first).into()))
+                .with_context("last", from_json((*last).into())),
             ClientError::UnknownOutcome { client_ids, .. } => {
                 let ids: Array = client_ids.iter().map(|id| id.clone().into()).collect();
                 native
@@ -90,6 +93,7 @@ fn error_num(error: &ClientError) -> i64 {
         ClientError::Http(HttpError::CaFile { .. } | HttpError::ClientCert(_)) => ErrorCode::BadParameter,
         ClientError::Http(HttpError::OutsideSimulation { .. }) => ErrorCode::NotImplemented,
         ClientError::Http(_) => ErrorCode::SimpleClientUnknownError,
+        ClientError::Compacted { .. } => ErrorCode::Failed,
         ClientError::NotAnAgent { .. } => ErrorCode::NotImplemented,
         ClientError::InvalidResponse { .. } | ClientError::RedirectUnknown { .. } => ErrorCode::HttpCorruptedJson,
         ClientError::NotAnInteger { .. } | ClientError::NotAnArray { .. } | ClientError::PathThroughArray { .. } => {

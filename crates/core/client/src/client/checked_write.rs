@@ -130,6 +130,14 @@ pub(super) fn with_type_preconditions(transaction: &Transaction, seen: &Store) -
     checked
 }
 
+/// Returns whether a precondition only checks the type of a value, as those of a checked write do.
+pub fn is_type_check(condition: &Json) -> bool {
+    let checks_type = |(operator, argument): (&String, &Json)| operator == "isArray" || argument == UNUSED_ELEMENT;
+    condition
+        .as_object()
+        .is_some_and(|operators| operators.iter().all(checks_type))
+}
+
 fn is_replaced(transaction: &Transaction, path: &str) -> bool {
     transaction.operations().get(path).map(Operand::of) == Some(Operand::Any)
 }

@@ -97,6 +97,9 @@ pub enum ClientError {
         last: String,
         expected: String,
     },
+    /// Entries that the caller needs are no longer in the log.
+    #[error("the agency has compacted its log, and no longer has all entries from {first} to {last}")]
+    Compacted { first: u64, last: u64 },
     /// No agent has this id.
     #[error("no agent '{id}' in the agency's pool")]
     UnknownAgent { id: String },
@@ -175,6 +178,7 @@ impl ClientError {
             Self::RedirectUnknown { .. } => "agency.redirect_unknown",
             Self::ConnectionReset { .. } => "agency.reset",
             Self::WaitTimeout { .. } => "agency.wait_timeout",
+            Self::Compacted { .. } => "agency.compacted",
             Self::UnknownAgent { .. } => "agency.unknown_agent",
             Self::Unauthorized { .. } => "agency.unauthorized",
             Self::NotAnAgent { .. } => "agency.not_an_agent",

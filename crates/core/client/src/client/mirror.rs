@@ -39,10 +39,10 @@ const EXPIRY_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// How far an agent has got.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LogPosition {
-    term: u64,
+    pub(super) term: u64,
     pub(super) commit_index: u64,
     /// A follower may lag behind.
-    is_of_leader: bool,
+    pub(super) is_of_leader: bool,
     has_expiring_keys: bool,
 }
 
@@ -217,7 +217,7 @@ impl Mirror {
 
         if let Some(before) = before
             && scope.covers(paths::ROOT)
-            && let Some(poll) = poll_now(client, 0, budget)?
+            && let Some(poll) = if_offered(poll_now(client, 0, budget))?
             && let Some(snapshot) = poll.snapshot
         {
             let root = select(client, snapshot, scope);
@@ -278,7 +278,7 @@ impl LocalCopy {
             return Ok(false);
         }
 
-        let poll = poll_now(client, self.min_index.saturating_add(1), budget)?;
+        let poll = if_offered(poll_now(client, self.min_index.saturating_add(1), budget))?;
         Ok(poll.is_some_and(|poll| poll.commit_index >= position.commit_index && self.apply(client, scope, &poll)))
     }
 
@@ -338,10 +338,10 @@ fn select(client: &AgencyClient, root: Value, scope: &Scope) -> Value {
 }
 
 /// Polls for entries that are committed already.
-fn poll_now(client: &AgencyClient, index: u64, budget: &RetryBudget<'_>) -> Result<Option<PollResult<Value>>> {
+pub(super) fn poll_now(client: &AgencyClient, index: u64, budget: &RetryBudget<'_>) -> Result<PollResult<Value>> {
     // The response may be the whole tree, so it gets more time than that to a long poll.
     let slack = POLL_GRACE.max(client.timeout());
-    if_offered(finish(client.poll_within(budget, index, Duration::ZERO, slack)))
+    finish(client.poll_within(budget, index, Duration::ZERO, slack))
 }
 
 /// Turns a refusal into `None`. A coordinator has no log, and a proxy or a token may allow nothing but reads.

@@ -33,6 +33,7 @@ mod blocking;
 mod changes;
 mod checked_write;
 mod commit;
+mod committed;
 mod deserialize;
 mod discovery;
 mod endpoints;
@@ -78,7 +79,7 @@ use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 
 pub use asynchronous::AsyncAgencyClient;
 pub use changes::ChangeSubscription;
-pub use checked_write::CheckedWrite;
+pub use checked_write::{CheckedWrite, is_type_check};
 pub use commit::{ChangeDecider, CommitFailure};
 pub use error::ClientError;
 pub use members::{Member, ServerList};

@@ -168,6 +168,20 @@ impl AgencyClient {
         items: &[Value],
         origin: IdOrigin,
     ) -> Result<(u16, Vec<Value>)> {
+        let result = self.send_until_decided(call, items, origin).await;
+        self.control().note_outcome(|| match &result {
+            Err(error @ ClientError::UnknownOutcome { .. }) => Some(error.to_string()),
+            _ => None,
+        });
+        result
+    }
+
+    async fn send_until_decided(
+        &self,
+        call: WriteCall,
+        items: &[Value],
+        origin: IdOrigin,
+    ) -> Result<(u16, Vec<Value>)> {
         let budget = self.budget();
         let mut done = DecidedResults {
             status: 200,
@@ -231,8 +245,12 @@ impl AgencyClient {
             ..ApiCall::post(call.path(), &body)
         };
 
+        let response = self.request(&request, budget).await;
+        // A task that has been cancelled still has to learn the outcome.
+        let _shield = self.control().shield();
+
         // A clear success or failure returns here. What remains is the reason why the outcome is in doubt.
-        let cause = match self.request(&request, budget).await {
+        let cause = match response {
             Ok(response) => match parse_results(call, &response, items.len()) {
                 Ok(received) if call == WriteCall::Transact && !self.is_committed(items, &received, budget).await? => {
                     // This is what `write` reports when its leader is deposed before the commit.

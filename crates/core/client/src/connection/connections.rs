@@ -24,12 +24,19 @@ pub struct Connections {
     state: Mutex<ConnectionsState>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Clone)]
 struct ConnectionsState {
     /// Handle of the current connection.
     current: Option<String>,
     by_handle: HashMap<String, Arc<Connection>>,
     settings: SharedConnectionSettings,
+}
+
+/// The connections of a task that is waiting for its turn. Tasks share a [`Connection`], but not its database.
+#[derive(Debug)]
+pub struct SavedConnections {
+    state: ConnectionsState,
+    databases: Vec<(Arc<Connection>, String)>,
 }
 
 impl Connections {
@@ -59,6 +66,23 @@ impl Connections {
     /// Changes the settings of all connections.
     pub fn change_settings(&self, change: impl FnOnce(&mut SharedConnectionSettings)) {
         change(&mut lock(&self.state).settings);
+    }
+
+    /// Returns a copy of the connections, with their present databases.
+    pub fn save(&self) -> SavedConnections {
+        let state = lock(&self.state).clone();
+        let with_database = |connection: &Arc<Connection>| (Arc::clone(connection), connection.database());
+        let databases = state.by_handle.values().map(with_database).collect();
+        SavedConnections { state, databases }
+    }
+
+    /// Exchanges the connections and their databases with saved ones.
+    pub fn swap(&self, saved: &mut SavedConnections) {
+        let SavedConnections { state, databases } = std::mem::replace(saved, self.save());
+        for (connection, database) in databases {
+            connection.set_database(&database);
+        }
+        *lock(&self.state) = state;
     }
 
     /// Makes a connection current without checking it.

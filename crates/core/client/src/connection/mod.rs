@@ -19,7 +19,7 @@ mod settings;
 mod tests;
 
 pub use connection::{Connection, ConnectionError, ConnectionOptions, PATH_SEGMENT, SYSTEM_DATABASE, with_database};
-pub use connections::Connections;
+pub use connections::{Connections, SavedConnections};
 pub use message::{RequestBody, ResponseContent, ServerDetails, ServerRequest, ServerResponse};
 pub use settings::SharedConnectionSettings;
 

@@ -10,10 +10,10 @@ use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use agencysh_os::POLL_INTERVAL;
 use agencysh_os::detached::run_detached;
+use agencysh_os::{POLL_INTERVAL, fiber};
 use nix::errno::Errno;
-use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use nix::poll::{PollFd, PollFlags};
 use rustls::ClientConfig;
 use socket2::{Domain, Socket, Type};
 use ureq::unversioned::transport::Transport;
@@ -213,13 +213,9 @@ fn wait_for_attempt(pending: &[TcpStream]) -> io::Result<Option<usize>> {
         .iter()
         .map(|stream| PollFd::new(stream.as_fd(), PollFlags::POLLOUT))
         .collect();
-    let timeout = PollTimeout::try_from(POLL_INTERVAL).expect("the interval is a few milliseconds");
-    match poll(&mut sockets, timeout) {
-        // `any` returns `None` for events that nix does not know, which count as well.
-        Ok(_) => Ok(sockets.iter().position(|socket| socket.any() != Some(false))),
-        Err(Errno::EINTR) => Ok(None),
-        Err(error) => Err(error.into()),
-    }
+    fiber::poll(&mut sockets, POLL_INTERVAL)?;
+    // `any` returns `None` for events that nix does not know, which count as well.
+    Ok(sockets.iter().position(|socket| socket.any() != Some(false)))
 }
 
 /// Runs blocking `work` until it returns, or until the request times out or is stopped.

@@ -65,6 +65,28 @@ pub(super) fn enter(request: CurrentRequest) -> CurrentRequestGuard {
     CurrentRequestGuard(CURRENT.replace(Some(request)))
 }
 
+/// The request of a task that is waiting for its turn.
+#[derive(Debug, Default)]
+pub struct SuspendedRequest(Option<CurrentRequest>);
+
+impl SuspendedRequest {
+    /// Exchanges it with the request of this thread.
+    pub fn swap(&mut self) {
+        self.0 = CURRENT.replace(self.0.take());
+    }
+
+    /// Moves its timeouts by a pause in real time, during which it could not go on.
+    pub fn delay(&mut self, pause: Duration) {
+        let Some(request) = &mut self.0 else { return };
+        if request.control.environment().simulation().is_none() {
+            request.start += pause;
+            request.end += pause;
+            request.connect_end += pause;
+            request.last_progress += pause;
+        }
+    }
+}
+
 /// Applies `read` to the request of this thread. Returns `None` outside a request.
 fn current<T>(read: impl FnOnce(&CurrentRequest) -> T) -> Option<T> {
     CURRENT.with_borrow(|request| request.as_ref().map(read))

@@ -8,7 +8,7 @@ use std::future::poll_fn;
 use std::io::{self, ErrorKind, Read, Write};
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, Wake, Waker};
 
 use agencysh_os::lock;
@@ -18,7 +18,8 @@ use hyper::client::conn::http2::{Builder, SendRequest};
 use ureq::http;
 use ureq::unversioned::transport::{Transport, TransportAdapter};
 
-use super::transport::{INPUT_BYTES, adapter};
+use super::buffers::INPUT_BYTES;
+use super::transport::adapter;
 use super::{HttpError, UreqResult, current_request, to_ureq_error};
 
 /// How much the server may send before it waits for us.
@@ -250,7 +251,7 @@ struct BodyReader {
 
 impl Read for BodyReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let mut held = lock(&self.session);
+        let held = self.session.get_mut().unwrap_or_else(PoisonError::into_inner);
         while self.chunk.is_empty()
             && let Some(session) = held.as_mut()
         {

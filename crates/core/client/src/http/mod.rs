@@ -9,6 +9,7 @@
 //! from `pool`. `connect` opens them on the way that `routing` chooses, which may lead through a `proxy`.
 
 mod body;
+mod buffers;
 mod client;
 mod connect;
 mod current_request;
@@ -33,6 +34,7 @@ use pem::PemError;
 use transport::{PollingTransport, to_ureq_error};
 
 pub use client::HttpClient;
+pub use current_request::SuspendedRequest;
 pub(crate) use current_request::{check_silence, remaining};
 pub use endpoint::{Endpoint, EndpointError, HttpVersion, to_url};
 pub use error::{HttpError, HttpPhase};

@@ -1,5 +1,6 @@
 //! The log lines of each request, and the record that a listener receives. Headers, query and body are left out, as
-//! they may hold secrets. Only the record of a write to the agency has its bodies, which the listener has to mask.
+//! they may hold secrets. Only the records of the agency's writes, and of its reads by tasks, have their bodies, which the
+//! listener has to mask.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -15,7 +16,7 @@ use serde_json::Value;
 
 use super::{Endpoint, HttpError, Request, Response, Result};
 use crate::{is_read_only_request, log};
-use agencysh_control::RunControl;
+use agencysh_control::{RunControl, Task};
 
 /// Longer paths are cut off.
 const MAX_PATH_CHARS: usize = 200;
@@ -23,7 +24,7 @@ const MAX_PATH_CHARS: usize = 200;
 /// A larger body is not searched for an error number.
 const MAX_ERROR_BODY_BYTES: usize = 64 * 1024;
 
-/// The bodies of a write to the agency are recorded only if neither is larger than this.
+/// The bodies of a request to the agency are recorded only if neither is larger than this.
 const MAX_RECORDED_BODY_BYTES: usize = 64 * 1024;
 
 /// Called at the end of each request of a run.
@@ -80,7 +81,7 @@ pub struct RequestRecord {
     pub outcome: RequestOutcome,
     /// True if the request is known to change nothing.
     pub is_read: bool,
-    /// The bodies, if the request has sent transactions to the agency.
+    /// The bodies, if the request has sent transactions to the agency, or if a task has read from there.
     pub bodies: Option<RecordedBodies>,
 }
 
@@ -195,11 +196,12 @@ pub(super) fn recorded(
     send: impl FnOnce(Request) -> Result<Response>,
 ) -> Result<Response> {
     control.check().map_err(HttpError::Stopped)?;
+    control.delay_request().map_err(HttpError::Stopped)?;
     // An observer may send requests itself, so the lock is not held.
     let observers = lock(&control.services().extension::<RequestObservers>().0).clone();
     let callbacks: Vec<_> = observers.iter().filter_map(|observer| observer(&request)).collect();
     let send = |request| {
-        let result = send_and_log(request, control, send);
+        let result = await_write(request, control, |request| send_and_log(request, control, send));
         for after in callbacks {
             after(RequestOutcome::of(&result));
         }
@@ -219,8 +221,13 @@ pub(super) fn recorded(
     let method = request.method.clone();
     let path = recorded_path(target);
     let is_read = is_read(&request, &path);
-    let has_transactions = !is_read && matches!(path.as_str(), "/_api/agency/write" | "/_api/agency/transact");
-    let body = if has_transactions && request.body.len() <= MAX_RECORDED_BODY_BYTES {
+    let has_bodies = match path.as_str() {
+        "/_api/agency/write" => !is_read,
+        "/_api/agency/transact" => !is_read || Task::current().is_some(),
+        "/_api/agency/read" => Task::current().is_some(),
+        _ => false,
+    };
+    let body = if has_bodies && request.body.len() <= MAX_RECORDED_BODY_BYTES {
         Some(request.body.clone())
     } else {
         None
@@ -238,6 +245,30 @@ pub(super) fn recorded(
         is_read,
         bodies: body.and_then(|body| RecordedBodies::new(body, &result)),
     });
+    result
+}
+
+/// Calls `send`. A task that is cancelled meanwhile awaits the end of a write, which its cleanups could overtake.
+fn await_write(
+    request: Request,
+    control: &RunControl,
+    send: impl FnOnce(Request) -> Result<Response>,
+) -> Result<Response> {
+    if Task::current().is_none() {
+        return send(request);
+    }
+    let subject = match Endpoint::split_url(&request.url) {
+        Ok((endpoint, target)) if !is_read(&request, &recorded_path(target)) => {
+            format!("{} to {}", request.method, endpoint.url())
+        }
+        _ => return send(request),
+    };
+
+    let _shield = control.shield();
+    let result = send(request);
+    if result.as_ref().is_err_and(HttpError::may_have_arrived) {
+        control.note_outcome(|| Some(format!("unknown outcome of a request {subject}")));
+    }
     result
 }
 

@@ -2,32 +2,29 @@
 //!
 //! A blocking read or write would not notice that the run was interrupted. So the socket has a short timeout, and each
 //! call is repeated for as long as `current_request::remaining` succeeds. That function enforces the real time limits,
-//! which is why the timeouts that ureq passes in are ignored.
+//! which is why the timeouts that ureq passes in are ignored. In a task, the wait takes place before the call instead.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsFd, AsRawFd};
 
 use agencysh_os::POLL_INTERVAL;
+use agencysh_os::fiber::{self, Clock};
 use nix::errno::Errno;
+use nix::poll::{PollFd, PollFlags};
 use nix::sys::socket::{MsgFlags, recv};
-use ureq::unversioned::transport::{Buffers, LazyBuffers, NextTimeout, Transport, TransportAdapter, time};
+use ureq::unversioned::transport::{Buffers, NextTimeout, Transport, TransportAdapter, time};
 
+use super::buffers::{ConnectionBuffers, INPUT_BYTES, OUTPUT_BYTES};
 use super::{HttpError, HttpPhase, UreqResult, current_request};
-
-/// Size of the input buffer, which limits the length of the response's head.
-pub(super) const INPUT_BYTES: usize = 128 * 1024;
-
-/// Output from this size on is sent before the end of the request.
-pub(super) const OUTPUT_BYTES: usize = 64 * 1024;
 
 /// A connection of the pool.
 #[derive(Debug)]
 pub(super) struct PollingTransport {
     /// Also holds Unix sockets: the system calls are the same.
     socket: TcpStream,
-    buffers: LazyBuffers,
-    /// Output that is sent when the response is awaited, so that head and body of a request are one write.
+    buffers: ConnectionBuffers,
+    /// Output that is sent when the response is awaited, so that head and body of a small request are one write.
     output: Vec<u8>,
     /// True if a request was sent since the last [`Transport::is_open`].
     used: bool,
@@ -38,10 +35,9 @@ impl PollingTransport {
         // The timeouts are short, so that the `RunControl` is checked between two system calls.
         socket.set_read_timeout(Some(POLL_INTERVAL))?;
         socket.set_write_timeout(Some(POLL_INTERVAL))?;
-        let buffers = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);
         Ok(Self {
             socket,
-            buffers,
+            buffers: ConnectionBuffers::new(),
             output: Vec::new(),
             used: false,
         })
@@ -49,7 +45,7 @@ impl PollingTransport {
 
     /// The socket without our buffers, for the handshake with a proxy.
     pub(super) fn handshake_stream(&mut self) -> HandshakeStream<'_> {
-        HandshakeStream(&mut self.socket)
+        HandshakeStream(&self.socket)
     }
 
     /// Returns whether the connection is open and has no unread input: one system call.
@@ -66,7 +62,7 @@ impl PollingTransport {
         while !rest.is_empty() {
             // With a slow reader, no single write ever times out.
             current_request::remaining(HttpPhase::Write).map_err(to_ureq_error)?;
-            match self.socket.write(rest) {
+            match write(&self.socket, rest) {
                 Ok(0) => return Err(broken(HttpPhase::Write, ErrorKind::WriteZero.into())),
                 Ok(written) => {
                     let received = None;
@@ -116,7 +112,7 @@ impl Transport for PollingTransport {
             // With a slow sender, no single read ever times out.
             current_request::remaining(HttpPhase::Read).map_err(to_ureq_error)?;
             let buffer = self.buffers.input_append_buf();
-            match self.socket.read(buffer) {
+            match read(&self.socket, buffer) {
                 Ok(amount) => {
                     current_request::record_progress(buffer[..amount].first().copied());
                     self.buffers.input_appended(amount);
@@ -136,22 +132,49 @@ impl Transport for PollingTransport {
 }
 
 /// A socket whose reads and writes count as a part of connecting.
-pub(super) struct HandshakeStream<'a>(&'a mut TcpStream);
+pub(super) struct HandshakeStream<'a>(&'a TcpStream);
 
 impl Read for HandshakeStream<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
-        while_connecting(|| self.0.read(buffer))
+        while_connecting(|| read(self.0, buffer))
     }
 }
 
 impl Write for HandshakeStream<'_> {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        while_connecting(|| self.0.write(bytes))
+        while_connecting(|| write(self.0, bytes))
     }
 
     fn flush(&mut self) -> std::io::Result<()> {
         Ok(())
     }
+}
+
+/// Reads from a socket. A task lets the others run until there is input.
+fn read(mut socket: &TcpStream, buffer: &mut [u8]) -> std::io::Result<usize> {
+    if fiber::can_switch(Clock::Real) && !is_ready(socket, PollFlags::POLLIN)? {
+        return Err(ErrorKind::WouldBlock.into());
+    }
+    socket.read(buffer)
+}
+
+/// Writes to a socket. A task lets the others run while there is no room.
+fn write(mut socket: &TcpStream, bytes: &[u8]) -> std::io::Result<usize> {
+    if !fiber::can_switch(Clock::Real) {
+        return socket.write(bytes);
+    }
+
+    socket.set_nonblocking(true)?;
+    let written = socket.write(bytes);
+    socket.set_nonblocking(false)?;
+    if written.as_ref().is_err_and(is_poll_timeout) {
+        is_ready(socket, PollFlags::POLLOUT)?;
+    }
+    written
+}
+
+fn is_ready(socket: &TcpStream, events: PollFlags) -> std::io::Result<bool> {
+    Ok(fiber::poll(&mut [PollFd::new(socket.as_fd(), events)], POLL_INTERVAL)?)
 }
 
 /// Repeats a read or write until it completes, the time for connecting is over, or the run is stopped.

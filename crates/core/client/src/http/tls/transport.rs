@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, Stream};
-use ureq::unversioned::transport::{Buffers, LazyBuffers, NextTimeout, Transport, TransportAdapter};
+use ureq::unversioned::transport::{Buffers, NextTimeout, Transport, TransportAdapter};
 
-use crate::http::transport::{INPUT_BYTES, OUTPUT_BYTES, broken};
+use crate::http::buffers::ConnectionBuffers;
+use crate::http::transport::broken;
 use crate::http::{HttpPhase, PollingTransport, UreqResult};
 
 /// Encrypts a new connection to `host`.
@@ -21,7 +22,7 @@ pub(in crate::http) fn handshake(
     let mut session = ClientConnection::new(config, name)?;
     session.complete_io(&mut socket)?;
 
-    let plaintext = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);
+    let plaintext = ConnectionBuffers::new();
     Ok(Box::new(TlsTransport {
         session,
         socket,
@@ -35,7 +36,7 @@ pub(in crate::http) fn handshake(
 struct TlsTransport {
     session: ClientConnection,
     socket: TransportAdapter<PollingTransport>,
-    plaintext: LazyBuffers,
+    plaintext: ConnectionBuffers,
 }
 
 impl Transport for TlsTransport {
