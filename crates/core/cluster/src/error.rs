@@ -30,6 +30,9 @@ pub enum ClusterError {
     /// The servers have been stopped.
     #[error("the cluster has been shut down")]
     ShutDown,
+    /// The caller would have to wait for a task, which cannot run until the caller is done.
+    #[error("another task is changing the servers, and cannot go on inside modify, an import, a callback or a pause")]
+    Busy,
     /// The backend cannot do this; the message names one that can.
     #[error("{0}")]
     Unsupported(&'static str),
@@ -101,7 +104,7 @@ impl ClusterError {
     pub fn kind(&self) -> &'static str {
         match self {
             Self::UnknownServer { .. } | Self::AmbiguousServer { .. } => "cluster.unknown_server",
-            Self::WrongState { .. } | Self::ShutDown => "cluster.wrong_state",
+            Self::WrongState { .. } | Self::ShutDown | Self::Busy => "cluster.wrong_state",
             Self::Unsupported(_) => "cluster.unsupported",
             Self::NotOurs(_) => "cluster.not_ours",
             Self::ReadOnly(_) => "permission.agency_writes",
@@ -135,6 +138,7 @@ impl ClusterError {
             | Self::AmbiguousServer { .. }
             | Self::WrongState { .. }
             | Self::ShutDown
+            | Self::Busy
             | Self::InvalidArgument(_)
             | Self::Description(_)
             | Self::Endpoint(_)

@@ -299,7 +299,7 @@ fn wait_for_end(name: &str, process: ForeignProcess, control: &RunControl) -> Re
                 seconds: STOP_TIMEOUT.as_secs(),
             });
         }
-        std::thread::sleep(POLL_INTERVAL);
+        agencysh_os::fiber::sleep(POLL_INTERVAL);
     }
 
     Ok(())

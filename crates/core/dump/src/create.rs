@@ -17,7 +17,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_control::{RunControl, Stop};
 use agencysh_logging::secrets::{DATA_MASK, mask_with};
-use agencysh_os::{POLL_INTERVAL, lock};
+use agencysh_os::{POLL_INTERVAL, fiber, lock};
 use time::OffsetDateTime;
 use time::macros::format_description;
 
@@ -269,7 +269,7 @@ fn poll_until_finished(
             control.stop_run(stop.clone());
             stopped = Some(stop);
         }
-        if all_finished.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Disconnected) {
+        if fiber::recv_timeout(all_finished, POLL_INTERVAL) == Err(RecvTimeoutError::Disconnected) {
             return stopped;
         }
     }

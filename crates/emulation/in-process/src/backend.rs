@@ -333,7 +333,8 @@ impl Drop for Running {
                 slot.server.kill().await;
             }
         };
-        // A destructor has no caller to report to.
+        // A destructor has no caller to report to, and may run in the middle of anything.
+        let _pinned = agencysh_os::fiber::pin();
         let _ = self.driver.run(end_all, &self.unlimited);
     }
 }

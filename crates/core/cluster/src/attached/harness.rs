@@ -137,7 +137,10 @@ impl Harness {
             _ => probe.process(server),
         };
 
+        // The harness may hold locks of its own while it waits.
+        let pinned = agencysh_os::fiber::pin();
         self.control.act(&server.name, action).map_err(failed)?;
+        drop(pinned);
         if let Some(process) = before
             && !probe.wait_until_gone(server, &process)?
         {

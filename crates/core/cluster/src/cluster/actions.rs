@@ -1,28 +1,17 @@
 //! Actions on servers, and faults of the network. Each is checked before it is passed on to the `Backend`.
 
-use agencysh_control::RunGuard;
-use agencysh_os::POLL_INTERVAL;
-
 use super::Cluster;
+use super::turns::Turn;
 use crate::backend::no_faults;
 use crate::{Action, ClusterError, Fault, Result, Server};
 
 impl Cluster {
-    /// Waits until no other thread changes the servers. An action of a harness may call its cluster again.
-    fn take_turn(&self) -> Result<Option<RunGuard<'_>>> {
+    fn take_turn(&self) -> Result<Turn<'_>> {
         self.check_owner()?;
-        if self.turn.is_held_by_this_thread() {
-            return Ok(None);
-        }
-        loop {
-            if let Some(turn) = self.turn.try_lock_for(POLL_INTERVAL) {
-                return Ok(Some(turn));
-            }
-            self.control.check()?;
-        }
+        self.turns.take(&self.control)
     }
 
-    /// Changes the state of a server, and waits until that is done. Changes from several threads take turns.
+    /// Changes the state of a server, and waits until that is done. Changes from threads and tasks take turns.
     ///
     /// # Errors
     /// There is no such server, it is in the wrong state, the backend cannot do this, the handle is
@@ -137,6 +126,7 @@ impl Cluster {
         }
 
         self.resolve_names(&mut fault)?;
+        let _shield = self.control.shield();
         self.backend.inject(&fault, &self.control)
     }
 

@@ -11,16 +11,17 @@
 mod actions;
 mod clients;
 mod names;
+mod turns;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::AgencyClient;
 use agencysh_client::http::AllowedHosts;
-use agencysh_control::{RunControl, RunLock};
-use agencysh_os::{OwnerProcess, lock};
+use agencysh_control::RunControl;
+use agencysh_os::{LockGuard, OwnerProcess, lock};
 
 use crate::expectations::Expectations;
 use crate::{Backend, BackendKind, ClusterError, Crash, Result, State};
@@ -70,8 +71,7 @@ pub struct Cluster {
     /// The short names that have been read so far, by server id. They outlast the removal of a server.
     short_names: Arc<Mutex<BTreeMap<String, String>>>,
     expectations: Arc<Mutex<Expectations>>,
-    /// Held during each change of its servers.
-    turn: Arc<RunLock>,
+    turns: Arc<turns::Turns>,
 }
 
 /// Stops the servers when the last handle that owns them is gone.
@@ -143,7 +143,7 @@ impl Cluster {
             agency: Arc::default(),
             short_names: Arc::default(),
             expectations: Arc::default(),
-            turn: Arc::default(),
+            turns: Arc::default(),
         }
     }
 
@@ -245,7 +245,7 @@ impl Cluster {
     }
 
     /// What is expected of the servers. No request may be sent while this is held.
-    pub(crate) fn expectations(&self) -> MutexGuard<'_, Expectations> {
+    pub(crate) fn expectations(&self) -> LockGuard<'_, Expectations> {
         lock(&self.expectations)
     }
 

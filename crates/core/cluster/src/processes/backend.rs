@@ -101,12 +101,20 @@ impl Processes {
     }
 
     fn recorded_crashes(&self) -> Vec<Crash> {
-        let state = lock(&self.state);
-        match (&state.running, &state.ended) {
-            (Some(running), _) => crashes(running),
-            (None, Some(ended)) => ended.crashes.clone(),
-            (None, None) => Vec::new(),
+        if let Some(running) = self.running() {
+            return crashes(&running);
         }
+        let state = lock(&self.state);
+        state
+            .ended
+            .as_ref()
+            .map(|ended| ended.crashes.clone())
+            .unwrap_or_default()
+    }
+
+    /// The servers, if they are running. The state is not locked while the caller waits for them.
+    fn running(&self) -> Option<Arc<WatchedCluster>> {
+        lock(&self.state).running.clone()
     }
 }
 
@@ -182,7 +190,7 @@ impl Backend for Processes {
     }
 
     fn known_urls(&self) -> Vec<String> {
-        let topology = match &lock(&self.state).running {
+        let topology = match self.running() {
             Some(running) => running.cluster().topology(),
             None => return Vec::new(),
         };
@@ -191,10 +199,7 @@ impl Backend for Processes {
 
     fn access(&self) -> Result<ServerAccess> {
         let secret = self.jwt_secret_file().map(|file| JwtSecret::from_path(&file));
-        let ca_file = lock(&self.state)
-            .running
-            .as_ref()
-            .and_then(|running| running.cluster().ca_file());
+        let ca_file = self.running().and_then(|running| running.cluster().ca_file());
         Ok(ServerAccess::new(secret.transpose()?, ca_file))
     }
 
@@ -207,12 +212,12 @@ impl Backend for Processes {
 
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
         let running = self.ensure_running(control)?;
-        let mut cluster = running.cluster();
+        let environment = control.environment();
         let Action::Restart(arguments) = action else {
-            return cluster.act(server, action);
+            return environment.unblock(|| running.cluster().act(server, action));
         };
 
-        let restarted = cluster.restart(server, arguments, control);
+        let restarted = environment.unblock(|| running.cluster().restart(server, arguments, control));
         restarted.map_err(|error| stop_or(error, control))
     }
 
@@ -224,7 +229,9 @@ impl Backend for Processes {
         }
 
         let running = self.ensure_running(control)?;
-        let added = running.cluster().add_dbserver(control);
+        let added = control
+            .environment()
+            .unblock(|| running.cluster().add_dbserver(control));
         added.map_err(|error| stop_or(error, control))
     }
 
@@ -233,7 +240,7 @@ impl Backend for Processes {
     }
 
     fn unexpected_exits(&self, _control: &RunControl) -> Result<Vec<Crash>> {
-        let Some(running) = lock(&self.state).running.clone() else {
+        let Some(running) = self.running() else {
             return Ok(self.recorded_crashes());
         };
         let exits = running.cluster().exits.clone();

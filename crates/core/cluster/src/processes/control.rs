@@ -6,18 +6,21 @@
 //! whether a server has ended.
 
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
+use std::os::fd::AsFd;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, TryLockError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use agencysh_client::http::Endpoint;
 use agencysh_control::RunControl;
 use agencysh_os::detached::spawn_detached;
-use agencysh_os::{lock, temporary_folder};
+use agencysh_os::fiber::{self, Clock};
+use agencysh_os::{LockGuard, lock, temporary_folder};
+use nix::poll::{PollFd, PollFlags};
 use serde::{Deserialize, Serialize};
 
 use super::options::ClusterOptions;
@@ -285,11 +288,11 @@ fn exchange(
         .ok_or_else(|| not_running(ErrorKind::NotFound.into()))?;
 
     let stream = UnixStream::connect(socket).map_err(not_running)?;
-    stream.set_read_timeout(Some(POLL_INTERVAL)).map_err(not_running)?;
     let text = serde_json::to_string(request).map_err(|error| not_running(error.into()))?;
     writeln!(&stream, "{text}").map_err(not_running)?;
+    stream.set_nonblocking(true).map_err(not_running)?;
 
-    // Each read times out quickly, so that the deadline can be checked. `line` keeps what has arrived so far.
+    // Each wait is short, so that the deadline can be checked. `line` keeps what has arrived so far.
     let sent = Instant::now();
     let mut reader = BufReader::new(&stream);
     let mut line = Vec::new();
@@ -297,6 +300,8 @@ fn exchange(
         if error.kind() != ErrorKind::WouldBlock {
             return Err(not_running(error).into());
         }
+        let mut watched = [PollFd::new(stream.as_fd(), PollFlags::POLLIN)];
+        fiber::poll(&mut watched, POLL_INTERVAL).map_err(|error| not_running(error.into()))?;
         if sent.elapsed() >= GRACE_PERIOD {
             control.check()?;
         }
@@ -340,7 +345,7 @@ impl WatchedState {
     }
 
     /// Locks the cluster, and records the unexpected exits of servers.
-    fn cluster(&self) -> MutexGuard<'_, ProcessCluster> {
+    fn cluster(&self) -> LockGuard<'_, ProcessCluster> {
         let mut cluster = lock(&self.cluster);
         cluster.check_processes().iter().for_each(&self.on_exit);
         cluster
@@ -383,7 +388,12 @@ impl WatchedCluster {
     }
 
     /// Locks the cluster. Monitoring pauses until the guard is dropped.
-    pub fn cluster(&self) -> MutexGuard<'_, ProcessCluster> {
+    pub fn cluster(&self) -> LockGuard<'_, ProcessCluster> {
+        // An action holds the lock for seconds, during which other tasks go on.
+        while fiber::can_switch(Clock::Real) && matches!(self.shared.cluster.try_lock(), Err(TryLockError::WouldBlock))
+        {
+            fiber::sleep(fiber::THREAD_POLL_INTERVAL);
+        }
         self.shared.cluster()
     }
 

@@ -34,9 +34,9 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_control::{RunControl, Stop};
 use agencysh_model::Candidacy;
-use agencysh_os::POLL_INTERVAL;
 use agencysh_os::detached::spawn_detached;
 use agencysh_os::port_reservation::{PortReservation, loopback};
+use agencysh_os::{POLL_INTERVAL, fiber};
 use nix::sys::signal::{Signal, raise};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
@@ -293,7 +293,7 @@ impl Drop for EnvironmentDriver {
 /// Waits for the result of another thread.
 fn receive<T>(result: &mpsc::Receiver<T>, control: &RunControl) -> Result<T, Stop> {
     loop {
-        match result.recv_timeout(POLL_INTERVAL) {
+        match fiber::recv_timeout(result, POLL_INTERVAL) {
             Ok(result) => return Ok(result),
             Err(RecvTimeoutError::Timeout) => control.check_run()?,
             // The other thread has panicked, and has reported that.

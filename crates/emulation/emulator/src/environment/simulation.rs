@@ -23,11 +23,12 @@ use agencysh_client::http::{HttpError, HttpPhase};
 use agencysh_client::simulation::{SimulatedClient, SimulatedNetwork};
 use agencysh_control::{RunControl, Stop};
 use agencysh_os::detached::spawn_detached_with;
+use agencysh_os::fiber::{self, Clock, Waiter};
 use axum::http;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tokio::runtime::{Builder, Handle, Runtime};
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 
 use super::network::{Ports, SimulatedError};
 use super::{ElectionRecord, Environment, Network, ServerNode, receive};
@@ -195,6 +196,8 @@ pub struct Simulation {
     elapsed: Arc<Mutex<Duration>>,
     /// The thread ends when this is dropped.
     turns: mpsc::Sender<Turn>,
+    /// Notified when the wait of a fiber is over.
+    fiber_woken: Arc<Notify>,
 }
 
 impl Simulation {
@@ -228,6 +231,7 @@ impl Simulation {
             world: Arc::new(world),
             elapsed,
             turns,
+            fiber_woken: Arc::default(),
         }))
     }
 
@@ -264,6 +268,12 @@ impl Simulation {
         until: impl Future<Output = ()> + Send + 'static,
         control: &RunControl,
     ) -> Result<(), Stop> {
+        if let Some(waiter) = Waiter::on(Clock::Simulated(std::ptr::from_ref(self).addr())) {
+            return self.switch_until(&waiter, until, control);
+        }
+
+        // No other fiber may run while the servers do.
+        let _pinned = fiber::pin();
         let (wanted, is_wanted) = oneshot::channel();
         let (ended, has_ended) = mpsc::channel();
         // If the thread has ended, `receive` reports that.
@@ -280,6 +290,37 @@ impl Simulation {
             let _ = has_ended.recv();
         }
         result
+    }
+
+    /// As [`Self::drive`] in a fiber, whose scheduler lets the servers run once all of its fibers wait.
+    fn switch_until(
+        &self,
+        waiter: &Waiter,
+        until: impl Future<Output = ()> + Send + 'static,
+        control: &RunControl,
+    ) -> Result<(), Stop> {
+        let (mut ready, mut is_ready) = oneshot::channel();
+        let waker = waiter.waker().clone();
+        let fiber_woken = Arc::clone(&self.fiber_woken);
+        self.spawn(async move {
+            tokio::select! {
+                biased;
+                () = ready.closed() => return,
+                () = until => {}
+            }
+            // The receiver was still there, and its thread is waiting.
+            let _ = ready.send(());
+            waker.wake();
+            fiber_woken.notify_one();
+        });
+
+        loop {
+            waiter.park();
+            if is_ready.try_recv().is_ok() {
+                return Ok(());
+            }
+            control.check_run()?;
+        }
     }
 }
 
@@ -298,6 +339,12 @@ impl agencysh_control::Simulation for Simulation {
 
     fn random(&self) -> u64 {
         self.world.random()
+    }
+
+    fn run_until_wake(&self, control: &RunControl) {
+        let fiber_woken = Arc::clone(&self.fiber_woken);
+        // The caller checks the control again.
+        let _ = self.drive(async move { fiber_woken.notified().await }, control);
     }
 
     fn sleep(&self, duration: Duration, control: &RunControl) {
