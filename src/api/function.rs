@@ -11,12 +11,14 @@ use crate::HostError;
 /// Runs the body of the added function `name`, such as `stock::take`.
 ///
 /// Its error reaches the script as the usual error map, with the location of the call and with `name` as
-/// `context.func`. A deadline or interrupt error aborts the run.
+/// `context.func`. A deadline or interrupt error aborts the run. No other task of the script runs meanwhile, so the
+/// body may hold a lock while it waits.
 pub fn native_call<T>(
     call: &NativeCallContext<'_>,
     name: &'static str,
     body: impl FnOnce(NativeContext<'_>) -> Result<T, HostError>,
 ) -> Result<T, Box<EvalAltResult>> {
+    let _pinned = agencysh_os::fiber::pin();
     agencysh_natives::call(call, name, |run| {
         body(NativeContext(run)).map_err(|error| error.into_script_error().into())
     })

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use agencysh_control::{Backoff, RunControl, RunLock, Waits};
 use agencysh_natives::cluster::arango::TargetGuard;
+use agencysh_natives::errors::explain::InstalledAdviser;
 use agencysh_natives::system::env::HostOptions;
 use agencysh_natives::system::fs::TempDirectory;
 use agencysh_natives::system::log::{LogFunction, LogLevels, LogRecord, LogSink};
@@ -490,6 +491,7 @@ impl HostBuilder {
                 Arc::new(LogSink(self.log)),
                 Arc::new(self.log_levels),
                 Arc::new(HostOptions(self.options)),
+                Arc::new(InstalledAdviser(self.contributions.adviser)),
                 Arc::new(ChildShell {
                     program: self.target_settings.server_program.clone(),
                     module_folders: self.module_folders,

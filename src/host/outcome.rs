@@ -54,10 +54,7 @@ pub(super) fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostE
 
 impl Host {
     pub(crate) fn explainer(&self) -> Explainer<'_> {
-        Explainer {
-            interpreter: &self.interpreter,
-            adviser: self.builder.contributions.adviser,
-        }
+        Explainer::new(&self.interpreter)
     }
 
     /// Decides the verdict of a run, for the command line and for all bindings.

@@ -6,15 +6,13 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Mutex;
 
-use agencysh_os::lock;
+use agencysh_os::{fiber, lock};
+use agencysh_runtime::SCRIPT_STACK_BYTES;
 use agencysh_runtime::objects::{ObjectHeap, Objects};
 use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
 
 use super::HostError;
-
-/// [`MAX_CALL_DEPTH`](super::MAX_CALL_DEPTH) nested calls fit, even with the deepest expressions.
-const STACK_BYTES: usize = 256 << 20;
 
 type Caller = Yielder<(), ()>;
 
@@ -52,10 +50,12 @@ impl ScriptStack {
         work: impl FnOnce() -> T + 'static,
         mut on_pause: impl FnMut(),
     ) -> Result<T, HostError> {
+        // A task of another script may have called this. It cannot switch while it is not on its own stack.
+        let _pinned = fiber::pin();
         let kept = lock(&self.stack).take();
         let stack = match kept {
             Some(stack) => stack,
-            None => DefaultStack::new(STACK_BYTES).map_err(|error| {
+            None => DefaultStack::new(SCRIPT_STACK_BYTES).map_err(|error| {
                 HostError::new("host.stack", "cannot allocate a stack for the script").caused_by(&error)
             })?,
         };
@@ -88,6 +88,7 @@ impl ScriptStack {
 /// Passes control to the caller of [`ScriptStack::run`], and returns after its `on_pause`.
 pub(crate) fn pause() {
     if IS_ON_SCRIPT_STACK.get() {
+        let _pinned = fiber::pin();
         let _left = StackSwitch::to_caller_stack();
         CALLER.with(|caller| caller.suspend(()));
     }
@@ -96,6 +97,7 @@ pub(crate) fn pause() {
 /// Runs a part of a callback or an added function on the stack from which the program called the host. Scripts have
 /// a stack of their own, on which runtimes that check the bounds of their stack, such as Python's, cannot run.
 pub fn on_caller_stack<T>(function: impl FnOnce() -> T + Send) -> T {
+    let _pinned = fiber::pin();
     if !IS_ON_SCRIPT_STACK.get() {
         return function();
     }

@@ -22,6 +22,7 @@ mod process_state;
 mod run;
 mod settings;
 mod shared;
+mod tasks;
 mod testing;
 mod threads;
 mod values;

@@ -77,6 +77,7 @@ fn reads_of_keys() -> Vec<Operation> {
         row("agency::inquire", &[r#""id""#]),
         row("agency::preview", &[INCREMENT]).compare_result(),
         row("agency::poll", &["0"]).exempt(Cheap, WHOLE),
+        row("agency::always", &[COUNT_PATH, "|value| true", "|| ()"]).exempt(Cheap, WHOLE),
         row("agency::watch", &[COUNT_PATH, "|value| true"]).compare_result(),
         row("agency::wait_until", &[COUNT_PATH, "|value| true"])
             .compare_result()

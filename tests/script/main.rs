@@ -27,6 +27,8 @@ mod natives;
 mod restrictions;
 mod simulation;
 mod stdlib;
+#[cfg(feature = "emulator")]
+mod tasks;
 mod tree;
 mod waits;
 

@@ -26,6 +26,24 @@ def test_functions_are_called_with_any_number_of_arguments() -> None:
         assert shell.eval("[own::next(), own::next(), own::next()]") == [0, 1, 2]
 
 
+def test_tasks_call_functions_and_pass_their_exceptions_on() -> None:
+    error = ValueError("mine")
+    notes: list[str] = []
+
+    def fail() -> None:
+        raise error
+
+    with agencysh.Shell(functions={"own": {"note": notes.append, "fail": fail}}) as shell:
+        script = """
+            let guarded = || errors::finally(|| time::sleep(3600), || { time::sleep(0.01); own::note("clean"); });
+            task::all([guarded, || task::all([guarded, || own::fail()])])
+        """
+        with pytest.raises(ValueError) as raised:
+            shell.eval(script)
+        assert raised.value is error
+        assert notes == ["clean", "clean"]
+
+
 def test_exceptions_of_functions_are_raised_unchanged() -> None:
     error = ValueError("mine")
 

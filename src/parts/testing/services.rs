@@ -45,11 +45,7 @@ pub(crate) fn register(builder: &HostBuilder, interpreter: &Arc<Interpreter>) {
 impl TestServices for HostTestServices {
     fn explain(&self, error: &EvalAltResult, script: &str) -> Option<ScriptError> {
         let interpreter = self.interpreter.upgrade()?;
-        let explainer = Explainer {
-            interpreter: &interpreter,
-            adviser: self.builder.contributions.adviser,
-        };
-        Some(explainer.explain(error, script))
+        Some(Explainer::new(&interpreter).explain(error, script))
     }
 
     fn run_file(&self, run: &NativeContext, file: &Path, cluster: Cluster, filters: &[String]) -> NativeResult<Value> {

@@ -159,6 +159,20 @@ fn a_breakpoint_has_copies_and_survives_ctrl_c() {
 }
 
 #[test]
+fn a_breakpoint_in_a_task_pauses_the_others_and_their_deadlines() {
+    let script = "let other = || time::with_deadline(9, || { time::sleep(5); print(111 * 3); time::sleep(1); });
+        task::all([other, || { let own = 111; time::sleep(1); breakpoint(); }]);";
+    let mut repl = start("run --simulated=1,0,0 a.rhai", &[("a.rhai", script)]);
+    repl.expect(READY);
+    let output = repl.run("task::all([|| time::sleep(20)]); own * 2");
+    assert!(output.contains("222") && !output.contains("333"), "{output}");
+
+    repl.enter(":continue");
+    repl.expect("333");
+    assert_eq!(repl.ended().0, 0);
+}
+
+#[test]
 fn ctrl_c_at_a_pause_discards_the_waiting_lines() {
     let mut repl = start(
         "run a.rhai",

@@ -46,6 +46,12 @@ int main(void) {
   CHECK(value != NULL && strcmp(value, "7") == 0 && seen == 7);
   agencysh_string_free(value);
 
+  /* so they do in tasks */
+  const char *tasks = "let work = || { agency::get(`x`); own::number() }; task::all([work, || task::all([work])])";
+  value = agencysh_eval(host, tasks, &error);
+  CHECK(value != NULL && strcmp(value, "[7,[7]]") == 0);
+  agencysh_string_free(value);
+
   /* by default, scripts may only compute and use their target */
   value = agencysh_eval(host, "fs::read(`/etc/passwd`)", &error);
   CHECK_ERROR(value == NULL, "permission.files", error);

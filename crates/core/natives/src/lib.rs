@@ -7,6 +7,7 @@
 //! | [`agency`] | `agency`, `model`, `dump` |
 //! | [`cluster`] | `cluster`, `server`, `shard`, `arango`, `writer` |
 //! | `data` | `json`, `vpack`, `regex`, `cell` |
+//! | [`task`] | `task` |
 //! | [`testing`] | `assert`, `test` |
 //! | [`errors`] | `errors`; also the report of an uncaught error |
 //! | [`handle`] | none: what all handles share, such as servers and replicated logs |
@@ -26,6 +27,7 @@ pub mod errors;
 pub mod handle;
 pub mod reference;
 pub mod system;
+pub mod task;
 pub mod testing;
 
 use system::env::EnvironmentVariables;
@@ -63,6 +65,7 @@ use rhai::{Dynamic, Engine, FLOAT, FuncRegistration, INT, Module, Shared};
 pub static LIBRARY: Library = Library {
     functions: &[
         agency::natives::FUNCTIONS,
+        agency::invariant::natives::FUNCTIONS,
         agency::reading::natives::FUNCTIONS,
         agency::watching::natives::FUNCTIONS,
         agency::writing::natives::FUNCTIONS,
@@ -115,6 +118,7 @@ pub static LIBRARY: Library = Library {
         system::term::natives::FUNCTIONS,
         system::time::natives::FUNCTIONS,
         system::wait::natives::FUNCTIONS,
+        task::natives::FUNCTIONS,
         testing::assertions::functions::natives::FUNCTIONS,
         testing::test::natives::FUNCTIONS,
     ],
@@ -146,6 +150,7 @@ pub static LIBRARY: Library = Library {
         ("regex", "Searches and replaces with regular expressions."),
         ("server", "The methods of one server of a cluster."),
         ("shard", "The methods of a shard."),
+        ("task", "Runs closures concurrently, so that clients can race."),
         ("term", "Formatted output, colours and terminal input."),
         ("test", "Functions for the running test."),
         ("time", "Clocks, timestamps, pauses and deadlines."),

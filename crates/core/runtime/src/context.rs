@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use agencysh_control::{RunControl, Stop};
+use agencysh_os::fiber;
 use rhai::{Dynamic, NativeCallContext};
 
 use super::error::NativeError;
@@ -138,14 +139,20 @@ impl NativeContext {
             return;
         }
         // The sink runs without the lock, so that it can write or replace the output itself.
-        let sink = Arc::clone(&lock(&self.output));
+        let sink = self.output();
+        let _pinned = fiber::pin();
         sink(text);
+    }
+
+    pub(crate) fn output(&self) -> OutputSink {
+        Arc::clone(&lock(&self.output))
     }
 
     /// Writes a line to the standard error, or wherever the host sends notes.
     pub fn note(&self, line: &str) {
         // The newline that the sink adds counts, too.
         if self.count_output(line.len() + 1) {
+            let _pinned = fiber::pin();
             (self.notes)(line);
         }
     }

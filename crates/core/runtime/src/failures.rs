@@ -105,7 +105,7 @@ fn place(error: &EvalAltResult) -> Option<Position> {
 }
 
 /// Returns the original error inside the wrappers that Rhai adds for each function and module that it leaves.
-fn innermost(error: &mut EvalAltResult) -> &mut EvalAltResult {
+pub fn innermost(error: &mut EvalAltResult) -> &mut EvalAltResult {
     match error {
         EvalAltResult::ErrorInFunctionCall(_, _, inner, _) | EvalAltResult::ErrorInModule(_, inner, _) => {
             innermost(inner)
@@ -255,6 +255,14 @@ impl Failures {
     }
 
     pub(crate) fn is_in_condition(&self) -> bool {
-        self.conditions.load(Ordering::Relaxed) > 0
+        self.conditions() > 0
+    }
+
+    pub(crate) fn conditions(&self) -> usize {
+        self.conditions.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn replace_conditions(&self, count: usize) -> usize {
+        self.conditions.swap(count, Ordering::Relaxed)
     }
 }

@@ -77,6 +77,9 @@ pub trait Language: Send + Sync {
     /// Converts data of the embedding program for code in this language. It has to be called on the script's stack.
     fn convert_data(&self, run: &Run, value: Dynamic) -> Dynamic;
 
+    /// Replaces this thread's count of the nested calls of its library, which belongs to one stack. Returns the former.
+    fn replace_nesting(&self, levels: usize) -> usize;
+
     /// Called when a run starts, so that the language can update its view of the environment. `variables` returns that.
     fn refresh_environment(&self, run: &Run, variables: fn(&Run) -> Map);
 

@@ -101,7 +101,7 @@ pub use engine_error::{EngineError, EngineErrorKind};
 pub use error::{ErrorName, NativeError, NativeResult, call};
 pub use json_parser::JsonParser;
 pub use large_integer::LargeInteger;
-pub use limits::{Limits, MAX_CALL_DEPTH};
+pub use limits::{Limits, MAX_CALL_DEPTH, SCRIPT_STACK_BYTES};
 pub use options::{CallOptions, check_keys};
 pub use overrides::bounded_functions::{check_room, too_large};
 pub use overrides::sorting::merge_sort;

@@ -8,6 +8,9 @@ use serde::{Deserialize, Deserializer};
 /// Highest call depth that can be configured.
 pub const MAX_CALL_DEPTH: usize = 256;
 
+/// The size of the stack of a script or a task. [`MAX_CALL_DEPTH`] nested calls fit, even with the deepest expressions.
+pub const SCRIPT_STACK_BYTES: usize = 256 << 20;
+
 /// Upper bound for the default memory limit.
 const MAX_DEFAULT_MEMORY_BYTES: u64 = 4 << 30;
 

@@ -21,11 +21,13 @@ pub(super) struct RandomSource {
 
 /// A sequence of random numbers.
 #[derive(Default)]
-struct RandomStream {
+pub(crate) struct RandomStream {
     /// Without a seed, the system's random source is used.
     seed: Option<u64>,
     /// Distinguishes the streams of one seed; see [`with_named_stream`].
     name_hash: u64,
+    /// The number of streams that have been [split](split_stream) off.
+    splits: u64,
     /// Created on first use.
     generator: Option<StdRng>,
 }
@@ -66,18 +68,39 @@ pub fn used_seed(run: &Run) -> Option<u64> {
 /// Calls `work` with random numbers that depend only on the current seed and on `name`. Afterwards, the run's numbers
 /// continue as if `work` had drawn none.
 pub fn with_named_stream<T>(run: &Run, name: &str, work: impl FnOnce() -> T) -> T {
-    // The hashers of `std` may change between versions of Rust, so the generator itself mixes the name in.
-    let mix = |hash: u64, byte: u8| StdRng::seed_from_u64(hash).next_u64() ^ u64::from(byte);
     let outer = std::mem::take(&mut *lock(&run.random.stream));
     *lock(&run.random.stream) = RandomStream {
         seed: outer.seed,
-        name_hash: name.bytes().fold(outer.name_hash, mix),
+        name_hash: name.bytes().map(u64::from).fold(outer.name_hash, mix),
         ..RandomStream::default()
     };
 
     let result = work();
     *lock(&run.random.stream) = outer;
     result
+}
+
+/// Returns the stream for a new task. It depends only on the current one and on the number of earlier tasks.
+pub(crate) fn split_stream(run: &Run) -> RandomStream {
+    let mut outer = lock(&run.random.stream);
+    outer.splits += 1;
+    RandomStream {
+        seed: outer.seed,
+        // The seed is combined with the hash by XOR. Without the last step, task 1 would have the numbers that task 2
+        // has with a nearby seed.
+        name_hash: mix(mix(outer.name_hash, outer.splits), 0),
+        ..RandomStream::default()
+    }
+}
+
+/// Exchanges the stream of the run with that of a task.
+pub(crate) fn swap_stream(run: &Run, stream: &mut RandomStream) {
+    std::mem::swap(&mut *lock(&run.random.stream), stream);
+}
+
+/// The hashers of `std` may change between versions of Rust, so the generator itself mixes a part into a hash.
+fn mix(hash: u64, part: u64) -> u64 {
+    StdRng::seed_from_u64(hash).next_u64() ^ part
 }
 
 /// Calls `draw` with the generator of the run.

@@ -1,5 +1,8 @@
 //! Support for the tests of rules and hints.
 
+use std::sync::Arc;
+
+use agencysh_natives::errors::explain::{Explainer, InstalledAdviser};
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -10,7 +13,11 @@ use rhai::Scope;
 use crate::{Diagnostic, Linter};
 
 pub(crate) fn interpreter() -> Interpreter {
-    let context = NativeContext::builder().catalogue(&CATALOGUE).build();
+    let adviser = Arc::new(InstalledAdviser(Some(crate::advise)));
+    let context = NativeContext::builder()
+        .catalogue(&CATALOGUE)
+        .extension(adviser)
+        .build();
     Interpreter::new(context, ModuleSearch::default())
 }
 
@@ -26,11 +33,7 @@ pub(crate) fn error_of(text: &str) -> ScriptError {
     let error = compiled
         .and_then(|ast| interpreter.engine.run_ast(&ast))
         .expect_err(text);
-    let explainer = agencysh_natives::errors::explain::Explainer {
-        interpreter: &interpreter,
-        adviser: Some(crate::advise),
-    };
-    explainer.explain(&error, "a.rhai")
+    Explainer::new(&interpreter).explain(&error, "a.rhai")
 }
 
 fn kinds(text: &str) -> Vec<String> {

@@ -38,6 +38,10 @@ impl Language for JavaScript {
         kind::kind_of(file, text)
     }
 
+    fn replace_nesting(&self, levels: usize) -> usize {
+        crate::recursion::replace_levels(levels)
+    }
+
     fn framework_use(&self, script: &Path, text: &str) -> FrameworkUse {
         frameworks::use_in(text, kind::origin_of(script, text, text_of))
     }

@@ -50,6 +50,11 @@ impl Drop for Level {
     }
 }
 
+/// Sets the number of [`Level`]s when the thread turns to another stack, and returns the former one.
+pub(crate) fn replace_levels(levels: usize) -> usize {
+    LEVELS.replace(levels)
+}
+
 /// Drops a value that may begin a long chain of objects or closures. The outermost call drops the deep parts.
 pub(crate) fn release(value: impl Any) {
     let depth = DROP_DEPTH.get();

@@ -4,13 +4,14 @@
 //! catalogue adds their short forms, such as `agency::get(…)`. Paths are relative to `/arango` unless they start with
 //! `/`.
 //!
-//! `connect` creates the client; `reading`, `writing` and `watching` have the methods.
+//! `connect` creates the client; `reading`, `writing`, `watching` and `invariant` have the methods.
 //!
 //! Two further namespaces read the agency's tree: `model` is the typed view of it, and `dump` archives it.
 
 pub(crate) mod advice;
 mod connect;
 pub(crate) mod dump;
+pub mod invariant;
 pub(crate) mod model;
 pub mod reading;
 pub mod watching;

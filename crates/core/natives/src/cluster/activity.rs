@@ -6,6 +6,8 @@ use std::time::SystemTime;
 
 use agencysh_client::http::{RequestOutcome, RequestRecord, set_request_listener};
 use agencysh_cluster::{Action, Fault, Server};
+use agencysh_control::Task;
+use agencysh_os::fiber;
 use agencysh_runtime::link::{CurrentLine, ScriptLine};
 use agencysh_runtime::{NativeContext, lock};
 
@@ -24,6 +26,8 @@ pub struct RecordedStep<T> {
     pub number: usize,
     /// The script line that caused the step.
     pub line: Option<ScriptLine>,
+    /// The task that caused the step.
+    pub task: Option<Task>,
     /// The change or request.
     pub what: T,
 }
@@ -60,8 +64,14 @@ pub struct Recording {
     pub writes: VecDeque<RecordedStep<NotableRequest>>,
     /// The requests that failed or followed a failed request.
     pub requests: VecDeque<RecordedStep<NotableRequest>>,
-    /// The number of earlier steps that were dropped.
+    /// The responses in which tasks have seen values of the agency. They only serve to find races.
+    pub reads: VecDeque<RecordedStep<RequestRecord>>,
+    /// The number of earlier changes and requests that were dropped.
     pub dropped: usize,
+    /// The number of the step from which on no request has been dropped.
+    pub complete_from: usize,
+    /// The number of steps so far.
+    steps: usize,
     /// The fingerprints of the requests that have failed, and not succeeded since.
     failed: VecDeque<u64>,
     /// The script lines and paths of failed requests, until that line sends its next request to that path.
@@ -71,12 +81,13 @@ pub struct Recording {
 }
 
 impl Recording {
-    fn next_step<T>(&self, time: SystemTime, line: Option<ScriptLine>, what: T) -> RecordedStep<T> {
-        let number = self.dropped + self.changes.len() + self.writes.len() + self.requests.len();
+    fn next_step<T>(&mut self, time: SystemTime, line: Option<ScriptLine>, what: T) -> RecordedStep<T> {
+        self.steps += 1;
         RecordedStep {
             time,
-            number,
+            number: self.steps - 1,
             line,
+            task: Task::current(),
             what,
         }
     }
@@ -86,10 +97,19 @@ impl Recording {
     /// A failure goes to `requests`, and so does whatever shows how the script went on: the same request again, one
     /// from the same line to the same path, or the next one from a line that got no response. Any other write of the
     /// script goes to `writes`. Everything else is discarded.
-    fn add_request(&mut self, time: SystemTime, line: Option<ScriptLine>, record: RequestRecord) {
+    fn add_request(&mut self, time: SystemTime, line: Option<ScriptLine>, mut record: RequestRecord) {
         // A redirect is only a step on the way to the agency's leader.
         if matches!(record.outcome, RequestOutcome::Response { status: 300..400, .. }) {
             return;
+        }
+
+        if let Some(task) = Task::current() {
+            // The same request of another task is no repetition.
+            record.fingerprint ^= task.id();
+            if shows_values(&record) {
+                let step = self.next_step(time, line.clone(), record.clone());
+                push_bounded(&mut self.reads, step);
+            }
         }
 
         let is_failure = record.outcome.is_failure();
@@ -114,10 +134,16 @@ impl Recording {
         let is_write = line.is_some() && !record.is_read;
 
         let step = self.next_step(time, line, NotableRequest { record, is_repeat });
-        if is_failure || is_repeat || may_be_retry || is_recovery {
-            self.dropped += push_bounded(&mut self.requests, step);
+        let list = if is_failure || is_repeat || may_be_retry || is_recovery {
+            &mut self.requests
         } else if is_write {
-            self.dropped += push_bounded(&mut self.writes, step);
+            &mut self.writes
+        } else {
+            return;
+        };
+        if let Some(dropped) = push_bounded(list, step) {
+            self.dropped += 1;
+            self.complete_from = self.complete_from.max(dropped.number + 1);
         }
     }
 
@@ -135,12 +161,20 @@ impl Recording {
     }
 }
 
-/// Appends a step, and returns the number of old steps that were dropped to make room.
-fn push_bounded<T>(steps: &mut VecDeque<T>, step: T) -> usize {
+/// Returns whether the response to a request has values of the agency.
+fn shows_values(record: &RequestRecord) -> bool {
+    let call = record.path.strip_prefix("/_api/agency/");
+    record.outcome.has_response() && matches!(call, Some("read" | "transact" | "poll" | "state" | "stores"))
+}
+
+/// Appends a step, and returns the oldest one if that has had to make room.
+fn push_bounded<T>(steps: &mut VecDeque<T>, step: T) -> Option<T> {
     steps.push_back(step);
-    let excess = steps.len().saturating_sub(MAX_STEPS);
-    steps.drain(..excess);
-    excess
+    if steps.len() > MAX_STEPS {
+        steps.pop_front()
+    } else {
+        None
+    }
 }
 
 /// The servers that a script may have left down, by name, and the processes that it has signalled, by id.
@@ -178,7 +212,10 @@ impl Activity {
         let environment = run.control.environment().clone();
         set_request_listener(&run.control, move |record| {
             if let Some(recording) = &mut *lock(&activity.0) {
-                recording.add_request(environment.system_now(), current_line.get(), record);
+                // While a thread works for a task, the current line may be that of another task.
+                let is_on_other_thread = Task::current().is_some() && !fiber::is_in_fiber();
+                let line = if is_on_other_thread { None } else { current_line.get() };
+                recording.add_request(environment.system_now(), line, record);
             }
         });
     }
@@ -221,7 +258,7 @@ impl Activity {
         }
         if let Some(recording) = &mut *lock(&run.extension::<Self>().0) {
             let step = recording.next_step(time, run.extension::<CurrentLine>().get(), change);
-            recording.dropped += push_bounded(&mut recording.changes, step);
+            recording.dropped += usize::from(push_bounded(&mut recording.changes, step).is_some());
         }
         Ok(value)
     }

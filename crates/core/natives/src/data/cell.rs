@@ -224,6 +224,8 @@ pub(crate) mod natives {
             return Err(at_call(NativeError::bad_parameter(message)));
         }
 
+        // No other task may find the cell in use.
+        let _pinned = agencysh_os::fiber::pin();
         let mut value = cell.value().map_err(at_call)?;
         change.call_raw(ctx, Some(&mut value), [])
     }

@@ -16,17 +16,3 @@ pub(crate) mod random;
 pub(crate) mod term;
 pub(crate) mod time;
 pub mod wait;
-
-use std::time::Duration;
-
-use nix::errno::Errno;
-use nix::poll::{PollFd, PollTimeout, poll};
-
-/// Waits until one of `files` is ready. Returns false when the timeout passes or a signal arrives first.
-fn poll_files(files: &mut [PollFd<'_>], timeout: Duration) -> nix::Result<bool> {
-    let timeout = PollTimeout::try_from(timeout).unwrap_or(PollTimeout::ZERO);
-    match poll(files, timeout) {
-        Err(Errno::EINTR) => Ok(false),
-        polled => polled.map(|ready| ready > 0),
-    }
-}

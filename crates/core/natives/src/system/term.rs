@@ -6,8 +6,8 @@ use std::os::fd::AsFd;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_os::POLL_INTERVAL;
 use agencysh_os::text::{TextError, decode_document, decode_stdin};
+use agencysh_os::{POLL_INTERVAL, fiber};
 use agencysh_runtime::check_room;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::printing::{escape_control_characters, escape_within_lines, format_value};
@@ -17,7 +17,6 @@ use nix::poll::{PollFd, PollFlags};
 use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
 
 use crate::system::fs::reading::MAX_FILE_BYTES;
-use crate::system::poll_files;
 
 /// In the order of their ANSI codes, from [`FIRST_COLOR_CODE`] on.
 const COLORS: &[&str] = &["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];
@@ -48,8 +47,10 @@ fn color_code(name: &str) -> Option<usize> {
 
 /// Returns whether input or end of file is available within `timeout`.
 fn is_ready(input: &Stdin, timeout: Duration) -> Result<bool> {
+    // Another task could take a part of the line.
+    let _pinned = fiber::pin();
     let mut watched = [PollFd::new(input.as_fd(), PollFlags::POLLIN)];
-    poll_files(&mut watched, timeout).map_err(unreadable)
+    fiber::poll(&mut watched, timeout).map_err(unreadable)
 }
 
 /// Waits for input until the deadline of the run, and returns the number of bytes that it has read: 0 at the end.

@@ -56,6 +56,19 @@ struct ErrorOrigin {
 }
 
 impl CallStack {
+    /// Returns the stack with which a task begins.
+    pub(super) fn inherit(&self) -> Self {
+        Self {
+            sites: self.sites.clone(),
+            failure: None,
+        }
+    }
+
+    /// Takes over the latest error of a task.
+    pub(super) fn adopt_failure(&mut self, task: &mut Self) {
+        self.failure = task.failure.take();
+    }
+
     /// Notes that an error has left the expression at `site`, or the block there if `is_block` is set. `exit` is the
     /// position of the outermost call that it has left.
     pub(super) fn note_failure(&mut self, id: Option<ErrorId>, exit: Position, site: &Site, is_block: bool) {

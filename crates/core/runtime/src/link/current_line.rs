@@ -9,6 +9,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
+use agencysh_os::swap_contents;
 use rhai::{
     Dynamic, EvalAltResult, EvalContext, Expr, Expression, ImmutableString, Position, ScriptFuncDef, ScriptFuncPayload,
     Stmt, StmtBlock,
@@ -82,6 +83,26 @@ impl CurrentLine {
     /// For a `catch` block: returns what [`Self::sites`] was when its error was raised, if that is known.
     pub fn take_sites_of_error(&self) -> Option<Vec<Site>> {
         lock(&self.stack).take_failure()
+    }
+
+    /// Returns the calls with which a task begins.
+    pub(crate) fn inherit(&self) -> Self {
+        Self {
+            stack: lock(&self.stack).inherit().into(),
+            ..Self::default()
+        }
+    }
+
+    /// Exchanges the calls and the errors with those of a task.
+    pub(crate) fn swap(&self, task: &Self) {
+        swap_contents(&self.stack, &task.stack);
+        swap_contents(&self.failed_locals.errors, &task.failed_locals.errors);
+    }
+
+    /// Takes over what is known about the error that has ended a task.
+    pub(crate) fn adopt_failure(&self, task: &Self) {
+        lock(&self.stack).adopt_failure(&mut lock(&task.stack));
+        lock(&self.failed_locals.errors).append(&mut lock(&task.failed_locals.errors));
     }
 
     /// Evaluates an expression that sets the line, the block of a `try` or the body of a function.

@@ -336,6 +336,16 @@ impl File {
         result
     }
 
+    /// The innermost entry that [`Self::with_block_imports`] has made.
+    pub(super) fn innermost_block_imports(&self) -> Option<Imports> {
+        lock(&self.environment).block_imports.last().cloned()
+    }
+
+    /// Replaces all those entries, and returns them.
+    pub(super) fn replace_block_imports(&self, entries: Vec<Imports>) -> Vec<Imports> {
+        std::mem::replace(&mut lock(&self.environment).block_imports, entries)
+    }
+
     /// Drops the references to the gateways of all files. [`Self::frame`] sets them again.
     pub(super) fn release_gateways(&self) {
         let FileEnvironment { state, idle_frames, .. } = &mut *lock(&self.environment);

@@ -77,7 +77,7 @@ impl Linker {
 pub struct FailedLocals {
     is_enabled: AtomicBool,
     /// There are several errors if a cleanup fails, for example.
-    errors: Mutex<Vec<(Option<ErrorId>, Locals)>>,
+    pub(super) errors: Mutex<Vec<(Option<ErrorId>, Locals)>>,
 }
 
 impl FailedLocals {

@@ -206,6 +206,10 @@ enum FileEvent {
     },
 }
 
+/// The block-level imports of the unfinished calls of a task, for each file that has any.
+#[derive(Default)]
+pub(crate) struct BlockImports(Vec<(Arc<File>, Vec<Imports>)>);
+
 /// The linked files of an engine.
 #[derive(Default)]
 pub struct Linker {
@@ -246,6 +250,26 @@ impl Linker {
     /// Returns the script and all modules.
     pub fn files(&self) -> Vec<Arc<File>> {
         lock(&self.files).all().cloned().collect()
+    }
+
+    /// Returns the block-level imports with which a task begins.
+    pub(crate) fn block_imports(&self) -> BlockImports {
+        let innermost = |file: &Arc<File>| Some((Arc::clone(file), vec![file.innermost_block_imports()?]));
+        BlockImports(lock(&self.files).all().filter_map(innermost).collect())
+    }
+
+    /// Exchanges the block-level imports of all files with those of a task.
+    pub(crate) fn swap_block_imports(&self, task: &mut BlockImports) {
+        let incoming = std::mem::take(&mut task.0);
+        for file in lock(&self.files).all() {
+            let entries = file.replace_block_imports(Vec::new());
+            if !entries.is_empty() {
+                task.0.push((Arc::clone(file), entries));
+            }
+        }
+        for (file, entries) in incoming {
+            file.replace_block_imports(entries);
+        }
     }
 
     /// Rewrites a syntax tree, and adds the functions that its library needs.

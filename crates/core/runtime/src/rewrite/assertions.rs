@@ -81,6 +81,11 @@ impl Operands {
         notes.into_iter().map(|note| note.comparison).collect()
     }
 
+    /// Exchanges the comparisons with those of a task.
+    pub(crate) fn swap(&self, other: &Self) {
+        agencysh_os::swap_contents(&self.notes, &other.notes);
+    }
+
     /// Returns the failed comparisons in the conditions of waits since the last call.
     pub fn take_for_wait(&self) -> Vec<FailedComparison> {
         let mut notes = lock(&self.notes);

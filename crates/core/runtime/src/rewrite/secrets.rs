@@ -256,9 +256,19 @@ fn is_length(step: &Expr) -> bool {
 
 /// The number of assertions with a secret that are being evaluated.
 #[derive(Default)]
-struct SecretAssertions(AtomicUsize);
+pub(crate) struct SecretAssertions(AtomicUsize);
+
+impl SecretAssertions {
+    pub(crate) fn count(&self) -> usize {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn replace(&self, count: usize) -> usize {
+        self.0.swap(count, Ordering::Relaxed)
+    }
+}
 
 /// Returns whether the assertion that is being called must not show its values.
 pub fn is_assertion_secret(run: &Run) -> bool {
-    run.extension::<SecretAssertions>().0.load(Ordering::Relaxed) > 0
+    run.extension::<SecretAssertions>().count() > 0
 }

@@ -85,6 +85,7 @@ pub(crate) fn pause(run: &NativeContext, reason: PauseReason<'_>, locals: impl F
         return;
     }
 
+    let _pinned = agencysh_os::fiber::pin();
     let names = linker.visible_names(locals());
     let invocation = run.invocation();
     let progress = checks.replace_progress(Default::default());

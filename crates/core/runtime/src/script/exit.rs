@@ -3,6 +3,7 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use agencysh_os::swap_contents;
 use rhai::{Engine, EvalAltResult};
 
 use super::ScriptError;
@@ -102,6 +103,18 @@ impl ExitRequest {
         *lock(&self.failed_cleanups) = failed_cleanups;
         self.is_set.store(was_set, Ordering::Release);
         result
+    }
+
+    /// Exchanges what belongs to one task: whether it has to end, which a cleanup postpones, and its failed cleanups.
+    pub(super) fn swap(&self, other: &Self) {
+        let was_set = self.is_set.swap(other.is_set(), Ordering::AcqRel);
+        other.is_set.store(was_set, Ordering::Release);
+        swap_contents(&self.failed_cleanups, &other.failed_cleanups);
+    }
+
+    /// Makes the request of a task that has ended apply to the code that has started it.
+    pub(super) fn resume(&self) {
+        self.is_set.store(true, Ordering::Release);
     }
 
     /// Records that a cleanup has failed while the run was ending, when the script can no longer be given an error.

@@ -8,6 +8,7 @@
 //! | [`resolver`], [`paths`], `script_text` | imports; the paths of their files; script files |
 //! | [`file_kind`] | whether a file is a script, a module or a test |
 //! | `call_state` | calls into a script that waits in a built-in function |
+//! | `task_state` | what each task has for itself |
 //! | [`debugger`], `breakpoints` | pauses at failures and at `breakpoint()` |
 
 mod breakpoints;
@@ -22,6 +23,7 @@ pub mod paths;
 pub mod resolver;
 mod runtime_checks;
 mod script_text;
+mod task_state;
 mod timeout_trace;
 pub mod walk;
 
@@ -33,4 +35,5 @@ pub use script_text::{
     read_bytes_from as read_script_bytes_from, read_from as read_script_from, read_lossy as read_script_lossy,
     read_lossy_from as read_script_lossy_from, strip_bom_and_shebang,
 };
+pub use task_state::EngineState;
 pub use timeout_trace::{TimeoutTrace, WaitingCall};

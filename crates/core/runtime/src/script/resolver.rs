@@ -579,6 +579,8 @@ impl Resolver {
         // A module does not see the variables of the importing script.
         let Prepared { ast, .. } = self.compile(engine, &Scope::new(), &module.name, &text, role)?;
 
+        // Another task would take the unfinished module for a cycle.
+        let _pinned = agencysh_os::fiber::pin();
         lock(&self.loading).push(module.clone());
         let exports = self.linker.load_module(engine, &ast);
         lock(&self.loading).pop();

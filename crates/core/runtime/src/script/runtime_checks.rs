@@ -159,6 +159,8 @@ impl RuntimeChecks {
         };
         let has_stood_still = *lock(&self.virtual_time) == Some(simulation.now());
         if has_stood_still {
+            // Tasks take turns only where the script waits.
+            let _pinned = agencysh_os::fiber::pin();
             simulation.sleep(Duration::from_millis(1), &self.control);
         }
         *lock(&self.virtual_time) = Some(simulation.now());

@@ -9,6 +9,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use agencysh_control::Stop;
+use agencysh_os::swap_contents;
 use rhai::{EvalAltResult, Position};
 
 use super::Location;
@@ -73,6 +74,21 @@ impl TimeoutTrace {
             function: function.to_owned(),
             location,
         });
+    }
+
+    /// Exchanges what belongs to one task.
+    pub(super) fn swap(&self, other: &Self) {
+        let operations = other.late_operations.load(Ordering::Relaxed);
+        let operations = self.late_operations.swap(operations, Ordering::Relaxed);
+        other.late_operations.store(operations, Ordering::Relaxed);
+        swap_contents(&self.call, &other.call);
+    }
+
+    /// Records the interrupted call of a task, unless an earlier one is already recorded.
+    pub(super) fn adopt_call(&self, task: &Self) {
+        if let Some(call) = task.waiting_call() {
+            lock(&self.call).get_or_insert(call);
+        }
     }
 
     /// The deadline as an ordinary error.

@@ -12,6 +12,7 @@ pub(crate) mod origin;
 mod position;
 pub mod requests;
 mod target_guard;
+mod task_connections;
 pub mod verbs;
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -27,6 +28,7 @@ use error::to_script_error;
 pub use origin::has_left_origin;
 pub use position::ClusterPosition;
 pub use target_guard::TargetGuard;
+pub(crate) use task_connections::TaskConnections;
 
 /// Returns the options of the run's first connection when a script first uses it.
 pub type ArangoConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> + Send + Sync>;
@@ -39,6 +41,8 @@ pub struct ArangoTarget {
     pub(super) connections: Connections,
     /// Set until the first connection exists.
     first: Mutex<Option<ArangoConnector>>,
+    /// That connection, so that all tasks get the same one.
+    first_connection: Mutex<Weak<Connection>>,
     /// The database of that connection, which is known without starting or contacting a server.
     first_database: String,
     /// The server and the user of that connection, once it exists.
@@ -52,7 +56,7 @@ pub struct ArangoTarget {
     uses: AtomicU32,
     /// How often another server has been selected, and the URL of the last one.
     moves: Mutex<(u32, Option<String>)>,
-    /// The connections that have been selected since the first one. The latest is last.
+    /// The connections that have been current. The latest is last.
     selected: Mutex<Vec<Weak<Connection>>>,
     /// The message of the error for a use without a server.
     no_server: String,
@@ -79,6 +83,7 @@ impl ArangoTarget {
         Self {
             connections: Connections::new(settings),
             first: Mutex::default(),
+            first_connection: Mutex::default(),
             first_database: SYSTEM_DATABASE.to_owned(),
             first_login: OnceLock::new(),
             has_reconnected: AtomicBool::new(false),
@@ -183,11 +188,16 @@ impl ArangoTarget {
             ));
         };
 
-        let connection = Connection::new(ConnectionOptions {
-            database: self.first_database.clone(),
-            ..connector(control)?
-        });
-        let connection = Arc::new(connection.map_err(|error| to_script_error(error, "arango", None))?);
+        let shared = lock(&self.first_connection).upgrade();
+        let connection = match shared {
+            Some(connection) => connection,
+            None => Connection::new(connector(control)?)
+                .map_err(|error| to_script_error(error, "arango", None))?
+                .into(),
+        };
+        connection.set_database(&self.first_database);
+        *lock(&self.first_connection) = Arc::downgrade(&connection);
+        lock(&self.selected).push(Arc::downgrade(&connection));
 
         self.first_login.get_or_init(|| login_of(&connection));
         self.connections.set_current(Arc::clone(&connection));

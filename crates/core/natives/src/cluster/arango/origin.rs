@@ -111,14 +111,21 @@ impl Origin {
         let origins = run.extension::<Origins>();
         lock(&origins.0).retain(|origin| origin.is_in_use() || is_current(origin));
         let known = lock(&origins.0).clone();
-        for origin in known {
+        for origin in &known {
             origin.follow(run)?;
-            if is_current(&origin) {
-                return Ok(origin);
+            if is_current(origin) {
+                return Ok(origin.clone());
             }
         }
 
         let binding = Binding::new(run, Arc::clone(&current), data_server::connection(run)?);
+        // Another task may have added the origin of this cluster during those requests.
+        let is_known = |origin: &Self| known.iter().any(|known| !known.differs_from(origin));
+        let is_outdated = !lock(&origins.0).iter().all(is_known);
+        if is_outdated {
+            return Self::current(run);
+        }
+
         let origin = Self {
             target: Arc::downgrade(&target),
             binding: Arc::new(Mutex::new(binding)),

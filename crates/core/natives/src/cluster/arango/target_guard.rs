@@ -12,10 +12,10 @@ use super::{ArangoTarget, membership};
 
 /// Has no effect until the command line or a session enables it.
 #[derive(Default)]
-pub struct TargetGuard(Mutex<Option<GuardState>>);
+pub struct TargetGuard(pub(super) Mutex<Option<GuardState>>);
 
 #[derive(Clone)]
-struct GuardState {
+pub(super) struct GuardState {
     /// Ends the message of the error.
     remedy: &'static str,
     /// The connection that needs no further examination.

@@ -29,15 +29,21 @@ pub use thrown::hint_for;
 /// Describes an error at a position of the script with this name, with advice that needs an analysis of that script.
 pub type Adviser = fn(&Interpreter, &EvalAltResult, &str, Position) -> ScriptError;
 
+/// The linter's advice, if the host has it. The host adds this to the context.
+#[derive(Default)]
+pub struct InstalledAdviser(pub Option<Adviser>);
+
 /// Explains the errors of an interpreter.
 pub struct Explainer<'a> {
-    /// The interpreter that has run the scripts.
-    pub interpreter: &'a Interpreter,
-    /// The linter's advice, if the host has it.
-    pub adviser: Option<Adviser>,
+    interpreter: &'a Interpreter,
 }
 
-impl Explainer<'_> {
+impl<'a> Explainer<'a> {
+    /// Creates one for the interpreter that has run the scripts.
+    pub fn new(interpreter: &'a Interpreter) -> Self {
+        Self { interpreter }
+    }
+
     /// Explains the error that ended a run of the script called `script`.
     pub fn explain_run(&self, error: &EvalAltResult, script: &str) -> ScriptError {
         // The script may have replaced the error that ended the run.
@@ -221,7 +227,7 @@ impl Explainer<'_> {
 
     /// Describes an engine error at a position of the source `name`, with the linter's advice if it is available.
     fn explain_at(&self, error: &EvalAltResult, name: &str, position: Position) -> ScriptError {
-        if let Some(advise) = self.adviser {
+        if let Some(advise) = self.interpreter.context.extension::<InstalledAdviser>().0 {
             return advise(self.interpreter, error, name, position);
         }
         let mut described = describe(self.interpreter, error);

@@ -7,15 +7,14 @@ use std::os::unix::fs::{FileTypeExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use agencysh_control::RunControl;
-use agencysh_os::POLL_INTERVAL;
 use agencysh_os::atomic_file::{self, parent_folder};
 use agencysh_os::detached::run_detached;
+use agencysh_os::{POLL_INTERVAL, fiber};
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
 
 use super::{CHUNK_BYTES, fs_error, io_error, is_stop};
-use crate::system::poll_files;
 
 /// Checks the run's deadline before each read of at most [`CHUNK_BYTES`].
 pub(crate) struct DeadlineReader<'d, R> {
@@ -107,7 +106,7 @@ impl Read for DeadlineFile<'_> {
 fn wait_until_ready(file: &File, events: PollFlags, control: &RunControl) -> io::Result<()> {
     loop {
         control.check().map_err(io::Error::other)?;
-        if poll_files(&mut [PollFd::new(file.as_fd(), events)], POLL_INTERVAL)? {
+        if fiber::poll(&mut [PollFd::new(file.as_fd(), events)], POLL_INTERVAL)? {
             return Ok(());
         }
     }
@@ -129,7 +128,7 @@ pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], control: &RunC
         match path.open(OpenOptions::new().write(true).custom_flags(nix::libc::O_NONBLOCK)) {
             // The pipe has no reader yet.
             Err(error) if error.raw_os_error() == Some(Errno::ENXIO as i32) => {
-                std::thread::sleep(POLL_INTERVAL);
+                fiber::sleep(POLL_INTERVAL);
             }
             opened => break opened.map_err(&failed)?,
         }

@@ -3,13 +3,12 @@
 use std::io::{ErrorKind, PipeReader, PipeWriter, Read, Write};
 use std::os::fd::AsFd;
 
-use agencysh_os::POLL_INTERVAL;
+use agencysh_os::{POLL_INTERVAL, fiber};
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 use nix::poll::{PollFd, PollFlags};
 
 use super::{Children, with_pid};
-use crate::system::poll_files;
 
 /// As in arangosh's `readPipe`.
 const DEFAULT_READ_BYTES: INT = 1023;
@@ -57,9 +56,9 @@ impl OutputPipe {
         Some(String::from_utf8_lossy(&bytes).into_owned())
     }
 
-    /// Reads the available bytes, or waits for more until [`POLL_INTERVAL`] has passed.
-    fn fill(&mut self, max: usize) {
-        let Some(pipe) = &self.pipe else { return };
+    /// Reads the available bytes. If there are none, returns a copy of the pipe, on which to wait without the lock.
+    fn fill(&mut self, max: usize) -> Option<std::io::Result<PipeReader>> {
+        let pipe = self.pipe.as_ref()?;
         let before = self.bytes.len();
         // More bytes may be needed to complete the last character.
         let wanted = (max + MAX_CHARACTER_BYTES)
@@ -68,8 +67,9 @@ impl OutputPipe {
         if read_available(pipe, &mut self.bytes, wanted) {
             self.pipe = None;
         } else if self.bytes.len() == before {
-            poll_pipe(pipe, PollFlags::POLLIN);
+            return Some(pipe.try_clone());
         }
+        None
     }
 }
 
@@ -101,7 +101,7 @@ fn missing_utf8_bytes(text: &[u8]) -> usize {
 /// Waits until a pipe is ready, at most [`POLL_INTERVAL`].
 fn poll_pipe(pipe: &impl AsFd, events: PollFlags) {
     // The next read or write shows the result.
-    let _ = poll_files(&mut [PollFd::new(pipe.as_fd(), events)], POLL_INTERVAL);
+    let _ = fiber::poll(&mut [PollFd::new(pipe.as_fd(), events)], POLL_INTERVAL);
 }
 
 fn no_pipe(pid: INT) -> NativeError {
@@ -146,13 +146,17 @@ pub(crate) mod natives {
         let output = children.with_child(pid, |child| child.output.clone()).flatten();
         let output = output.ok_or_else(|| no_pipe(pid))?;
 
-        let mut output = lock(&output);
         loop {
-            if let Some(text) = output.take(max) {
+            if let Some(text) = lock(&output).take(max) {
                 return Ok(text);
             }
             children.check_wait(&run.control, pid).map_err(with_pid(pid))?;
-            output.fill(max);
+            let empty_pipe = lock(&output).fill(max);
+            match empty_pipe {
+                Some(Ok(pipe)) => poll_pipe(&pipe, PollFlags::POLLIN),
+                Some(Err(_)) => fiber::sleep(POLL_INTERVAL),
+                None => {}
+            }
         }
     }
 

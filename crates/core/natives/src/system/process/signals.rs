@@ -5,6 +5,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use agencysh_os::fiber;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
@@ -173,7 +174,7 @@ impl SignalTarget {
                 break;
             }
             let next_action = grace.unwrap_or(timeout).min(timeout);
-            std::thread::sleep(next_action.saturating_sub(elapsed).min(poll_interval(started)));
+            fiber::sleep(next_action.saturating_sub(elapsed).min(poll_interval(started)));
         }
 
         Ok(())
@@ -194,7 +195,7 @@ impl SignalTarget {
             if state.is_none_or(|state| state == expected || state.has_ended()) {
                 return;
             }
-            std::thread::sleep(poll_interval(started));
+            fiber::sleep(poll_interval(started));
         }
     }
 }

@@ -4,14 +4,13 @@ use std::io::PipeReader;
 use std::os::fd::AsFd;
 use std::time::{Duration, Instant};
 
-use agencysh_os::POLL_INTERVAL;
+use agencysh_os::{POLL_INTERVAL, fiber};
 use agencysh_runtime::prelude::*;
 use nix::poll::{PollFd, PollFlags};
 
 use super::pipes::{MAX_PIPE_CAPACITY, read_available};
 use super::start::StdioPipes;
 use super::{ChildState, Children, write_available};
-use crate::system::poll_files;
 
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
@@ -156,7 +155,7 @@ impl Communication {
         {
             pipes.push(PollFd::new(stderr.as_fd(), PollFlags::POLLIN));
         }
-        !pipes.is_empty() && poll_files(&mut pipes, timeout).is_ok()
+        !pipes.is_empty() && fiber::poll(&mut pipes, timeout).is_ok()
     }
 }
 

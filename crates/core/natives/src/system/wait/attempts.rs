@@ -277,10 +277,11 @@ impl Wait {
 
         // A single attempt only sets a timeout, and must not hide the wait inside it.
         if run.control.is_stopped() && self.max_attempts > 1 {
-            run.extension::<TestRegistry>().set_interrupted_wait(InterruptedWait {
+            let wait = InterruptedWait {
                 label: self.label.clone(),
                 reason: obstacle.as_ref().map(WaitObstacle::text),
-            });
+            };
+            run.extension::<TestRegistry>().replace_interrupted_wait(Some(wait));
         }
 
         // The timeout may have cut off a write. The error about its outcome stays, and is told what has taken the time.

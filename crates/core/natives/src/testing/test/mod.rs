@@ -149,8 +149,8 @@ pub struct TestRegistry {
 
 impl TestRegistry {
     /// Records the wait in which the run was stopped. An outer wait ends later and replaces an inner one.
-    pub(crate) fn set_interrupted_wait(&self, wait: InterruptedWait) {
-        *lock(&self.interrupted_wait) = Some(wait);
+    pub(crate) fn replace_interrupted_wait(&self, wait: Option<InterruptedWait>) -> Option<InterruptedWait> {
+        std::mem::replace(&mut *lock(&self.interrupted_wait), wait)
     }
 
     /// Returns whether this host belongs to the test runner.
