@@ -22,6 +22,7 @@ mod reduce_start;
 mod response_status;
 mod string_subtraction;
 mod switch_type;
+mod task_capture;
 mod temporary_copy;
 mod test_function;
 mod try_value;
@@ -61,6 +62,7 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
     response_status::check,
     string_subtraction::check,
     switch_type::check,
+    task_capture::check,
     temporary_copy::check,
     try_value::check,
     type_name::check,
