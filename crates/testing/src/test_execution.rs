@@ -243,8 +243,7 @@ impl FileHost<'_> {
     }
 
     fn record_timeline(&self, begin: &TestStart, failure: Option<&Failure>, result: &mut TestResult) {
-        let location = failure.and_then(|failure| failure.error.location.as_ref());
-        let (timeline, notes) = begin.timeline(&self.test_host, location);
+        let (timeline, notes) = begin.timeline(&self.test_host, failure.map(|failure| &failure.error));
         result.timeline = timeline;
         if let Some(before) = &self.cluster.state_before_test {
             result.notes.extend(before.faults.note());

@@ -8,13 +8,15 @@ use std::ops::RangeInclusive;
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{LostResponse, RequestOutcome, RequestRecord};
+use agencysh_control::Task;
 use agencysh_model::Revision;
 use agencysh_natives::cluster::activity::{Activity, NotableRequest, RecordedStep};
 use agencysh_runtime::link::ScriptLine;
-use agencysh_runtime::script::Location;
+use agencysh_runtime::script::{Location, ScriptError};
 use agencysh_runtime::source::Sources;
 
 use super::names::ServerNames;
+use super::races::RaceFinder;
 use super::transactions::{DecidedTransaction, OwnTransaction, TransactionExplainer};
 use super::{EntryKind, FailedElection, SourceLine, TestRequest, Timeline, TimelineEntry};
 use crate::cluster_events::LogCheckpoint;
@@ -37,8 +39,8 @@ impl TestStart {
         now.duration_since(self.0.time).unwrap_or_default()
     }
 
-    /// The timeline of a test that has just failed, with its notes. `failure` is the failure's location, if known.
-    pub(crate) fn timeline(&self, host: &TestHost, failure: Option<&Location>) -> (Timeline, Vec<String>) {
+    /// The timeline of a test that has just failed, with its notes. `failure` is its error, if known.
+    pub(crate) fn timeline(&self, host: &TestHost, failure: Option<&ScriptError>) -> (Timeline, Vec<String>) {
         // The script's entries are collected first, because time passes while the agency is queried.
         let start = self.0.time;
         let end = host.context().control.environment().system_now();
@@ -62,6 +64,10 @@ impl TestStart {
 
         let sources = host.context().extension::<Sources>();
         let transactions = own_transactions(&requests, &sources, &names);
+        // If the recording has lost writes, a task's own could be taken for those of others.
+        let mut reads = Vec::from(recording.reads);
+        reads.retain(|read| read.number >= recording.complete_from);
+        let mut notes = RaceFinder::new(&reads, &requests, &log.revisions, &names, &sources).hints(failure);
         let mut explainer = TransactionExplainer::new(&transactions, &log.revisions, &names);
         let mut builder = EntryBuilder {
             start,
@@ -72,7 +78,7 @@ impl TestStart {
         builder.add_requests(requests, &names, &mut explainer, &mut lost);
         for step in changes {
             let change = EntryKind::Change(names.in_change(step.what));
-            builder.add_step(step.number, step.time, step.line, change);
+            builder.add_step(step.number, step.time, step.line, step.task, change);
         }
         for (time, election) in failed_elections(host, &log.revisions, start..=end) {
             builder.add_event(time, EntryKind::FailedElection(election));
@@ -89,7 +95,7 @@ impl TestStart {
             dropped: recording.dropped,
             file: None,
         };
-        let mut notes = Vec::from_iter(log.note);
+        notes.extend(log.note);
         notes.extend(names.note());
         (timeline, notes)
     }
@@ -127,12 +133,20 @@ impl EntryBuilder<'_> {
 
             // A change is listed before the events that it causes, and a failure after those that have caused it.
             let time = if request.is_change() { sent } else { step.time };
-            self.add_step(step.number, time, step.line, EntryKind::Request(request));
+            self.add_step(step.number, time, step.line, step.task, EntryKind::Request(request));
         }
     }
 
-    fn add_step(&mut self, number: usize, time: SystemTime, line: Option<ScriptLine>, kind: EntryKind) {
+    fn add_step(
+        &mut self,
+        number: usize,
+        time: SystemTime,
+        line: Option<ScriptLine>,
+        task: Option<Task>,
+        kind: EntryKind,
+    ) {
         let mut entry = self.entry(Some(time), kind);
+        entry.task = task.as_ref().map(Task::path);
         entry.line = line.and_then(|line| original_line(self.sources, &line));
         self.steps.push(NumberedEntry { number, entry });
     }
@@ -146,7 +160,7 @@ impl EntryBuilder<'_> {
         mut self,
         lost: Vec<(String, LostResponse)>,
         end: SystemTime,
-        failure: Option<&Location>,
+        failure: Option<&ScriptError>,
     ) -> Vec<TimelineEntry> {
         // The final sort is stable. Steps are added after the cluster's events, because at equal times an event happens
         // before the response that reports it.
@@ -159,7 +173,9 @@ impl EntryBuilder<'_> {
         // A failure alone needs no timeline.
         if !self.entries.is_empty() {
             let mut entry = self.entry(Some(end), EntryKind::Failure);
-            entry.line = failure.map(SourceLine::from);
+            entry.line = failure.and_then(|error| error.location.as_ref()).map(SourceLine::from);
+            let task = failure.and_then(|error| error.context.get("task")?.as_u64());
+            entry.task = task.map(|number| number.to_string());
             self.entries.push(entry);
         }
         self.entries.sort_by_key(|entry| entry.after);
@@ -170,6 +186,7 @@ impl EntryBuilder<'_> {
         TimelineEntry {
             after: time.map(|time| time.duration_since(self.start).unwrap_or_default()),
             line: None,
+            task: None,
             kind,
         }
     }
@@ -199,7 +216,7 @@ fn failed_elections(
 }
 
 /// The line in the file that the user has, which may be JavaScript.
-fn original_line(sources: &Sources, line: &ScriptLine) -> Option<SourceLine> {
+pub(super) fn original_line(sources: &Sources, line: &ScriptLine) -> Option<SourceLine> {
     let location = sources.location(&line.source, line.position)?;
     Some(SourceLine::from(&sources.original_location(location)))
 }
@@ -236,6 +253,7 @@ fn own_transactions(
             transactions.push(OwnTransaction {
                 step: step.number,
                 line: step.line.as_ref().and_then(|line| original_line(sources, line)),
+                task: step.task.clone(),
                 period,
                 content,
             });

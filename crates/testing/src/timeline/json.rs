@@ -8,6 +8,7 @@ use super::{EntryKind, TestRequest, TimelineEntry};
 
 impl TimelineEntry {
     /// An object with `after` in seconds, `source`, `kind`, `text`, `file` and `line`, and the members of its kind.
+    /// The entry of a task also has `task`.
     pub fn to_json(&self) -> Value {
         let mut entry = match &self.kind {
             EntryKind::Change(change) => change_json(change),
@@ -34,6 +35,9 @@ impl TimelineEntry {
         entry["text"] = self.kind.to_string().into();
         entry["file"] = json!(self.line.as_ref().map(|line| line.file.to_string_lossy()));
         entry["line"] = json!(self.line.as_ref().map(|line| line.number));
+        if let Some(task) = &self.task {
+            entry["task"] = task.as_str().into();
+        }
         entry
     }
 }

@@ -1,7 +1,7 @@
 //! The timeline of a failed test: what it did, which of its requests went wrong, and what the cluster did.
 //!
 //! This file has the data. `collect` gathers it after a failure, with the help of `transactions`, `elections` and
-//! `names`. `text` and `json` write it, and `summary` fits it on a screen.
+//! `names`. `text` and `json` write it, and `summary` fits it on a screen. `races` finds lost updates.
 //!
 //! Three sources are merged by the cluster's clock: the script's `Activity`, what only the emulator knows (dropped
 //! responses and the agents' votes), and the agency's log. Recording neither waits nor draws random numbers, so it does
@@ -11,6 +11,7 @@ mod collect;
 mod elections;
 mod json;
 mod names;
+mod races;
 mod summary;
 mod text;
 mod transactions;
@@ -44,6 +45,8 @@ pub struct TimelineEntry {
     pub after: Option<Duration>,
     /// The line of the test that has caused it.
     pub line: Option<SourceLine>,
+    /// The number of the task that has caused it, such as `2`, or `2.1` inside another task.
+    pub task: Option<String>,
     /// The kind of event.
     pub kind: EntryKind,
 }

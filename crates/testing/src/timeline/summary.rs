@@ -1,6 +1,6 @@
 //! As much of a timeline as fits on a screen.
 //!
-//! It is shortened in two passes. `collapse` merges similar entries from the same line of the test into one row, such
+//! It is shortened in two passes. `collapse` merges similar entries from the same task and line into one row, such
 //! as the requests of a polling loop. `select` then ranks the rows by how likely they are to explain the failure, and
 //! keeps the best ones in their original order.
 
@@ -64,7 +64,7 @@ fn collapse(entries: &[TimelineEntry]) -> Vec<SummaryRow<'_>> {
         if matches!(entry.kind, EntryKind::Change(_)) {
             phase += 1;
         }
-        let key = (phase, entry.line.as_ref(), Similarity::of(entry, position));
+        let key = (phase, (&entry.task, &entry.line), Similarity::of(entry, position));
         groups.entry(key).or_default().push(position);
     }
 
@@ -322,6 +322,7 @@ mod tests {
         let entries = kinds.into_iter().zip(0..).map(|(kind, seconds)| TimelineEntry {
             after: Some(Duration::from_secs(seconds)),
             line: None,
+            task: None,
             kind,
         });
         let timeline = Timeline {

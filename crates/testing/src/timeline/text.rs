@@ -34,10 +34,15 @@ impl fmt::Display for TimelineEntry {
 }
 
 impl TimelineEntry {
-    /// Puts `text` between the entry's time and source, and its line.
+    /// Puts `text` between the entry's time, source and task, and its line.
     pub(super) fn with_text(&self, text: &str) -> String {
         let line = self.line.as_ref().map(|line| format!(" ({line})")).unwrap_or_default();
-        let text = escape_control_characters(&format!("{text}{line}"));
+        let task = self
+            .task
+            .as_ref()
+            .map(|task| format!("task {task}: "))
+            .unwrap_or_default();
+        let text = escape_control_characters(&format!("{task}{text}{line}"));
         format!("{:>10}  {:<7}  {text}", time(self.after), self.kind.source())
     }
 }

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::RecordedBodies;
+use agencysh_control::Task;
 use agencysh_logging::secrets::mask;
 use agencysh_model::Revision;
 use agencysh_store::{Object, Store, TreeChange, Value, overlap, segments};
@@ -19,7 +20,7 @@ use super::values::{NO_VALUE, changes_text, contrasted, differences, listed, val
 use super::{EntryKind, SourceLine};
 
 /// The agency client adds a precondition on this key to every write.
-const TERM_PATH: &str = "/.agency/term";
+pub(super) const TERM_PATH: &str = "/.agency/term";
 
 /// The log rounds its times down to this unit.
 const LOG_TIME_UNIT: Duration = Duration::from_millis(1);
@@ -29,6 +30,7 @@ pub(super) struct OwnTransaction {
     /// The number of the step that has sent it.
     pub(super) step: usize,
     pub(super) line: Option<SourceLine>,
+    pub(super) task: Option<Task>,
     /// The start and the end of its request; `None` if that went to an agency whose log we do not have.
     pub(super) period: Option<(SystemTime, SystemTime)>,
     pub(super) content: DecidedTransaction,
@@ -203,10 +205,11 @@ impl<'a> TransactionExplainer<'a> {
         let last = current_at(end)?;
         let first = current_at(start.checked_sub(LOG_TIME_UNIT)?).unwrap_or_default();
 
-        // The test's other writes give exact bounds, even within one millisecond or one request.
+        // The other writes of the same task give exact bounds, even within one millisecond or one request.
         let (earlier, later) = self.transactions.split_at(position);
-        let previous_write = earlier.iter().rev().find_map(OwnTransaction::logged_index);
-        let next_write = later.iter().find_map(OwnTransaction::logged_index);
+        let bound = |other: &OwnTransaction| other.logged_index().filter(|_| other.task == later[0].task);
+        let previous_write = earlier.iter().rev().find_map(bound);
+        let next_write = later.iter().find_map(bound);
         let possible_indexes = previous_write.unwrap_or(0)..next_write.unwrap_or(u64::MAX);
         let candidates =
             (first..=last).filter(|candidate| possible_indexes.contains(&self.revisions[*candidate].index));
@@ -258,8 +261,12 @@ impl<'a> TransactionExplainer<'a> {
         let verb = if value.is_some() { "written" } else { "removed" };
         let index = revisions[written].index;
         let own = self.transactions.iter().find(|own| own.logged_index() == Some(index));
-        if let Some(line) = own.and_then(|own| own.line.as_ref()) {
-            return Some(format!(" ({verb} at {line})"));
+        if let Some(OwnTransaction {
+            line: Some(line), task, ..
+        }) = own
+        {
+            let task = task.as_ref().map(|task| format!(" by {task}")).unwrap_or_default();
+            return Some(format!(" ({verb}{task} at {line})"));
         }
         self.rivals.insert(written, path.to_owned());
         Some(format!(" ({verb} by log entry {index})"))
@@ -291,12 +298,12 @@ fn operators_text(path: &str, condition: &Value) -> String {
     }
 }
 
-fn node<'a>(revision: &'a Revision, path: &str) -> Option<&'a Value> {
+pub(super) fn node<'a>(revision: &'a Revision, path: &str) -> Option<&'a Value> {
     segments(path).try_fold(&revision.tree, |node, key| node.get(key))
 }
 
 /// The author of a revision. A client id usually consists of the client's name, a colon and a UUID.
-fn author(revision: &Revision) -> String {
+pub(super) fn author(revision: &Revision) -> String {
     match revision.client_id.as_deref() {
         None => "an unknown client".to_owned(),
         Some("") => "the supervision (or a client without an id)".to_owned(),

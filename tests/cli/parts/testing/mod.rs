@@ -9,5 +9,6 @@ mod failures;
 mod init;
 mod options;
 mod outcomes;
+mod races;
 mod reports;
 mod search;
