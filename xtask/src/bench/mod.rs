@@ -31,7 +31,7 @@ use crate::workspace::{self, Python};
 type Benchmark = fn(&Bench) -> Result<Vec<Row>>;
 
 /// In the order of the table.
-const BENCHMARKS: [(&str, Benchmark); 13] = [
+const BENCHMARKS: [(&str, Benchmark); 14] = [
     ("startup", programs::startup),
     ("scripts", programs::scripts),
     ("overhead", programs::overhead),
@@ -41,6 +41,7 @@ const BENCHMARKS: [(&str, Benchmark); 13] = [
     ("doctor", programs::doctor),
     ("dump", programs::dump),
     ("requests", programs::requests),
+    ("tasks", programs::tasks),
     ("throughput", agency::throughput),
     ("failover", agency::failover),
     ("simulation", programs::simulation),

@@ -218,6 +218,27 @@ pub(super) fn requests(bench: &Bench) -> Result<Vec<Row>> {
     Ok(vec![compare_with_python(bench, &task, "reads", &[&address, &count])?])
 }
 
+/// The script takes the time itself. The memory includes that of the agent, which runs in the same process.
+pub(super) fn tasks(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    let arguments = |count| ["run", "--embedded=1,0,0", "xtask/benches/tasks.rhai", count];
+    let seconds_of = |count| -> Result<f64> { Ok(cmd!(sh, "{program}").args(arguments(count)).read()?.parse()?) };
+
+    let mut rows = vec![Row::compare(
+        "100 tasks that each wait for a request of 50 ms",
+        Unit::Seconds,
+        bench.size.rounds,
+        || seconds_of("100"),
+        "one task",
+        Some(|| seconds_of("1")),
+    )?];
+    if has_gnu_time(bench, "tasks") {
+        let peak = || Ok(resource_usage(bench, program, &arguments("1000"))?.peak_megabytes);
+        rows.push(Row::measure("1000 such tasks; peak memory", Unit::Megabytes, 1, peak)?);
+    }
+    Ok(rows)
+}
+
 pub(super) fn simulation(bench: &Bench) -> Result<Vec<Row>> {
     let Bench { sh, program, .. } = bench;
     let test = "scripts/scenarios/shard_failover_test.rhai";
