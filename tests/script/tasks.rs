@@ -73,8 +73,10 @@ fn statements() -> impl Strategy<Value = String> {
 
 #[test]
 fn random_programs_repeat_write_once_and_clean_up_once() {
-    proptest!(ProptestConfig::with_cases(24), |(seed in 0..1000_u64, bodies in prop::collection::vec(statements(), 3))| {
-        let tasks = Vec::from_iter(bodies.iter().map(|body| format!("|| guarded(|| {{ write(); {body} }})"))).join(", ");
+    let programs = prop::collection::vec(statements(), 3);
+    proptest!(ProptestConfig::with_cases(24), |(seed in 0..1000_u64, bodies in programs)| {
+        let tasks = Vec::from_iter(bodies.iter().map(|body| format!("|| guarded(|| {{ write(); {body} }})")));
+        let tasks = tasks.join(", ");
         let script = format!(
             "{PROGRAM_PRELUDE} caught(|| task::all([{tasks}])); cluster::heal();
             [trace.get(), agency::get(`list`) ?? []]"
@@ -143,6 +145,26 @@ fn whatever_ends_the_run_reaches_all_tasks() {
 
     let (output, error) = end_beside_cleanups(simulated(1).deadline(Duration::from_secs(600)), "");
     assert_eq!((output.as_str(), error.stop()), ("cleanclean", Some(&Stop::Deadline)));
+}
+
+#[test]
+fn an_exit_neither_hides_an_error_nor_is_lost_in_the_cleanup_of_another_task() {
+    let host = simulated(1).build().unwrap();
+    let hidden = "task::all([|| errors::finally(|| exit(0), || time::sleep(3)), || { time::sleep(1); throw `late` }])";
+    assert!(host.eval(hidden).unwrap_err().message().contains("in task 2: late"));
+
+    let lost = "let handled = || { try { errors::finally(|| throw `handled`, || time::sleep(3)); } catch {} };
+        task::all([handled, || { time::sleep(1); exit(0) }])";
+    host.eval(lost).unwrap();
+}
+
+#[test]
+fn the_deadline_of_the_run_has_the_line_of_the_call() {
+    let host = simulated(1).deadline(Duration::from_secs(600)).build().unwrap();
+    assert_eq!(
+        host.eval("1;\ntask::all([|| time::sleep(999)]);").unwrap_err().line(),
+        Some(2)
+    );
 }
 
 #[test]

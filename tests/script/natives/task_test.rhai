@@ -52,6 +52,26 @@ fn test_the_first_error_keeps_its_kind_and_names_its_task() {
     }
 }
 
+fn test_an_error_stays_the_first_while_its_task_cleans_up() {
+    for early in [|| throw "early", || assert(false, "early"), || task::all([|| throw "early"])] {
+        let slow = || errors::finally(early, || time::sleep(5));
+        for later in [|| fail_after(1), || { time::sleep(1); test::skip("later"); }] {
+            try { task::all([later, slow]); } catch (error) {
+                assert(error.message.starts_with("early") && error.context.task == 2);
+                continue;
+            }
+            assert(false);
+        }
+    }
+    let both = || task::all([|| errors::finally(|| throw "early", || time::sleep(5)), || fail_after(1)]);
+    assert::equal(assert::throws(both, "script.thrown").message, "early; in task 2: closed");
+}
+
+fn test_a_skip_does_not_hide_a_failed_cleanup() {
+    let stuck = || errors::finally(|| time::sleep(9), || throw "stuck");
+    assert::throws(|| task::all([stuck, || { time::sleep(1); test::skip("no"); }]), "cleanup.failed");
+}
+
 fn test_cancellation_cannot_be_caught_and_cleanups_run_together_to_their_end() {
     let seen = cell::create([]);
     let note = |text| seen.modify(|| this.push(text));

@@ -1,6 +1,6 @@
 //! The log lines of each request, and the record that a listener receives. Headers, query and body are left out, as
-//! they may hold secrets. Only the records of the agency's writes, and of its reads by tasks, have their bodies, which the
-//! listener has to mask.
+//! they may hold secrets. Only the records of the agency's writes, and of its reads by tasks, have their bodies, which
+//! the listener has to mask.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -259,7 +259,9 @@ fn await_write(
     }
     let subject = match Endpoint::split_url(&request.url) {
         Ok((endpoint, target)) if !is_read(&request, &recorded_path(target)) => {
-            format!("{} to {}", request.method, endpoint.url())
+            // Services other than ArangoDB may have a token in their paths, as webhooks do.
+            let path = if target.starts_with("/_") { target } else { "" };
+            format!("{} {}{}", request.method, endpoint.url(), recorded_path(path))
         }
         _ => return send(request),
     };
@@ -267,7 +269,7 @@ fn await_write(
     let _shield = control.shield();
     let result = send(request);
     if result.as_ref().is_err_and(HttpError::may_have_arrived) {
-        control.note_outcome(|| Some(format!("unknown outcome of a request {subject}")));
+        control.note_outcome(|| Some(format!("unknown outcome of {subject}")));
     }
     result
 }

@@ -14,19 +14,27 @@ pub(crate) struct CaughtError {
     map: Map,
 }
 
+/// Returns the error map for an error of a script; `None` if it cannot be caught.
+pub(crate) fn to_caught_map(error: &EvalAltResult) -> Option<Map> {
+    match error.unwrap_inner() {
+        EvalAltResult::ErrorRuntime(thrown, _) => Some(error_map(into_plain(thrown.clone()))),
+        EvalAltResult::ErrorPropertyNotFound(key, _) => Some(missing_key::error(key).to_map()),
+        other if other.is_catchable() => {
+            let message = other.to_string();
+            Some(NativeError::plain(agencysh_runtime::EngineError::kind_of(&message), message).to_map())
+        }
+        _ => None,
+    }
+}
+
 impl CaughtError {
     /// Builds the map for an error, whether a script has thrown it, Rhai has raised it, or it comes straight from Rust.
     ///
     /// Fails with `error` itself if it aborts the run, so that no script could catch it.
     pub(crate) fn catch(error: NativeError) -> Result<Self> {
-        let map = match error.script_error().map(EvalAltResult::unwrap_inner) {
-            Some(EvalAltResult::ErrorRuntime(thrown, _)) => error_map(into_plain(thrown.clone())),
-            Some(EvalAltResult::ErrorPropertyNotFound(key, _)) => missing_key::error(key).to_map(),
-            Some(other) if other.is_catchable() => {
-                let message = other.to_string();
-                NativeError::plain(agencysh_runtime::EngineError::kind_of(&message), message).to_map()
-            }
-            Some(_uncatchable) => return Err(error),
+        let map = match error.script_error().map(to_caught_map) {
+            Some(Some(map)) => map,
+            Some(None) => return Err(error),
             None if error.stop().is_some_and(|stop| stop.ends_run()) => return Err(error),
             None => error.to_map(),
         };

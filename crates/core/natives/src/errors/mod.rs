@@ -12,7 +12,7 @@ use std::sync::Mutex;
 
 use agencysh_runtime::convert::{int_member, string_member};
 use agencysh_runtime::error::{format_error, is_error_map};
-use agencysh_runtime::failures::ErrorId;
+use agencysh_runtime::failures::{ErrorId, Failures};
 use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::ExitRequest;
@@ -266,7 +266,11 @@ pub(super) mod natives {
     /// ```
     fn finally(ctx: &Call, run: &Run, action: FnPtr, cleanup: FnPtr, options: CallOptions) -> Result<Dynamic> {
         let left_behind = options.string("left_behind")?;
-        let result = action.call_within_context::<Dynamic>(ctx, ());
+        let mut result = action.call_within_context::<Dynamic>(ctx, ());
+        if let Err(error) = &mut result {
+            // Its number shows that it came before the errors that other tasks raise during the cleanup.
+            run.extension::<Failures>().identify(run, error);
+        }
 
         let clean_up = || run.control.clean_up(|| cleanup.call_within_context::<Dynamic>(ctx, ()));
         let exit = run.extension::<ExitRequest>();

@@ -1,9 +1,12 @@
-//! The error of `task::all`: that of the first task that has failed, with what the others have left behind.
+//! The error of `task::all`: the first one that a task has raised, with what has gone wrong in the others.
 //!
 //! The error is changed inside the wrappers that Rhai has put around it, so that it keeps its location and stack trace.
 
-use agencysh_control::Task;
+use std::collections::HashMap;
+
+use agencysh_control::{Stop, Task};
 use agencysh_runtime::convert::string_member;
+use agencysh_runtime::error::at_call;
 use agencysh_runtime::failures::{ErrorId, Failures, innermost};
 use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
@@ -11,7 +14,8 @@ use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::EvalAltResult;
 
-use crate::errors::caught::CaughtError;
+use super::state::TaskState;
+use crate::errors::caught::to_caught_map;
 use crate::errors::error_map;
 use crate::errors::explain::Explainer;
 
@@ -19,67 +23,111 @@ use crate::errors::explain::Explainer;
 pub const CAPTURE_HINT: &str = "the variables that a task captures are constants: return the value, or share it in a \
     cell, as in `let count = cell::create(0);` and `count.modify(|| this += 1)`";
 
+const SKIP_KIND: &str = "test.skipped";
+
 /// The reports of further tasks are only counted.
 const MAX_REPORTS: usize = 10;
+
+/// An error that has ended a task.
+pub(super) struct TaskError {
+    pub(super) task: Task,
+    pub(super) error: Box<EvalAltResult>,
+    pub(super) state: TaskState,
+}
+
+/// An error that is the task's own, unlike a cancellation, a skip, an `exit` or the end of the run.
+struct OwnError {
+    /// Orders the errors by the time at which they were raised. A cleanup can delay the end of their tasks.
+    id: ErrorId,
+    message: String,
+    ended: TaskError,
+}
 
 /// What has gone wrong in the tasks of one call.
 #[derive(Default)]
 pub(super) struct TaskFailures {
-    /// The first error, and the number of its task.
-    first: Option<(usize, Box<EvalAltResult>)>,
+    own: Vec<OwnError>,
+    /// The first of the other errors.
+    other: Option<TaskError>,
     /// The failed cleanups and unknown outcomes that no script has seen.
-    reports: Vec<String>,
+    reports: Vec<(Task, String)>,
 }
 
 impl TaskFailures {
-    pub(super) fn is_empty(&self) -> bool {
-        self.first.is_none()
+    pub(super) fn add_report(&mut self, task: &Task, report: String) {
+        self.reports.push((task.clone(), report));
     }
 
-    pub(super) fn set_first(&mut self, task: &Task, error: Box<EvalAltResult>) {
-        self.first = Some((task.number(), error));
-    }
-
-    pub(super) fn add_report(&mut self, task: &Task, report: &str) {
-        self.reports.push(format!("in {task}: {report}"));
-    }
-
-    /// Drops an error that is not the first, except for what it says about the state of the cluster.
-    pub(super) fn add_later(&mut self, task: &Task, error: Box<EvalAltResult>) {
-        let Ok(error) = CaughtError::catch(error.into()) else {
+    pub(super) fn add_error(&mut self, run: &Run, mut ended: TaskError) {
+        let map = to_caught_map(&ended.error).unwrap_or_default();
+        let kind = string_member(&map, "kind");
+        let is_stop = |kind: &str| run.control.check_run().is_err_and(|stop| stop.kind() == kind);
+        if kind.is_none_or(|kind| kind == SKIP_KIND || is_stop(&kind)) || ended.state.has_exited() {
+            self.other.get_or_insert(ended);
             return;
-        };
-        if error.kind() == "agency.unknown_outcome" {
-            self.add_report(task, &error.message());
-        } else if let Some(report) = error.context("cleanup") {
-            self.add_report(task, &report);
         }
+
+        self.own.push(OwnError {
+            id: run.extension::<Failures>().identify(run, &mut ended.error),
+            message: string_member(&map, "message").unwrap_or_default(),
+            ended,
+        });
     }
 
-    /// Fails with the first error, if there is one.
-    pub(super) fn throw(self, ctx: &Call, run: &Run) -> Result<()> {
+    /// Fails with the first error, if there is one. All else that has gone wrong is reported with it.
+    pub(super) fn throw(mut self, ctx: &Call, run: &Run) -> Result<()> {
         let exit = run.extension::<ExitRequest>();
-        let is_ending = exit.is_set() || run.control.check_run().is_err();
-        let report = summarize(self.reports);
+        let stop = run.control.check_run().err();
+        // The end of the run takes the place of any error.
+        let is_run_ending = exit.is_set() || stop.as_ref().is_some_and(|stop| *stop != Stop::Cancelled);
+        self.own.sort_by_key(|error| error.id);
+        let thrown_count = if is_run_ending { 0 } else { 1 };
+        let mut report = self.report(thrown_count);
 
-        match self.first {
-            Some((number, mut error)) if !is_ending && error.unwrap_inner().is_catchable() => {
-                let mut map = to_map(ctx, run, &error)?;
-                add_context(&mut map, number, report);
-
-                let id = run.extension::<Failures>().identify(run, &mut error);
-                let inner = innermost(&mut error);
-                *inner = EvalAltResult::ErrorRuntime(ErrorId::attach(Some(id), map), inner.position());
-                Err(error.into())
-            }
-            // No script can see the error, so the report goes to whatever ends the run or the outer task.
-            first => {
-                if let Some(report) = report {
-                    exit.add_failed_cleanup(report);
-                }
-                first.map_or(Ok(()), |(_, error)| Err(error.into()))
-            }
+        // A caller that has to end cannot see the report, which goes to whatever ends the run or the outer task.
+        if (is_run_ending || stop.is_some())
+            && let Some(report) = report.take()
+        {
+            exit.add_failed_cleanup(report);
         }
+
+        let own = self.own.into_iter().take(thrown_count).next();
+        let Some(TaskError { task, mut error, state }) = own.map(|own| own.ended).or(self.other) else {
+            return stop.map_or(Ok(()), |stop| Err(stop.into()));
+        };
+        state.pass_on_failure(run);
+        if is_run_ending || !error.unwrap_inner().is_catchable() {
+            return Err(at_call(error, ctx).into());
+        }
+
+        let mut map = to_map(ctx, run, &error)?;
+        // Skipping a test is no failure, so it must not hide one.
+        if string_member(&map, "kind").as_deref() == Some(SKIP_KIND)
+            && let Some(report) = report
+        {
+            return Err(NativeError::plain("cleanup.failed", &report).with_context("cleanup", report));
+        }
+        add_context(&mut map, task.number(), report);
+
+        let id = run.extension::<Failures>().identify(run, &mut error);
+        let inner = innermost(&mut error);
+        *inner = EvalAltResult::ErrorRuntime(ErrorId::attach(Some(id), map), inner.position());
+        Err(error.into())
+    }
+
+    /// Joins the reports and the errors, except for the first `thrown_count` of these.
+    fn report(&self, thrown_count: usize) -> Option<String> {
+        // An error can be the unknown outcome or the failed cleanup that its task has reported.
+        let mut messages: HashMap<u64, &str> = HashMap::new();
+        messages.extend(self.own.iter().map(|own| (own.ended.task.id(), own.message.as_str())));
+        let is_new =
+            |(task, report): &&(Task, String)| messages.get(&task.id()).is_none_or(|message| !message.contains(report));
+
+        let errors = self.own.iter().skip(thrown_count);
+        let errors = errors.map(|own| (&own.ended.task, &own.message));
+        let reports = self.reports.iter().filter(is_new).map(|(task, report)| (task, report));
+        let parts = reports.chain(errors).map(|(task, text)| format!("in {task}: {text}"));
+        summarize(parts.collect())
     }
 }
 

@@ -31,15 +31,16 @@ pub(crate) mod natives {
     /// connection, database, deadlines and backoff, but its changes of these end with it. It has its own random
     /// numbers. Actions on the servers of one cluster, such as restarts, take turns.
     ///
-    /// The first error cancels the other tasks, which cannot catch that. A task first awaits the end of a write or an
-    /// action that it has begun, and its cleanups of `errors::finally` run to their end. Then the call throws the first
-    /// error, with the number of its task, from 1, as `task` in the context. If a cancelled task's cleanup has failed,
-    /// or the outcome of its write is unknown, the message and `cleanup` in the context say so.
+    /// Once a task has ended with an error, the others are cancelled, which they cannot catch. Each first awaits the
+    /// end of an action or a write that it has begun, for at most its timeout; a query counts as a write. Its cleanups
+    /// of `errors::finally` run to their end. Then the call throws the error that was raised first, with the number of
+    /// its task, from 1, as `task` in the context. The message and `cleanup` in the context report further errors,
+    /// failed cleanups and unknown outcomes. Neither `test::skip` nor `exit` in another task hides any of these.
     ///
     /// No other task runs while one computes, loads a module, is inside a cell's `modify`, reads the standard input,
-    /// calls a function of the embedding program, or pauses at a breakpoint. The same holds for starting or shutting
-    /// down a whole cluster, for `dump::if_not_yet`, and for ending the child of a cancelled task. In a simulation it
-    /// also holds for waits in real time, such as those for a file or for the output of a process.
+    /// calls a function of the embedding program, or pauses at a breakpoint. The same holds for starting a cluster, as
+    /// the first request of a run may, for shutting it down, for `dump::if_not_yet`, and for ending the child of a
+    /// cancelled task. In a simulation it also holds for waits in real time, such as those for a file.
     /// Errors: the first one of a task; `argument.type` (10); `limit.tasks`; `limit.address_space`.
     ///
     /// ```rhai

@@ -14,7 +14,7 @@ use agencysh_runtime::script::CallState;
 use agencysh_runtime::script::interpreter::Interpreter;
 
 use super::captures;
-use super::failure::TaskFailures;
+use super::failure::{TaskError, TaskFailures};
 use super::state::TaskState;
 
 /// The most tasks that a run can have at a time. Each stack takes two of the 65,530 mappings that Linux allows.
@@ -177,9 +177,8 @@ impl Scheduler<'_> {
         self.unfinished -= 1;
         let unknown_outcome = self.run.control.end_task(&task);
         let failed_cleanups = state.finish(self.run);
-        let has_reported_outcome = unknown_outcome.is_some();
         for report in [unknown_outcome, failed_cleanups].into_iter().flatten() {
-            self.failures.add_report(&task, &report);
+            self.failures.add_report(&task, report);
         }
 
         match outcome {
@@ -187,12 +186,7 @@ impl Scheduler<'_> {
                 self.results[task.number() - 1] = value.flatten();
                 return;
             }
-            Ok(Err(error)) if self.failures.is_empty() => {
-                state.pass_on_failure(self.run);
-                self.failures.set_first(&task, error);
-            }
-            Ok(Err(_)) if has_reported_outcome => {}
-            Ok(Err(error)) => self.failures.add_later(&task, error),
+            Ok(Err(error)) => self.failures.add_error(self.run, TaskError { task, error, state }),
             Err(payload) => drop(self.panic.get_or_insert(payload)),
         }
         self.cancel_all();

@@ -75,6 +75,11 @@ impl TaskState {
         self.engine.finish(run)
     }
 
+    /// Returns whether the task has asked to end the run.
+    pub(super) fn has_exited(&self) -> bool {
+        self.engine.has_exited()
+    }
+
     /// Gives the run what explains the error of the ended task, because that error goes on there.
     pub(super) fn pass_on_failure(self, run: &Run) {
         self.engine.pass_on_failure(run);

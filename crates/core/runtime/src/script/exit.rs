@@ -105,16 +105,19 @@ impl ExitRequest {
         result
     }
 
-    /// Exchanges what belongs to one task: whether it has to end, which a cleanup postpones, and its failed cleanups.
+    /// Exchanges the request with that of a task, whose cleanups postpone only its own.
     pub(super) fn swap(&self, other: &Self) {
         let was_set = self.is_set.swap(other.is_set(), Ordering::AcqRel);
         other.is_set.store(was_set, Ordering::Release);
+        swap_contents(&self.exit, &other.exit);
         swap_contents(&self.failed_cleanups, &other.failed_cleanups);
     }
 
     /// Makes the request of a task that has ended apply to the code that has started it.
-    pub(super) fn resume(&self) {
-        self.is_set.store(true, Ordering::Release);
+    pub(super) fn adopt(&self, task: &Self) {
+        if let Some(exit) = lock(&task.exit).take() {
+            self.request(exit);
+        }
     }
 
     /// Records that a cleanup has failed while the run was ending, when the script can no longer be given an error.

@@ -61,10 +61,13 @@ impl EngineState {
 
     /// Passes an `exit` of the ended task on to the run, and returns the reports of its failed cleanups.
     pub fn finish(&self, run: &NativeContext) -> Option<String> {
-        if self.exit.is_set() {
-            run.extension::<ExitRequest>().resume();
-        }
+        run.extension::<ExitRequest>().adopt(&self.exit);
         self.exit.failed_cleanups()
+    }
+
+    /// Returns whether the task has asked to end the run.
+    pub fn has_exited(&self) -> bool {
+        self.exit.is_set()
     }
 
     /// Gives the run what explains the error of the ended task, because that error goes on there.
