@@ -11,6 +11,7 @@ use agencysh_control::Task;
 use agencysh_logging::secrets::mask;
 use agencysh_model::Revision;
 use agencysh_natives::cluster::activity::{NotableRequest, RecordedStep};
+use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::Sources;
 use agencysh_store::{Object, Value, overlap, segments};
@@ -29,14 +30,32 @@ const MAX_HINTS: usize = 3;
 struct Origin {
     step: usize,
     task: Task,
+    /// The statement that has sent it.
+    statement: Option<ScriptLine>,
     line: Option<SourceLine>,
 }
 
 /// A read of the agency.
 struct TaskRead {
     origin: Origin,
-    /// The paths and the tree with their values; `None` if the task may have seen anything.
-    content: Option<(Vec<String>, Value)>,
+    content: ReadContent,
+}
+
+/// What a read has shown.
+enum ReadContent {
+    /// Its paths, and the tree with their values.
+    Values(Vec<String>, Value),
+    /// Entries of the log, with which a wait follows the values that it has read.
+    Entries,
+    /// The response was not recorded.
+    Unknown,
+}
+
+/// The value of a key as a task has last seen it.
+struct SeenValue<'a> {
+    read: &'a Origin,
+    key: &'a str,
+    value: Option<&'a Value>,
 }
 
 /// A transaction that the agency has applied.
@@ -101,6 +120,7 @@ impl<'a> RaceFinder<'a> {
         Some(Origin {
             step: step.number,
             task,
+            statement: step.line.clone(),
             line: step.line.as_ref().and_then(|line| original_line(self.sources, line)),
         })
     }
@@ -109,7 +129,12 @@ impl<'a> RaceFinder<'a> {
         let items = items_of(record);
         if items.is_empty() {
             let origin = origin.clone();
-            self.reads.push(TaskRead { origin, content: None });
+            let content = if record.path.ends_with("/poll") {
+                ReadContent::Entries
+            } else {
+                ReadContent::Unknown
+            };
+            self.reads.push(TaskRead { origin, content });
         }
 
         for (item, result) in items {
@@ -118,7 +143,7 @@ impl<'a> RaceFinder<'a> {
             if let Some(paths) = paths {
                 self.reads.push(TaskRead {
                     origin: origin.clone(),
-                    content: result.map(|tree| (paths, tree.into())),
+                    content: result.map_or(ReadContent::Unknown, |tree| ReadContent::Values(paths, tree.into())),
                 });
             }
         }
@@ -173,7 +198,8 @@ impl<'a> RaceFinder<'a> {
                     Some(_) if violated_key.is_some_and(|key| overlap(key, path)) => "added its own change",
                     Some(_) => return None,
                 };
-                self.describe_race(write, path, verb)
+                let mut seen = self.seen_values(write, path).into_iter();
+                seen.find_map(|seen| self.describe_race(write, seen, verb))
             });
             if let Some(hint) = hint {
                 lines.insert(line);
@@ -183,10 +209,10 @@ impl<'a> RaceFinder<'a> {
         hints
     }
 
-    /// Returns the hint if a write to `path` rests on a read that was outdated by then.
-    fn describe_race(&self, write: &TaskWrite, path: &str, verb: &str) -> Option<String> {
+    /// Returns the hint if a value was outdated by the time of a write.
+    fn describe_race(&self, write: &TaskWrite, seen: SeenValue<'_>, verb: &str) -> Option<String> {
         let task = &write.origin.task;
-        let (read, key, seen) = self.latest_read(write, path)?;
+        let SeenValue { read, key, value: seen } = seen;
         let found = node(&self.revisions[write.position - 1], key);
         if found == seen {
             return None;
@@ -197,7 +223,7 @@ impl<'a> RaceFinder<'a> {
         let is_complete = self.revisions[changed - 1].index + (write.position - changed + 1) as u64
             == self.revisions[write.position].index;
         let is_own = |other: &TaskWrite| {
-            other.origin.task.is_within(task)
+            is_sequential(&other.origin.task, task)
                 && (other.position == changed || other.origin.step > read.step)
                 && other.position < write.position
                 && other.operations.keys().any(|written| overlap(written, key))
@@ -220,33 +246,59 @@ impl<'a> RaceFinder<'a> {
         };
 
         let key = self.names.in_text(key.strip_prefix("/arango/").unwrap_or(key));
+        let reader = &read.task;
         let read_at = place(Some(read), None);
         let changed_at = place(rival.map(|rival| &rival.origin), Some(read));
         let written_at = place(Some(&write.origin), Some(read));
         Some(format!(
-            "{task} read {key} = {old}{read_at}; {rival_name} {change}{changed_at}; \
+            "{reader} read {key} = {old}{read_at}; {rival_name} {change}{changed_at}; \
              {task} {verb} without a precondition{written_at}. Use agency::update."
         ))
     }
 
-    /// Returns the last read of `path` before a write by the same task, the part that both cover, and its value.
-    fn latest_read<'s>(&'s self, write: &TaskWrite, path: &'s str) -> Option<(&'s Origin, &'s str, Option<&'s Value>)> {
+    /// Returns what the task of a write has last seen at `path`, and of the keys below it. The latest is first.
+    fn seen_values<'s>(&'s self, write: &TaskWrite, path: &'s str) -> Vec<SeenValue<'s>> {
         let earlier = self.reads.partition_point(|read| read.origin.step < write.origin.step);
-        for read in self.reads[..earlier].iter().rev() {
-            if !read.origin.task.is_within(&write.origin.task) {
-                continue;
-            }
+        let reads = self.reads[..earlier].iter().rev();
 
-            let (paths, tree) = read.content.as_ref()?;
-            if let Some(read_path) = paths.iter().find(|read_path| overlap(read_path, path)) {
+        let mut seen: Vec<SeenValue<'s>> = Vec::new();
+        let mut following = Vec::new();
+        for TaskRead { origin, content } in reads.filter(|read| is_sequential(&read.origin.task, &write.origin.task)) {
+            let (paths, tree) = match content {
+                ReadContent::Values(paths, tree) => (paths, tree),
+                ReadContent::Entries => {
+                    following.push(&origin.statement);
+                    continue;
+                }
+                ReadContent::Unknown => break,
+            };
+
+            for read_path in paths.iter().filter(|read_path| overlap(read_path, path)) {
+                if following.contains(&&origin.statement) {
+                    return seen;
+                }
                 let is_below = segments(read_path).count() > segments(path).count();
                 let key = if is_below { read_path } else { path };
-                let value = segments(key).try_fold(tree, |node, name| node.get(name));
-                return Some((&read.origin, key, value));
+                if !seen.iter().any(|later| overlap(later.key, key)) {
+                    let value = segments(key).try_fold(tree, |node, name| node.get(name));
+                    seen.push(SeenValue {
+                        read: origin,
+                        key,
+                        value,
+                    });
+                }
+                if !is_below {
+                    return seen;
+                }
             }
         }
-        None
+        seen
     }
+}
+
+/// Returns whether two tasks never run at the same time, because one of them has started the other, or is the other.
+fn is_sequential(first: &Task, second: &Task) -> bool {
+    first.is_within(second) || second.is_within(first)
 }
 
 /// The transactions in a request, each with its result if there is one.

@@ -40,6 +40,27 @@ fn a_lost_update_is_named_with_its_three_lines() {
 }
 
 #[test]
+fn other_reads_and_waits_do_not_hide_a_lost_update() {
+    for (first, second) in [
+        (
+            "agency::get(`n`)",
+            "agency::watch(`go`, |go| false, #{ timeout: 1 }); agency::set(`n`, 5)",
+        ),
+        (
+            "agency::get(`n`); agency::get(`m`)",
+            r#"agency::write([[#{ "/arango": #{ n: 5 } }]])"#,
+        ),
+        ("agency::get(`n`)", "task::all([|| agency::set(`n`, 5)])"),
+    ] {
+        let script = interleaved(first, second);
+        assert_contains(
+            &report(&script, &[]),
+            "task 2 read n = 0 (race_test.rhai:4); task 1 changed it to 1",
+        );
+    }
+}
+
+#[test]
 fn a_write_that_loses_nothing_unseen_is_no_race() {
     for (first, second) in [
         ("agency::get(`n`)", "agency::set(`n`, agency::get(`n`) + 5)"),
