@@ -297,6 +297,13 @@ impl AgencyClient {
                 Err(ClientError::Timeout { .. }) if have_conflicts_taken_most => {
                     return Err(ClientError::CasExhausted { path, tries, last }.into());
                 }
+                // The write that the timeout has cut short is not the reason why the time is up.
+                Err(ClientError::UnknownOutcome { client_ids, source })
+                    if have_conflicts_taken_most && matches!(*source, ClientError::Timeout { .. }) =>
+                {
+                    let source = Box::new(ClientError::CasExhausted { path, tries, last });
+                    return Err(ClientError::UnknownOutcome { client_ids, source }.into());
+                }
                 Err(error) => return Err(error.into()),
             }
 
