@@ -3,8 +3,6 @@
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use agencysh_os::lock;
-
 use crate::wait::TIMEOUT;
 
 #[derive(Default)]
@@ -24,7 +22,7 @@ pub struct OperationBudget {
 
 impl OperationBudget {
     fn state(&self) -> MutexGuard<'_, BudgetState> {
-        lock(&self.state)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits for permission to start an operation; returns false after `close`.

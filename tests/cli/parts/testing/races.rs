@@ -44,7 +44,7 @@ fn other_reads_and_waits_do_not_hide_a_lost_update() {
     for (first, second) in [
         (
             "agency::get(`n`)",
-            "agency::watch(`go`, |go| false, #{ timeout: 1 }); agency::set(`n`, 5)",
+            "agency::watch(`other`, |value| false, #{ timeout: 1 }); agency::set(`n`, 5)",
         ),
         (
             "agency::get(`n`); agency::get(`m`)",
