@@ -13,7 +13,7 @@ def arguments(agency: Any, method: str, given: dict[str, Any]) -> dict[str, Any]
     converted = dict(given)
     for name, value in given.items():
         if name == "path":
-            converted[name] = agency._path(value, is_written=method != "tree")
+            converted[name] = agency._path(value, is_written=method not in ("always", "tree"))
         elif name == "paths":
             paths = [value] if isinstance(value, str) else value
             converted[name] = [agency._path(path, is_written=False) for path in paths]

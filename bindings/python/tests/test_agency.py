@@ -215,6 +215,7 @@ ANY = object()
 # The arguments of each operation, its result, and the value of the key `q` afterwards. That begins as [1, 2].
 OPERATIONS: dict[str, tuple[tuple[Any, ...], Any, Any]] = {
     "agents": ((), ANY, [1, 2]),
+    "always": (("q", bool, lambda: 5), 5, [1, 2]),
     "cas": (("q", [1, 2], 3), True, 3),
     "config": ((), ANY, [1, 2]),
     "erase": (("q", 1), ANY, [2]),
