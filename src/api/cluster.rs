@@ -82,8 +82,8 @@ impl Cluster {
     /// Controls servers that the program has started, by calling `harness`. Pass `()` if there are no actions.
     ///
     /// `listed` is an object with the lists `agents`, `dbservers` and `coordinators`. They consist of endpoints, or of
-    /// objects with `endpoint` and `name`; the default names are `agent1`, `dbserver1` and so on. In their place,
-    /// `single` is the endpoint of a single server, whose name is `single1`.
+    /// objects with `endpoint`, and optionally `name` and `log_file`; the default names are `agent1`, `dbserver1` and
+    /// so on. In their place, `single` is the endpoint of a single server, whose name is `single1`.
     ///
     /// The cluster is the one behind `servers`, and also has the other servers that its agency lists, now or later. But
     /// `harness` is called only for the listed ones. For a user, `servers` has to name coordinators.
@@ -160,7 +160,8 @@ impl Cluster {
         Ok(self.0.act(server, action)?)
     }
 
-    /// Begins a fault of the network, or ends all of them. The servers have to be embedded or simulated.
+    /// Begins a fault of the network, or ends all of them. The servers have to be embedded or simulated, except for a
+    /// partition that [their harness](ServerControl::partition) provides.
     pub fn inject(&self, fault: Fault) -> Result<(), HostError> {
         let _secrets = self.0.control().services().credentials().enter();
         Ok(self.0.inject(fault)?)

@@ -12,9 +12,10 @@
 //! * `move_shard` moves a replica to another DB-server. The names of shards differ between runs, so it has three
 //!   positions, which default to 0 and wrap around: `shard` among the shards of the cluster, `from` among the replicas
 //!   (0 is the leader), and `to` among the possible destinations. System collections move only if there are no others.
-//! * These need `capabilities().faults`, and affect a `server` for some `seconds`: `partition` isolates it, `cut`
-//!   drops what it sends `to` another server, `delay` adds a `latency` in seconds, `lose_responses` drops responses
-//!   with a `probability`, and `power_off` kills it and discards the data that it has not synced.
+//! * `partition` isolates a `server` for some `seconds`, and needs `capabilities().partitions`.
+//! * These need `capabilities().faults`, and affect a `server` for some `seconds`: `cut` drops what it sends `to`
+//!   another server, `delay` adds a `latency` in seconds, `lose_responses` drops responses with a `probability`, and
+//!   `power_off` kills it and discards the data that it has not synced.
 //!
 //! `seconds` (0) is the time until the fault is healed. With `overlap: true`, the next step begins after that time
 //! instead, and both are healed together.
@@ -248,7 +249,8 @@ private fn check_fault(cluster, fault) {
     let known = global::FAULTS.keys();
     require(fault in known, `unknown fault ${term::compact(fault)}, expected one of ${known.join(", ")}`);
 
-    if (fault in global::NETWORK_FAULTS || fault == "power_off") && !cluster.capabilities().faults {
+    let capability = if fault == "partition" { "partitions" } else { "faults" };
+    if (fault in global::NETWORK_FAULTS || fault == "power_off") && !cluster.capabilities()[capability] {
         throw errors::of_kind("cluster.unsupported", `the fault '${fault}' needs a simulated or embedded cluster`);
     }
     operation::controlled_cluster_in(#{ cluster: cluster }, global::FAULTS[fault].actions);

@@ -1,10 +1,11 @@
 //! `Cluster::attach` takes the servers and the credentials that a harness has.
 
 use std::error::Error;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh::{
-    Action, Cluster, Harness, Host, HostError, LaunchOptions, Permissions, Role, RunningServers, ServerControl,
+    Action, Cluster, Fault, Harness, Host, HostError, LaunchOptions, Permissions, Role, RunningServers, ServerControl,
 };
 use agencysh_test_support::server::{MockServer, respond};
 use serde_json::{Value, json};
@@ -309,4 +310,83 @@ fn scripts_without_permissions_reach_the_leader_through_any_listed_agent() {
             assert_eq!(crate::eval_json(&host, &code), json!(1));
         }
     }
+}
+
+/// Partitions the servers that it has launched, and records its calls.
+struct Network(Cluster, Arc<Mutex<Vec<String>>>);
+
+impl ServerControl for Network {
+    fn supports(&self, _action: &Action) -> bool {
+        false
+    }
+
+    fn act(&self, _server: &str, _action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
+        unreachable!()
+    }
+
+    fn supports_partitions(&self) -> bool {
+        true
+    }
+
+    fn partition(&self, groups: &[Vec<String>]) -> Result<(), Box<dyn Error + Send + Sync>> {
+        self.1.lock().unwrap().push(json!(groups).to_string().replace('"', ""));
+        Ok(self.0.inject(Fault::Partition(groups.to_vec()))?)
+    }
+
+    fn heal(&self) -> Result<(), Box<dyn Error + Send + Sync>> {
+        self.1.lock().unwrap().push("heal".to_owned());
+        Ok(self.0.inject(Fault::Heal)?)
+    }
+}
+
+#[test]
+fn a_harness_gets_complete_groups_and_heals_only_a_partition() {
+    let own = launch(json!({"backend": "embedded", "agents": 3}));
+    let calls = Arc::new(Mutex::new(Vec::new()));
+    let servers = json!({"agents": endpoints(&own, Role::Agent)});
+    let cluster = attach_described(&servers, Network(own.clone(), calls.clone()), Duration::from_secs(60)).unwrap();
+
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("a_test.rhai");
+    let test = r#"fn test_a() {
+        test::skip_without("partitions");
+        assert(!cluster::capabilities().faults);
+        assert::throws(|| cluster::cut("agent1", "agent2"), "cluster.unsupported");
+        cluster::heal();
+        nemesis::run([#{ fault: "partition", server: "agent3" }]);
+        cluster::partition([["agent1"]]);
+        cluster::partition([["agent2"], []]);
+        agency::set("x", 1);
+    }"#;
+    std::fs::write(&file, test).unwrap();
+    let builder = Host::builder().target(cluster);
+    let host = builder.clone().build().unwrap();
+    host.tests(&[file], agencysh::TestOptions::default()).unwrap();
+
+    let expected = "[[agent3],[agent1,agent2]] heal [[agent1],[agent2,agent3]] heal [[agent2],[agent1,agent3]] heal";
+    assert_eq!(calls.lock().unwrap().join(" "), expected);
+
+    let read_only = builder.permissions(Permissions::none().read_only()).build().unwrap();
+    assert!(!read_only.eval_as::<bool>("cluster::capabilities().partitions").unwrap());
+    read_only.eval("cluster::partition([[`agent1`]])").unwrap_err();
+    assert_eq!(calls.lock().unwrap().len(), 6);
+}
+
+#[test]
+fn only_a_harness_can_name_the_log_of_a_server() {
+    let own = launch(json!({"backend": "embedded", "agents": 1}));
+    let log = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&log, "first\nlast\n").unwrap();
+    let servers = json!({"agents": [{"endpoint": endpoints(&own, Role::Agent)[0], "log_file": log.path()}]});
+
+    let builder = Host::builder().target(attach(&own, &servers, 60).unwrap());
+    let host = builder.clone().build().unwrap();
+    assert_eq!(host.eval_as::<String>("cluster::leader().log_tail(1)").unwrap(), "last");
+    let unsupported = host.eval("cluster::partition([[`agent1`]])").unwrap_err();
+    assert_eq!(unsupported.kind(), "cluster.unsupported");
+
+    let host = builder.permissions(Permissions::all()).build().unwrap();
+    host.set_variable("listed", servers).unwrap();
+    let adopted = host.eval("cluster::adopt(listed).servers()[0].log_tail(1)");
+    assert_eq!(adopted.unwrap_err().kind(), "cluster.no_log");
 }

@@ -62,6 +62,8 @@ pub struct Capabilities {
     pub control: bool,
     /// The network can have [faults](Fault), and servers can be [powered off](Action::PowerOff).
     pub faults: bool,
+    /// The network can be [partitioned](Fault::Partition) and healed.
+    pub partitions: bool,
 }
 
 impl Capabilities {
@@ -232,6 +234,11 @@ pub trait Backend: Send + Sync {
     /// Injects a fault into the network.
     fn inject(&self, _fault: &Fault, _control: &RunControl) -> Result<()> {
         Err(no_faults())
+    }
+
+    /// Returns whether a harness has been asked for a partition, and has not healed it since.
+    fn is_partitioned_by_harness(&self) -> bool {
+        false
     }
 
     /// The latest responses that the network has dropped, each with the name of its sender. Sends no request.

@@ -15,9 +15,9 @@ use agencysh_model::Role as MemberRole;
 use agencysh_os::lock;
 
 use crate::attached::Harness;
-use crate::backend::agent_urls;
+use crate::backend::{agent_urls, no_faults};
 use crate::server::number_in;
-use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, Server, ServerAccess, State};
+use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Fault, Result, Role, Server, ServerAccess, State};
 
 /// Time for the agents behind a coordinator to respond. In Docker and Kubernetes their addresses are often unreachable.
 const AGENT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -225,6 +225,7 @@ impl Backend for DiscoveredCluster {
         let servers = self.last_servers();
         Capabilities {
             control: self.harness.as_ref().is_some_and(Harness::has_actions),
+            partitions: self.harness.as_ref().is_some_and(|harness| harness.has_partitions),
             ..Capabilities::of_roles(|role| servers.iter().any(|server| server.role == role))
         }
     }
@@ -318,6 +319,19 @@ impl Backend for DiscoveredCluster {
 
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
         self.harness()?.act(server, action, control)
+    }
+
+    fn inject(&self, fault: &Fault, control: &RunControl) -> Result<()> {
+        control.check()?;
+        match fault {
+            Fault::Partition(groups) => self.harness()?.partition(groups),
+            Fault::Heal => self.harness()?.heal(),
+            _ => Err(no_faults()),
+        }
+    }
+
+    fn is_partitioned_by_harness(&self) -> bool {
+        self.harness.as_ref().is_some_and(Harness::is_partitioned)
     }
 
     fn check_shutdown_allowed(&self) -> Result<()> {

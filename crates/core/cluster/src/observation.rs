@@ -225,6 +225,7 @@ impl Cluster {
         let listed = self.backend().given_agency().map(|_| self.servers());
         let mut capabilities = self.backend().capabilities();
         capabilities.control &= self.may_control();
+        capabilities.partitions &= self.may_control();
         if self.backend().is_single() {
             capabilities.supervision = Some(false);
         }

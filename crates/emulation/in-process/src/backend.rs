@@ -603,6 +603,7 @@ impl Backend for InProcess {
     fn capabilities(&self) -> Capabilities {
         Capabilities {
             faults: true,
+            partitions: true,
             ..Capabilities::of_launch(&self.options)
         }
     }

@@ -6,6 +6,7 @@
 
 use std::error::Error;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
@@ -18,7 +19,7 @@ use super::probe::HarnessProbe;
 use crate::server::FIRST_HARNESS_PID;
 use crate::{Action, Cluster, ClusterError, Result, Server, State};
 
-/// How a harness kills, stops, restarts, suspends and resumes its own servers. See [`Cluster::attach`].
+/// How a harness kills, stops, restarts, suspends, resumes and separates its own servers. See [`Cluster::attach`].
 ///
 /// It is never asked to power a server off, to send a signal other than SIGKILL, or to restart with arguments.
 pub trait ServerControl: Send + Sync {
@@ -38,6 +39,28 @@ pub trait ServerControl: Send + Sync {
     /// # Errors
     /// Any error. It becomes the source of the caller's error.
     fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>>;
+
+    /// Returns whether the harness provides [`Self::partition`] and [`Self::heal`]. It is asked once.
+    fn supports_partitions(&self) -> bool {
+        false
+    }
+
+    /// Keeps the servers in different groups from reaching each other, even after a restart. This process still has to
+    /// reach all of them. Each listed server is in exactly one group, and an earlier partition has been healed.
+    ///
+    /// # Errors
+    /// As [`Self::act`]. [`Self::heal`] is still called later.
+    fn partition(&self, _groups: &[Vec<String>]) -> Result<(), Box<dyn Error + Send + Sync>> {
+        Err("the harness does not provide `partition`".into())
+    }
+
+    /// Ends the partition. It is called only if there is one.
+    ///
+    /// # Errors
+    /// As [`Self::act`].
+    fn heal(&self) -> Result<(), Box<dyn Error + Send + Sync>> {
+        Err("the harness does not provide `heal`".into())
+    }
 }
 
 /// A harness without any action.
@@ -57,7 +80,13 @@ impl ServerControl for () {
 /// It has another shape.
 pub fn listed_servers(lists: &Value) -> Result<Vec<Server>> {
     let lists: Map<String, Value> = serde_json::from_value(lists.clone()).map_err(ClusterError::Description)?;
-    ClusterDescription::parse(&lists)?.take_servers()
+    let mut servers = ClusterDescription::parse(&lists)?.take_servers()?;
+    // The working directory may change before a log is read.
+    for log in servers.iter_mut().filter_map(|server| server.log_file.as_mut()) {
+        *log = std::path::absolute(&*log)
+            .map_err(|error| ClusterError::InvalidArgument(format!("log_file '{}': {error}", log.display())))?;
+    }
+    Ok(servers)
 }
 
 impl Cluster {
@@ -93,6 +122,8 @@ impl Cluster {
                 .into_iter()
                 .filter(|action| harness.supports(action))
                 .collect(),
+            has_partitions: harness.supports_partitions(),
+            is_partitioned: AtomicBool::new(false),
             control: Box::new(harness),
             listed,
             probe: HarnessProbe::new(backend.agency.clone(), start_timeout),
@@ -114,6 +145,8 @@ pub(crate) struct Harness {
     control: Box<dyn ServerControl>,
     /// The actions that the harness supports.
     actions: Vec<Action>,
+    pub(crate) has_partitions: bool,
+    is_partitioned: AtomicBool,
     /// The servers that it controls.
     listed: Vec<Server>,
     probe: HarnessProbe,
@@ -186,14 +219,50 @@ impl Harness {
         Ok(())
     }
 
+    /// To the harness, a name that we have made up may mean another server.
+    fn listed_server(&self, name: &str) -> Result<&Server> {
+        let listed = self.listed.iter().find(|server| server.name == name);
+        listed.ok_or_else(|| {
+            ClusterError::NotOurs(format!(
+                "the harness has not listed {name}: pass its endpoint to `attach`"
+            ))
+        })
+    }
+
+    pub(crate) fn is_partitioned(&self) -> bool {
+        self.is_partitioned.load(Ordering::Relaxed)
+    }
+
+    /// Replaces the partition. The listed servers that are in none of the `groups` form one of their own.
+    pub(crate) fn partition(&self, groups: &[Vec<String>]) -> Result<()> {
+        for name in groups.iter().flatten() {
+            self.listed_server(name)?;
+        }
+        let names = self.listed.iter().map(|server| server.name.clone());
+        let others = names.filter(|name| !groups.iter().any(|group| group.contains(name)));
+        let mut groups = [groups, &[others.collect()]].concat();
+        groups.retain(|group| !group.is_empty());
+
+        self.heal()?;
+        if groups.len() < 2 {
+            return Ok(());
+        }
+        // A partition that fails may have had a part of its effect.
+        self.is_partitioned.store(true, Ordering::Relaxed);
+        change_network("partition", || self.control.partition(&groups))
+    }
+
+    pub(crate) fn heal(&self) -> Result<()> {
+        if self.is_partitioned() {
+            change_network("heal", || self.control.heal())?;
+            self.is_partitioned.store(false, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
     pub(crate) fn act(&self, name: &str, action: &Action, control: &RunControl) -> Result<()> {
         control.check()?;
-        // To the harness, a name that we have made up may mean another server.
-        let Some(server) = self.listed.iter().find(|server| server.name == name) else {
-            return Err(ClusterError::NotOurs(format!(
-                "the harness has not listed {name}: pass its endpoint to `attach`"
-            )));
-        };
+        let server = self.listed_server(name)?;
         let probe = self.probe.with_control(control);
         match action {
             Action::Stop => self.stop(server, &probe),
@@ -209,4 +278,14 @@ impl Harness {
             _ => self.perform(server, action, &probe),
         }
     }
+}
+
+/// Calls the method of a harness that has the name `action`.
+fn change_network(action: &'static str, call: impl FnOnce() -> Result<(), Box<dyn Error + Send + Sync>>) -> Result<()> {
+    let _pinned = agencysh_os::fiber::pin();
+    call().map_err(|source| ClusterError::Harness {
+        server: "the network".to_owned(),
+        action,
+        source,
+    })
 }

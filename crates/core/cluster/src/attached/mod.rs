@@ -74,6 +74,7 @@ enum ServerDescription {
         id: Option<String>,
         name: Option<String>,
         pid: Option<i64>,
+        log_file: Option<PathBuf>,
     },
 }
 
@@ -88,11 +89,13 @@ impl ServerDescription {
                 id,
                 name,
                 pid,
+                log_file,
             } => {
                 let url = Endpoint::parse(&endpoint)?.url();
                 Ok(Server {
                     id: id.filter(|id| !id.is_empty()),
                     pid,
+                    log_file,
                     ..Server::new(name.unwrap_or(default_name), role, url)
                 })
             }
@@ -137,8 +140,11 @@ impl Attachment {
             return Err(ClusterError::InvalidArgument(message.to_owned()));
         }
 
+        // A script may have written the description, and logs are read without a permission.
+        let mut servers = description.take_servers()?;
+        servers.iter_mut().for_each(|server| server.log_file = None);
         Ok(Self {
-            servers: description.take_servers()?,
+            servers,
             settings,
             owner: None,
             launch: None,

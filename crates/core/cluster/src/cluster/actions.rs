@@ -106,17 +106,18 @@ impl Cluster {
     /// ```
     ///
     /// # Errors
-    /// Fails if the servers are not in this process, if a server is unknown or named twice, or if a probability is not
+    /// Fails if the backend cannot have this fault, if a server is unknown or named twice, or if a probability is not
     /// between 0 and 1.
     pub fn inject(&self, mut fault: Fault) -> Result<()> {
         self.check_owner()?;
-        if !self.backend.capabilities().faults {
-            return if matches!(fault, Fault::Heal) {
-                Ok(())
-            } else {
-                Err(no_faults())
-            };
+        let capabilities = self.backend.capabilities();
+        match fault {
+            _ if capabilities.faults => {}
+            Fault::Heal if !self.backend.is_partitioned_by_harness() => return Ok(()),
+            Fault::Heal | Fault::Partition(_) if capabilities.partitions => self.check_control("partition")?,
+            _ => return Err(no_faults()),
         }
+        let _turn = self.backend.has_harness().then(|| self.take_turn()).transpose()?;
 
         if let Fault::LoseResponses { probability, .. } = &fault
             && !(0.0..=1.0).contains(probability)
@@ -158,7 +159,7 @@ impl Cluster {
     /// Ends all network faults. Does nothing if the backend cannot have any.
     ///
     /// # Errors
-    /// Can fail only for in-process servers: if they fail to start or have been shut down.
+    /// In-process servers fail to start or have been shut down, or a harness fails to end its partition.
     pub fn heal(&self) -> Result<()> {
         self.inject(Fault::Heal)
     }

@@ -34,9 +34,9 @@ pub mod natives {
     /// Servers in different groups cannot reach each other; those in no group, and those added later, form one group.
     /// A restarted server stays in its group. The script itself still reaches all servers. Requests across the
     /// partition get no response and time out. A second call replaces the first.
-    /// Errors: `cluster.unsupported` (9) unless the servers are inside this process, see `capabilities().faults`;
-    /// `cluster.unknown_server` (10); `argument.invalid` (10) for a server that is named twice; `argument.type`
-    /// (10). On error, the network is unchanged.
+    /// Errors: `cluster.unsupported` (9) unless the servers are inside this process or their harness provides this,
+    /// see `capabilities()`; `cluster.unknown_server` (10); `argument.invalid` (10) for a server that is named twice;
+    /// `argument.type` (10). After these, the network is unchanged. `cluster.harness_failed`.
     ///
     /// ```rhai
     /// let old = cluster::agency().leader();
@@ -117,9 +117,9 @@ pub mod natives {
     ///
     /// `cluster.heal()`
     ///
-    /// Requests that waited for a server across the partition continue or are retried at once. With servers in
-    /// other processes there are no such faults, and the call does nothing.
-    /// Errors: `cluster.wrong_state` after the shutdown of servers inside this process.
+    /// Requests that waited for a server across the partition continue or are retried at once. If the cluster cannot
+    /// have such faults, the call does nothing.
+    /// Errors: `cluster.wrong_state` after the shutdown of servers inside this process; `cluster.harness_failed`.
     ///
     /// ```rhai
     /// cluster::partition([["dbserver1", "agent1"], ["coordinator1"]]);

@@ -183,9 +183,10 @@ pub mod natives {
     /// `cluster.capabilities() -> map`
     ///
     /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals`
-    /// (servers are processes), `control` (`actions` is not empty) and `faults` (`partition`, `cut`, `delay`,
-    /// `lose_responses`, `power_off`); each value is a boolean, or `()` if attached servers do not report it. `actions`
-    /// lists what this run can do to servers, out of "kill", "stop", "restart", "suspend" and "resume".
+    /// (servers are processes), `control` (`actions` is not empty), `partitions` (`partition` and `heal`) and `faults`
+    /// (also `cut`, `delay`, `lose_responses` and `power_off`); each value is a boolean, or `()` if attached servers do
+    /// not report it. `actions` lists what this run can do to servers, out of "kill", "stop", "restart", "suspend" and
+    /// "resume".
     ///
     /// ```rhai
     /// let can = cluster::capabilities();
@@ -193,7 +194,9 @@ pub mod natives {
     /// ```
     fn capabilities(run: &Run, cluster: &mut Cluster) -> Result<Dynamic> {
         let mut capabilities = cluster.capabilities();
-        capabilities.control &= require_control(run, cluster).is_ok();
+        let may_control = require_control(run, cluster).is_ok();
+        capabilities.control &= may_control;
+        capabilities.partitions &= may_control;
 
         let actions = Action::BASIC
             .into_iter()
