@@ -8,7 +8,8 @@ pub use {
     agencysh_client::{AgencyClient, ClientError, ConnectionSettings, Transaction, json_excerpt},
     agencysh_cluster::{BackendKind, Cluster, Crash, ServerWatch},
     agencysh_control::{
-        Environment, OnCancel, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds, random_seed,
+        Environment, OnCancel, RunControl, RunGuard, RunLock, WitnessSlot, is_work_cancelled, positive_seconds,
+        random_seed,
     },
     agencysh_natives::{
         DataHandle, ErrorName, LargeInteger, NativeContext, NativeError, NativeResult, handle, of_tree, to_json,
@@ -16,14 +17,15 @@ pub use {
     },
     agencysh_os::{OwnerProcess, lock, text::decode_document},
     agencysh_runtime::convert::null,
+    agencysh_runtime::link::ScriptLine,
     agencysh_runtime::reference::NativeDoc,
     agencysh_runtime::script::{ScriptError, abort},
     agencysh_store::path::{absolute_path, segments},
 };
 
 pub use crate::host::{
-    Frontend, Target, attach_arguments, call_function, cluster_of_scripts, eval_with, on_caller_stack, rebind_handle,
-    script_error, set_variable, share_cluster, spare_builder, target_choice, variable,
+    Frontend, Target, attach_arguments, call_function, call_in_module, cluster_of_scripts, eval_with, import_module,
+    on_caller_stack, rebind_handle, script_error, set_variable, share_cluster, spare_builder, target_choice, variable,
 };
 pub use crate::parts::CATALOGUE;
 pub use crate::parts::constructors::launch_cluster;

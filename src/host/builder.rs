@@ -305,7 +305,7 @@ impl HostBuilder {
         self
     }
 
-    /// Adds functions: scripts call the functions in `module` as `name::…`.
+    /// Adds functions: scripts call the functions in `module` as `name::…`, and JavaScript as `require("name").…`.
     ///
     /// A function whose first parameter is a [`NativeCallContext`](rhai::NativeCallContext) can reach its run with
     /// [`native_call`](crate::native_call), which also adds the location of the call to errors. A function that waits
@@ -339,8 +339,8 @@ impl HostBuilder {
         self
     }
 
-    /// Adds a script that others can import as `name`. It takes precedence over files, but not over the standard
-    /// library. Errors call it `<name>`.
+    /// Adds a script that others can import or require as `name`. It takes precedence over files, but not over the
+    /// standard library. Errors call it `<name>`.
     ///
     /// ```
     /// let host = agencysh::Host::builder().module_source("shop", "fn name() { \"shop\" }").build()?;
@@ -449,6 +449,7 @@ impl HostBuilder {
             run_lock: RunLock::default(),
             variables: Default::default(),
             functions: Default::default(),
+            imported: Default::default(),
             last_script: Mutex::default(),
             interrupt_handle: cancel.register(interrupt_handle),
             cancel,
@@ -460,6 +461,7 @@ impl HostBuilder {
     fn take_module_search(&mut self) -> ModuleSearch {
         ModuleSearch {
             host_modules: mem::take(&mut self.module_sources),
+            native_modules: self.modules.iter().cloned().collect(),
             folders: self.module_folders.clone(),
             on_import: self.on_import.take(),
             working_dir: self.javascript_working_dir.take(),
@@ -532,6 +534,12 @@ impl HostBuilder {
             debugging: None,
             ..self.clone()
         }
+    }
+
+    /// Drops the callbacks for output, for a second host on the same servers. The first one already logs their lines.
+    pub(crate) fn without_output(mut self) -> Self {
+        self.log_levels = LogLevels::default();
+        self.output(|_| ()).notes(|_| ()).log_sink(|_| ())
     }
 
     /// Interrupts the runs of the host when the test run is cancelled.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use agencysh_natives::errors::explain::stop_error;
-use agencysh_natives::{Invocation, NativeError, from_json, to_json};
+use agencysh_natives::{Invocation, NativeContext, NativeError, from_json, to_json};
 use agencysh_os::lock;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::CallState;
@@ -156,14 +156,7 @@ impl Host {
         let is_translated = self.interpreter.sources.is_translated(ast.source().unwrap_or_default());
         let result = match callee {
             Callee::Name(_) => self.run_on_script_stack(move |Interpreter { engine, context, .. }| {
-                let arguments: Vec<Dynamic> = match context.catalogue.language() {
-                    Some(language) if is_translated => {
-                        let values = arguments.into_iter();
-                        values.map(|value| language.convert_data(context, value)).collect()
-                    }
-                    _ => arguments,
-                };
-
+                let arguments = in_language(context, is_translated, arguments);
                 let options = CallFnOptions::new().eval_ast(true).in_all_namespaces(false);
                 let result = engine.call_fn_with_options(options, &mut Scope::new(), &ast, function, arguments);
                 result.map(without_objects)
@@ -177,7 +170,13 @@ impl Host {
                 let mut script = ast.merge(&call);
                 // Imports are relative to the script.
                 script.set_source(ast.source().unwrap_or_default());
-                engine.eval_ast_with_scope(&mut scope, &script)
+                engine.eval_ast_with_scope(&mut scope, &script).map_err(|mut error| {
+                    // The position of that call is not one in the script.
+                    if matches!(*error, EvalAltResult::ErrorInFunctionCall(..)) {
+                        error.set_position(Position::NONE);
+                    }
+                    error
+                })
             }),
         };
         self.to_outcome(script.source().unwrap_or_default(), result?)
@@ -197,6 +196,17 @@ impl Host {
         let result =
             self.run_on_script_stack(move |Interpreter { engine, .. }| state.call(engine, &function, arguments))?;
         self.to_outcome(&name, result)
+    }
+}
+
+/// Converts data to the values of JavaScript, if it is for a function that has been translated.
+pub(super) fn in_language(context: &NativeContext, is_translated: bool, values: Vec<Dynamic>) -> Vec<Dynamic> {
+    match context.catalogue.language() {
+        Some(language) if is_translated => {
+            let values = values.into_iter();
+            values.map(|value| language.convert_data(context, value)).collect()
+        }
+        _ => values,
     }
 }
 

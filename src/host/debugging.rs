@@ -81,6 +81,7 @@ impl Host {
             let host = Self {
                 variables: Default::default(),
                 functions: Default::default(),
+                imported: Default::default(),
                 builder: builder.clone(),
                 stack: stack
                     .upgrade()
@@ -112,9 +113,7 @@ impl Host {
                 session,
                 captured,
             };
-            let next = context
-                .extension::<Activity>()
-                .suspend_during(|| (debugging.on_pause)(pause));
+            let next = Activity::of(&context.control).suspend_during(|| (debugging.on_pause)(pause));
             // The script knows nothing of a look at another cluster.
             context.control.clean_up(|| position.refuse_if_left(&context));
 

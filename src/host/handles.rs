@@ -48,9 +48,7 @@ pub fn share_cluster(mut builder: super::HostBuilder, host: &Host) -> super::Hos
 pub fn spare_builder(host: &Host) -> Option<super::HostBuilder> {
     let mut builder = host.builder.clone().target(host.cluster().ok()?);
     builder.modules.clear();
-    // The first host already logs the lines of the servers.
-    builder.log_levels = Default::default();
-    Some(builder.output(|_| ()).notes(|_| ()).log_sink(|_| ()))
+    Some(builder.without_output())
 }
 
 impl Host {

@@ -10,7 +10,7 @@
 //! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
 //! * `clusters`: creates the clusters of a run, within its permissions; `backends`: chooses where their servers run
 //! * `script`: the description of a run; `run`: runs of scripts; `script_stack`: their stack
-//! * `call`: calls of their functions; `outcome`: the verdict of both
+//! * `call`, `imported`: calls of their functions, and of those of modules; `outcome`: the verdict of runs and calls
 //! * `script_file`: the file that runs in place of a forwarder or a link
 //! * `variables`: the variables that a program shares with its scripts
 //! * `future`: runs for async programs
@@ -31,6 +31,7 @@ pub(crate) mod debugging;
 mod error;
 mod future;
 mod handles;
+mod imported;
 pub(crate) mod interrupt;
 mod kept_handles;
 pub(crate) mod outcome;
@@ -74,6 +75,7 @@ pub use call::{call_function, eval_with};
 pub use error::{HostError, script_error};
 pub(crate) use error::{RunEnding, SettingsError};
 pub use handles::{cluster_of_scripts, rebind_handle, share_cluster, spare_builder};
+pub use imported::{call_in_module, import_module};
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
 pub(crate) use outcome::RunResult;
@@ -140,6 +142,8 @@ pub struct Host {
     variables: Mutex<variables::Variables>,
     /// For the name and the number of parameters of each function, the last script that has defined it.
     functions: Mutex<HashMap<(String, usize), call::CallableScript>>,
+    /// The modules whose functions the embedding program calls, by the path of their import.
+    imported: Mutex<HashMap<String, Arc<imported::ImportedModule>>>,
     /// The functions and closures of the last script.
     last_script: Mutex<Option<Arc<rhai::AST>>>,
     pub(crate) interrupt_handle: Arc<InterruptHandle>,

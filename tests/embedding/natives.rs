@@ -180,3 +180,35 @@ fn hosts_have_separate_functions() {
     assert_eq!(eval_json(&second, "own::number()"), 2);
     assert!(none.eval("own::number()").is_err());
 }
+
+#[test]
+fn javascript_requires_the_modules_of_a_harness() {
+    let mut rig = Module::new();
+    rig.set_native_fn("len", |_: rhai::Array| Ok("ours"));
+    rig.set_native_fn("keys", |map: rhai::Map| {
+        Ok(map
+            .into_keys()
+            .map(|key| key.to_string().into())
+            .collect::<rhai::Array>())
+    });
+    rig.set_native_fn("nothing", || Ok(()));
+    rig.set_native_fn("apply", |call: NativeCallContext, function: rhai::FnPtr| {
+        function.call_within_context::<i64>(&call, (20_i64,))
+    });
+    rig.set_native_fn("fail", |call: NativeCallContext| {
+        native_call(&call, "rig::fail", |_| Err::<(), _>(HostError::new("rig.broken", "no")))
+    });
+    rig.set_var("PORT", 7_i64);
+    let builder = Host::builder().module("rig", rig);
+    let host = builder.module_source("shop", "fn twice(n) { 2 * n }").build().unwrap();
+
+    let code = "const rig = require('rig'), { twice } = require('shop'), one = 1;
+        [rig.len([1]), rig.keys({ b: 1, a: 2 }).sort().join(), rig.nothing() === undefined, rig.apply((n) => n + one),
+         rig.PORT, twice(4), rig === require('rig')]";
+    let result = host.run(agencysh::Script::text("a.js", code)).unwrap();
+    assert_eq!(result.to_json().unwrap(), json!(["ours", "a,b", true, 21, 7, 8, true]));
+
+    let failing = agencysh::Script::text("b.js", "const rig = require('rig');\n\nrig.fail();");
+    let error = host.run(failing).unwrap_err();
+    assert_eq!((error.kind(), error.line()), ("rig.broken", Some(3)));
+}

@@ -42,6 +42,7 @@ fn on_local_clock(time: SystemTime, cluster_now: SystemTime, local_now: SystemTi
 }
 
 /// The position of the agency's log at the start of a test.
+#[derive(Debug)]
 pub(crate) struct LogCheckpoint {
     /// The last committed entry. Timestamps would only work if the agents' clocks agreed with ours.
     index: Option<u64>,

@@ -35,8 +35,7 @@ fn plain_name(name: &str) -> String {
 }
 
 /// Writes a test's dump and timeline to `folder`, and adds their paths or any errors to the test's result.
-pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Duration, result: &mut TestResult) {
-    let stem = dump_stem(file, &result.name);
+pub(crate) fn write_files(host: &TestHost, folder: &Path, stem: String, limit: Duration, result: &mut TestResult) {
     let mut timeline_file = folder.join(&stem).with_extension(TIMELINE_EXTENSION);
     // If the runner cannot use the agents, a coordinator still serves the tree.
     let client = host.probe_agency(limit).or_else(|| host.deployment()?.agency().ok());

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use agencysh_client::{AgencyClient, ClientError, Outcome};
-use agencysh_cluster::{Cluster, ClusterError, Role, Server, State};
+use agencysh_cluster::{BackendKind, Cluster, ClusterError, Role, Server, State};
 use agencysh_model::{Transaction, paths};
 use agencysh_natives::with_causes;
 use serde_json::Value;
@@ -46,6 +46,23 @@ pub(crate) struct ActiveFaults {
 }
 
 impl ActiveFaults {
+    /// Returns whether all of these faults are also among the `others`.
+    pub(crate) fn is_within(&self, others: &Self) -> bool {
+        let has_point = |server, point| {
+            others
+                .failure_points
+                .get(server)
+                .is_some_and(|known| known.contains(point))
+        };
+        let mut points = self.failure_points.iter();
+        self.down.is_subset(&others.down)
+            && points.all(|(server, points)| points.iter().all(|point| has_point(server, point)))
+            && self
+                .maintenance
+                .keys()
+                .all(|path| others.maintenance.contains_key(path))
+    }
+
     /// A note for the report of a test that has begun with these faults, which its timeline does not show.
     pub(crate) fn note(&self) -> Option<String> {
         let mut faults: Vec<_> = self.down.iter().map(|server| format!("{server} was down")).collect();
@@ -108,6 +125,31 @@ pub(crate) fn heal(
     let (servers, actions) = end_faults(host, before)?;
     wait_until_good(host, &servers, settings)?;
     Ok(actions)
+}
+
+/// Calls [`heal`] after a failed test, and adds to `notes` what that took. Returns whether the cluster has recovered.
+pub(crate) fn heal_after_test(
+    host: &TestHost,
+    before: Option<&ActiveFaults>,
+    settings: &TestSettings,
+    notes: &mut Vec<String>,
+) -> bool {
+    // Without the earlier state, the test's faults cannot be distinguished from other faults.
+    if before.is_none() && host.cluster().is_some() {
+        notes.push("the cluster is not healed: its state before the test is unknown".to_owned());
+        return false;
+    }
+
+    let healed = heal(host, &before.cloned().unwrap_or_default(), settings);
+    match &healed {
+        Ok(actions) if actions.is_empty() => {}
+        Ok(actions) => notes.push(format!("after the failure, the runner {}", actions.join(", "))),
+        Err(error) => notes.push(format!(
+            "the cluster has not recovered from the test: {}",
+            with_causes(error)
+        )),
+    }
+    healed.is_ok()
 }
 
 /// Waits until the supervision sees these servers as GOOD, but not beyond the end of the run.
@@ -228,11 +270,15 @@ fn revive_servers(
         return Ok(Default::default());
     };
     let cluster = cluster.with_control(cluster.control().independent_after(HEALING_TIMEOUT));
+    let was_partitioned = cluster.backend().is_partitioned_by_harness();
     cluster.heal()?;
+    actions.extend(was_partitioned.then(|| "healed the partition".to_owned()));
 
-    // A crash is reported separately, and its traces must be kept.
+    // A crash has been reported by now. If another process owns the server, its user may want to look at the traces.
+    let keeps_crashes = cluster.backend().kind() == BackendKind::Attached;
     let mut servers = cluster.without_foreign(cluster.servers_for_diagnosis()?)?;
-    servers.retain(|server| !before.down.contains(&server.name) && server.state != State::Crashed);
+    servers.retain(|server| !before.down.contains(&server.name));
+    servers.retain(|server| !keeps_crashes || server.state != State::Crashed);
     // The other servers cannot start without the agents, and any suspended server may block a start.
     servers.sort_by_key(|server| {
         let may_be_suspended = matches!(server.state, State::Suspended | State::Unreachable);
@@ -278,11 +324,11 @@ fn revive_server(cluster: &Cluster, server: &Server, actions: &mut Vec<String>) 
         }
         State::Unreachable if try_resume(cluster, name) => actions.push(format!("resumed {name}")),
         // If it was not suspended, only a restart can bring it back.
-        State::Stopped | State::Unreachable => {
+        State::Stopped | State::Unreachable | State::Crashed => {
             cluster.restart(name)?;
             actions.push(format!("restarted {name}"));
         }
-        State::Running | State::Unknown | State::Crashed => {}
+        State::Running | State::Unknown => {}
     }
     Ok(())
 }

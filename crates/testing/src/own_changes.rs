@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_client::AgencyClient;
 use agencysh_client::http::{AfterRequest, Endpoint, Request, RequestOutcome, add_request_observer};
-use agencysh_cluster::{Cluster, Server};
+use agencysh_cluster::{BackendKind, Cluster, Server};
 use agencysh_model::paths;
 use agencysh_natives::cluster::activity::DisturbedServers;
 use agencysh_os::lock;
@@ -41,7 +41,7 @@ impl OwnChanges {
         let context = host.context();
         let changes = Arc::new(Self {
             agency: host.probe_agency(PROBE_TIMEOUT),
-            disturbed: context.extension(),
+            disturbed: context.control.services().extension(),
             maintenance: Mutex::default(),
             failure_points: Mutex::default(),
             endangered: Mutex::default(),
@@ -57,8 +57,9 @@ impl OwnChanges {
 
     /// Returns whether the file may be the reason why a server is down.
     pub(crate) fn has_disturbed(&self, cluster: &Cluster, server: &Server) -> bool {
-        // A harness lends its servers to the run, so one that goes down counts as a crash that the test has provoked.
+        // The embedding program lends its servers to the run, so one that goes down counts as the test's doing.
         cluster.backend().has_harness()
+            || cluster.backend().kind() != BackendKind::Attached
             || self.disturbed.contains(server)
             || cluster.is_stop_intended(server)
             || lock(&self.endangered).contains(&server.url)

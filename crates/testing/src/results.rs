@@ -13,6 +13,7 @@ use agencysh_cluster::Cluster;
 use agencysh_runtime::script::ScriptError;
 
 use crate::Timeline;
+use crate::expected_failures::Expectation;
 
 /// Verdict of a test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,7 +26,7 @@ pub enum Verdict {
     Failed,
     /// It needs something that the emulator does not support, and had not failed before it asked for that.
     Unsupported,
-    /// Not run, or skipped by the test itself.
+    /// Not run, skipped by the test itself, or failed as it has expected.
     Skipped,
 }
 
@@ -57,6 +58,8 @@ pub enum Phase {
     Test,
     /// A failure after which the test continued, such as a soft check, or a warning about the file.
     Check,
+    /// A function of `test::defer`.
+    Defer,
     /// `tear_down`.
     TearDown,
     /// `tear_down_all`.
@@ -75,6 +78,7 @@ impl Phase {
             Self::SetUp => "set_up",
             Self::Test => "test",
             Self::Check => "check",
+            Self::Defer => "defer",
             Self::TearDown => "tear_down",
             Self::TearDownAll => "tear_down_all",
             Self::Isolation => "isolation",
@@ -143,7 +147,7 @@ pub struct KeptCluster {
 /// Result of a test.
 #[derive(Debug, Clone)]
 pub struct TestResult {
-    /// Name of its function.
+    /// Name of its function, with the values of its parameters in brackets if it has any.
     pub name: String,
     /// The result.
     pub verdict: Verdict,
@@ -160,7 +164,7 @@ pub struct TestResult {
     pub duration: Duration,
     /// Duration of `set_up`.
     pub set_up: Duration,
-    /// Duration of `tear_down`.
+    /// Duration of `tear_down` and of the deferred functions.
     pub tear_down: Duration,
     /// Output and log messages; of a long output, the beginning and the end.
     pub output: String,
@@ -168,6 +172,8 @@ pub struct TestResult {
     pub notes: Vec<String>,
     /// The events from `set_up` until the failure; empty if the test has never failed.
     pub timeline: Timeline,
+    /// Set if it has called `test::expect_failure`, and has had no other failure.
+    pub(crate) expectation: Option<Expectation>,
 }
 
 impl TestResult {
@@ -186,6 +192,7 @@ impl TestResult {
             output: String::new(),
             notes: Vec::new(),
             timeline: Timeline::default(),
+            expectation: None,
         }
     }
 
@@ -203,6 +210,11 @@ impl TestResult {
         }
     }
 
+    /// Returns whether `name` is its name, or that of the function whose case it is.
+    pub fn is_named(&self, name: &str) -> bool {
+        self.name == name || crate::function_of_case(&self.name) == Some(name)
+    }
+
     /// A sentence that says what is [unsupported](Self::unsupported) and what to do; `None` if nothing is unsupported.
     pub fn unsupported_message(&self) -> Option<String> {
         let features = self.unsupported.join(", ");
@@ -217,9 +229,22 @@ impl TestResult {
         self.verdict != Verdict::Flaky && !self.failures.is_empty()
     }
 
+    /// Returns whether it is skipped because it has failed after `test::expect_failure`.
+    pub fn has_failed_as_expected(&self) -> bool {
+        self.verdict == Verdict::Skipped && !self.expected_failures().is_empty()
+    }
+
+    pub(crate) fn expected_failures(&self) -> &[Failure] {
+        match &self.expectation {
+            Some(Expectation::Met(failures)) => failures,
+            _ => &[],
+        }
+    }
+
     /// Returns whether a time limit ended the test or a hook, so that parts of it may still be running.
     pub(crate) fn timed_out(&self) -> bool {
-        self.failures.iter().any(|failure| failure.error.stop.is_some())
+        let mut failures = self.failures.iter().chain(self.expected_failures());
+        failures.any(|failure| failure.error.stop.is_some())
     }
 
     /// Duration including `set_up` and `tear_down`.
@@ -456,9 +481,13 @@ impl TestRun {
         results.filter(|result| result.verdict == Verdict::Unsupported).count()
     }
 
-    /// Returns whether the run [is clean](Self::is_clean) and a test has passed. Without one, it proves nothing.
+    /// Returns whether the run [is clean](Self::is_clean) and a test has passed, or failed as expected. Without one, it
+    /// proves nothing.
     pub fn succeeded(&self) -> bool {
-        self.is_clean() && self.count(Verdict::Passed) + self.count(Verdict::Flaky) > 0
+        let is_proof = |test: &TestResult| {
+            matches!(test.verdict, Verdict::Passed | Verdict::Flaky) || test.has_failed_as_expected()
+        };
+        self.is_clean() && self.files.iter().flat_map(|file| &file.tests).any(is_proof)
     }
 
     /// Returns whether all files have [succeeded](FileResult::succeeded) and the run was complete. This is also true if

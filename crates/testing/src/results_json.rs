@@ -54,7 +54,8 @@ impl TestResult {
     /// An object with the name as `test`; `verdict`; `attempts`; `duration`, `set_up` and `tear_down` in seconds;
     /// `failures`, an array of [`ScriptError::to_json`](agencysh_runtime::script::ScriptError::to_json) with an
     /// additional `phase` and `sections` (each with `title` and `text`); `skip_reason`, `output`, `notes`; `timeline`,
-    /// an array of [`TimelineEntry::to_json`]; `unsupported`, an array of what the emulator lacks.
+    /// an array of [`TimelineEntry::to_json`], and `timeline_summary`, its text for one screen; `unsupported`, an array
+    /// of what the emulator lacks; `expected_failure`, which is true if it is skipped for that reason.
     pub fn to_json(&self) -> Value {
         json!({
             "test": self.name,
@@ -66,8 +67,10 @@ impl TestResult {
             "tear_down": self.tear_down.as_secs_f64(),
             "failures": self.failures.iter().map(Failure::to_json).collect::<Vec<_>>(),
             "skip_reason": self.skip_reason,
+            "expected_failure": self.has_failed_as_expected(),
             "output": self.output,
             "notes": self.notes,
+            "timeline_summary": self.timeline.summary(),
             "timeline": self.timeline.entries.iter().map(TimelineEntry::to_json).collect::<Vec<_>>(),
         })
     }

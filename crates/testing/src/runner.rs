@@ -15,6 +15,7 @@ use agencysh_os::lock;
 use agencysh_runtime::script::ScriptError;
 
 use crate::deployment::Features;
+use crate::expected_failures::Expectations;
 use crate::file_run::{FileRun, panicked_file, skipped_file};
 use crate::host::{HostFactory, HostResult, RequestedServers};
 use crate::isolation::LEFT_BEHIND_KIND;
@@ -58,6 +59,7 @@ pub struct Runner<'a> {
     broken_cluster: Mutex<Option<String>>,
     /// The features of the deployment. They are determined when the first file has a tag that depends on them.
     features: OnceLock<Option<Features>>,
+    pub(crate) expectations: Expectations,
 }
 
 impl<'a> Runner<'a> {
@@ -70,13 +72,14 @@ impl<'a> Runner<'a> {
             has_failed: AtomicBool::new(false),
             broken_cluster: Mutex::default(),
             features: OnceLock::new(),
+            expectations: Expectations::default(),
         }
     }
 
-    /// The names of the test functions of a file. Only its functions `cluster` and `unchecked` run.
+    /// The names of the tests that are functions of a file. Only its functions `cluster`, `unchecked` and `cases` run.
     ///
     /// # Errors
-    /// The file cannot be read or compiled, a test has parameters, or these functions fail.
+    /// The file cannot be read or compiled, a test lacks its cases, or these functions fail.
     pub fn test_names(&self, file: &Path) -> HostResult<Vec<String>> {
         Ok(TestScript::read(file, self.hosts, self.settings, self.seed)?.tests)
     }
@@ -113,7 +116,7 @@ impl<'a> Runner<'a> {
                 .any(|script| script.tests.is_empty()),
         });
 
-        let results = self.run_files(&files, observer);
+        let mut results = self.run_files(&files, observer);
 
         // If only the last test failed, the run did not end early.
         let has_failed_fast = (self.settings.fail_fast && results.len() < planned)
@@ -122,6 +125,9 @@ impl<'a> Runner<'a> {
             None if has_failed_fast => Some(StopReason::FailFast),
             interruption => interruption,
         };
+        if stopped.is_none() {
+            self.expectations.finish(&mut results);
+        }
         TestRun {
             files: results,
             duration: begin.elapsed(),
@@ -130,7 +136,7 @@ impl<'a> Runner<'a> {
     }
 
     /// The number of rounds in which a file runs. Seeds that are selected for this file override those of the run.
-    fn seed_count(&self, file: &TestFile) -> usize {
+    pub(crate) fn seed_count(&self, file: &TestFile) -> usize {
         let own = file.selection.seeds.get(&file.path);
         own.map_or(self.settings.seeds.max(1) as usize, BTreeSet::len)
     }

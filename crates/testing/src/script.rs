@@ -3,6 +3,7 @@
 //! The file is compiled in a host without an agency, and its top-level statements do not run. What they will do, such
 //! as adding suites or asking for a phase, is therefore inferred from the calls that appear in its tokens.
 
+use std::collections::HashMap;
 use std::path::Path;
 
 use agencysh_js::loader::frameworks;
@@ -15,8 +16,10 @@ use agencysh_runtime::script::paths::is_javascript;
 use agencysh_runtime::script::{Location, ScriptError};
 use agencysh_runtime::source::Sources;
 use agencysh_syntax::index::ScriptIndex;
+use agencysh_syntax::test_file::CASES_FUNCTION;
 use rhai::AST;
 
+use crate::cases::{self, TestCase};
 use crate::discovery::classify;
 use crate::host::{HostFactory, HostResult, ScriptHost, TestCode};
 use crate::test_host::TestHost;
@@ -55,11 +58,11 @@ fn compile(host: &dyn ScriptHost, path: &Path) -> HostResult<(String, Vec<TestFu
 }
 
 impl TestFunction {
-    /// Fails if a test or hook has too many parameters.
+    /// Fails if a hook has too many parameters.
     fn check(&self) -> HostResult<()> {
         let (max_parameters, expected) = match self.name.as_str() {
             "set_up" | "tear_down" => (1, "the name of the test, or nothing"),
-            name if name.starts_with(TEST_PREFIX) || TEST_HOOKS.contains(&name) => (0, "no argument"),
+            name if TEST_HOOKS.contains(&name) => (0, "no argument"),
             _ => return Ok(()),
         };
         if self.parameters > max_parameters {
@@ -89,14 +92,16 @@ pub(crate) struct TestScript {
     /// Warnings about the code, which fail the file after its tests have run.
     pub(crate) warnings: Vec<ScriptError>,
     functions: Vec<TestFunction>,
+    /// The tests that have arguments, by name.
+    cases: HashMap<String, TestCase>,
 }
 
 impl TestScript {
-    /// Reads and compiles a file, and calls its functions `cluster` and `unchecked`. No other code in it runs. `seed`
-    /// seeds their random numbers.
+    /// Reads and compiles a file, and calls its functions `cluster`, `unchecked` and `cases`. No other code in it runs.
+    /// `seed` seeds their random numbers.
     ///
     /// # Errors
-    /// The file cannot be read or compiled, a test has parameters, or these functions fail.
+    /// The file cannot be read or compiled, a test lacks its cases, or these functions fail.
     pub(crate) fn read(path: &Path, hosts: &dyn HostFactory, settings: &TestSettings, seed: u64) -> HostResult<Self> {
         let classification = classify(path).map_err(ScriptError::from)?;
         let is_ported = is_javascript(path) || classification.uses_framework;
@@ -116,11 +121,21 @@ impl TestScript {
             ClusterRequirements::by_default(hosts.default_cluster(path), is_ported)
         };
 
+        let test_functions = || {
+            functions
+                .iter()
+                .filter(|function| function.name.starts_with(TEST_PREFIX))
+        };
+        let with_parameters: Vec<_> = test_functions().filter(|function| function.parameters > 0).collect();
+        let mut cases = Vec::new();
         let mut skipped_checks = Vec::new();
-        let mut tests = Vec::new();
         for function in &functions {
             match (function.name.as_str(), function.parameters) {
-                (name, _) if name.starts_with(TEST_PREFIX) => tests.push(name.to_owned()),
+                // jsunity calls the tests of its file by itself.
+                (CASES_FUNCTION, 0) if !with_parameters.is_empty() && !is_ported => {
+                    cases = cases::read(call(CASES_FUNCTION)?, &with_parameters)
+                        .map_err(|problem| error_at(function.location.clone(), &problem))?;
+                }
                 (CLUSTER_FUNCTION, 0) => {
                     let value = call(CLUSTER_FUNCTION)?;
                     requirements = ClusterRequirements::read(&value)
@@ -138,6 +153,20 @@ impl TestScript {
                 let problem = "a reconnect in this function does not apply to the tests; make that server the target";
                 return Err(error_at(function.location.clone(), problem));
             }
+        }
+
+        if let Some(test) = with_parameters.first()
+            && cases.is_empty()
+        {
+            return Err(missing_cases(test, is_ported));
+        }
+        let mut tests = Vec::new();
+        for function in test_functions() {
+            if function.parameters == 0 {
+                tests.push(function.name.clone());
+            }
+            let of_function = cases.iter().filter(|case| case.function == *function);
+            tests.extend(of_function.map(|case| case.name.clone()));
         }
 
         let index = ScriptIndex::new(text.clone());
@@ -159,17 +188,47 @@ impl TestScript {
             runs_own_tests,
             phases,
             functions,
+            cases: cases.into_iter().map(|case| (case.name.clone(), case)).collect(),
         })
     }
 
     /// Returns whether [`Self::read`] may have another result with another seed.
     pub(crate) fn depends_on_seed(&self) -> bool {
-        self.function(CLUSTER_FUNCTION).is_some() || self.function(UNCHECKED_FUNCTION).is_some()
+        self.function(CLUSTER_FUNCTION).is_some()
+            || self.function(UNCHECKED_FUNCTION).is_some()
+            || !self.cases.is_empty()
     }
 
+    /// Returns the function with this name, or that of the case with this name.
     pub(crate) fn function(&self, name: &str) -> Option<&TestFunction> {
-        self.functions.iter().find(|function| function.name == name)
+        let of_case = self.case(name).map(|case| &case.function);
+        of_case.or_else(|| self.functions.iter().find(|function| function.name == name))
     }
+
+    pub(crate) fn case(&self, name: &str) -> Option<&TestCase> {
+        self.cases.get(name)
+    }
+
+    /// Returns whether a test is one of [`Self::tests`].
+    pub(crate) fn has_test(&self, name: &str) -> bool {
+        self.cases.contains_key(name) || self.tests.iter().any(|test| test == name)
+    }
+}
+
+/// The error for a test with parameters in a file that has no values for them.
+fn missing_cases(test: &TestFunction, is_ported: bool) -> Box<ScriptError> {
+    let name = &test.name;
+    if is_ported {
+        return error_at(test.location.clone(), &format!("{name} takes no argument"));
+    }
+    let mut error = error_at(
+        test.location.clone(),
+        &format!("{name} has parameters, but no values for them"),
+    );
+    error.hint = Some(format!(
+        "add fn cases() {{ #{{ {name}: [VALUE, …] }} }}, or make a helper private"
+    ));
+    error
 }
 
 /// The phases that a script names in calls such as `test::in_phase("getOptions")`.

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::TEST_PREFIX;
+use super::cases::function_of_case;
 use super::discovery::{canonical, file_to_run};
 use super::file_tags::FileTags;
 
@@ -36,12 +37,13 @@ impl Glob {
         Some(text)
     }
 
-    /// Returns whether the pattern can match `prefix` followed by some function name.
+    /// Returns whether the pattern can match `prefix` followed by some function name, with or without a case.
     fn matches_name_after(&self, prefix: &str) -> bool {
         let in_name = |letter: &char| letter.is_alphanumeric() || "_*?".contains(*letter);
+        let names_case = self.0.contains(&'[') || self.0.contains(&']');
         self.positions_after(prefix)
             .iter()
-            .any(|&at| self.0[at..].iter().all(in_name))
+            .any(|&at| names_case || self.0[at..].iter().all(in_name))
     }
 
     /// Positions in the pattern where a match can continue after `text`.
@@ -130,7 +132,9 @@ fn matches_original_name(test: &str, word: &str) -> bool {
         name.replace(|letter: char| !letter.is_alphanumeric(), "")
             .to_lowercase()
     };
-    if word.contains(char::is_uppercase) {
+    if word.contains('[') {
+        false
+    } else if word.contains(char::is_uppercase) {
         // `SSL` is not a part of `test_access_log`.
         let mut starts = test.match_indices('_').map(|(index, _)| index).chain([0]);
         starts.any(|start| letters(&test[start..]).starts_with(&letters(word)))
@@ -168,22 +172,26 @@ pub struct Selection {
 
 impl Selection {
     /// Returns whether a test is selected. Filters also match the path without leading directories: `b_test.rhai::*`
-    /// matches in `a/b_test.rhai`.
+    /// matches in `a/b_test.rhai`. The name of a function selects all its cases.
     pub fn selects(&self, file: &str, test: &str) -> bool {
-        let name = format!("{file}::{test}");
+        let names = || std::iter::once(test).chain(function_of_case(test));
         let is_listed = self
             .only
             .as_ref()
-            .is_none_or(|only| only.contains(&name) || only.contains(file));
+            .is_none_or(|only| only.contains(file) || names().any(|test| only.contains(&format!("{file}::{test}"))));
+        let passes_filters = self.filters.is_empty() || names().any(|test| self.matches_filter(file, test));
+        is_listed && passes_filters && self.passes_custom(file, test)
+    }
 
+    fn matches_filter(&self, file: &str, test: &str) -> bool {
+        let name = format!("{file}::{test}");
         let file_name = file.rsplit('/').next().unwrap_or(file);
-        let matches_filter = self.filters.iter().any(|glob| match glob.word() {
+        self.filters.iter().any(|glob| match glob.word() {
             Some(word) => test.contains(&word) || file_name.contains(&word) || matches_original_name(test, &word),
             None => {
                 glob.matches(test) || glob.matches(&name) || path_suffixes(&name).any(|suffix| glob.matches(suffix))
             }
-        });
-        is_listed && (self.filters.is_empty() || matches_filter) && self.passes_custom(file, test)
+        })
     }
 
     /// Returns whether a file is selected as a whole, rather than for some of its tests.

@@ -1,14 +1,16 @@
 //! Calls the functions of a test file: tests with their retries, and hooks.
 //!
-//! An *attempt* consists of `set_up`, the test and `tear_down`. After a failure, the timeline and the dump are taken
-//! before `tear_down` can destroy the evidence, and the cluster is healed before the next attempt. All attempts write
-//! to the same `TestResult`: output and notes accumulate, while the failures are those of the last failed attempt.
+//! An *attempt* consists of `set_up`, the test, its deferred functions and `tear_down`. After a failure, the timeline
+//! and the dump are taken before a cleanup can destroy the evidence, and the cluster is healed before the next attempt.
+//! All attempts write to the same `TestResult`: output and notes accumulate, while the failures are those of the last
+//! failed attempt.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use agencysh_cluster::{Cluster, ServerWatch};
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::testing::test::requests::{self, ExpectedFailure};
 use agencysh_natives::testing::test::sequence::{self, TestStep};
 use agencysh_natives::testing::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::{FailureNotes, ScriptOwner, with_causes};
@@ -17,8 +19,10 @@ use agencysh_runtime::random::with_named_stream;
 use agencysh_runtime::script::debugger::Debugger;
 use rhai::{Dynamic, FnPtr};
 
+use crate::expected_failures::{Expectation, can_be_expected};
 use crate::file_run::{FileHost, SuiteId};
 use crate::host::TestCode;
+use crate::script::TestFunction;
 use crate::timeline::TestStart;
 use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
 
@@ -47,6 +51,7 @@ impl FileHost<'_> {
                 }
                 result.failures.extend(incidents);
                 result.verdict = Verdict::Failed;
+                result.skip_reason = None;
                 return result;
             }
 
@@ -84,7 +89,7 @@ impl FileHost<'_> {
             !passed && began_supported && result.failures.iter().any(|failure| failure.precedes_unsupported);
         if is_genuine_failure {
             result.notes.extend(unsupported_after_failure(unsupported));
-        } else if result.skip_reason.is_none() || unsupported != *inherited {
+        } else if result.skip_reason.is_none() || result.expectation.is_some() || unsupported != *inherited {
             // A skip is kept unless the test itself has hit a limitation of the emulator.
             result.unsupported = unsupported.into_iter().collect();
         }
@@ -95,34 +100,8 @@ impl FileHost<'_> {
 
     /// Undoes the last attempt's faults, and adds a note to `result`. Returns whether the cluster is healthy again.
     pub(crate) fn heal(&self, result: &mut TestResult) -> bool {
-        // Without the earlier state, the test's faults cannot be distinguished from other faults.
-        if self.cluster.state_before_test.is_none() && self.test_host.cluster().is_some() {
-            result
-                .notes
-                .push("the cluster is not healed: its state before the test is unknown".to_owned());
-            return false;
-        }
-
-        let before = self
-            .cluster
-            .state_before_test
-            .as_ref()
-            .map(|last| last.faults.clone())
-            .unwrap_or_default();
-        let healed = healing::heal(&self.test_host, &before, self.settings);
-        match &healed {
-            Ok(actions) if actions.is_empty() => {}
-            Ok(actions) => result
-                .notes
-                .push(format!("after the failure, the runner {}", actions.join(", "))),
-            Err(error) => {
-                let problem = with_causes(error);
-                result
-                    .notes
-                    .push(format!("the cluster has not recovered from the test: {problem}"));
-            }
-        }
-        healed.is_ok()
+        let before = self.cluster.state_before_test.as_ref().map(|state| &state.faults);
+        healing::heal_after_test(&self.test_host, before, self.settings, &mut result.notes)
     }
 
     /// Runs a test once, between its hooks. Returns whether all passed.
@@ -134,17 +113,26 @@ impl FileHost<'_> {
             result.notes.extend(written.err().map(|error| with_causes(&error)));
         }
         host.test_registry().set_running(Some(name));
+        requests::begin(host.context());
         result.duration = Duration::ZERO;
+        result.expectation = None;
 
         let suite = self.suite_of(name);
         let mut failures = Vec::new();
         let mut skipped = None;
+        let mut expectation = None;
         sequence::run_test(host.context(), |step| {
             let failure;
             match step {
                 TestStep::SetUp => (failure, result.set_up) = self.call_hook(suite, Phase::SetUp, Some(name)),
                 TestStep::Test => (failure, result.duration) = self.call(suite, name, Vec::new(), Phase::Test),
-                TestStep::TearDown => return self.tear_down(suite, begin, &mut failures, result),
+                TestStep::TearDown => {
+                    let requests = requests::end(host.context());
+                    if let Some(expected) = requests.expected_failure {
+                        expectation = self.compare_with(expected, skipped.is_some(), &mut failures);
+                    }
+                    return self.clean_up(suite, requests.deferred, begin, &mut failures, result);
+                }
             }
 
             let has_passed = failure.is_none();
@@ -162,6 +150,15 @@ impl FileHost<'_> {
             result.notes.extend(written.err().map(|error| with_causes(&error)));
         }
 
+        if let Some((reason, expectation)) = expectation {
+            result.notes.push(match &expectation {
+                Expectation::Met(expected) => format!("it has failed as expected: {}", expected[0].error),
+                Expectation::Unmet(_) => "it is expected to fail, but has passed with this seed".to_owned(),
+            });
+            skipped = Some(reason);
+            result.expectation = Some(expectation);
+        }
+
         let passed = failures.is_empty();
         if passed {
             // A flaky test keeps the failures of its earlier attempt.
@@ -172,16 +169,37 @@ impl FileHost<'_> {
         passed
     }
 
-    /// Calls the hook `tear_down`, unless the cluster is to be kept. If the test has failed, the cluster is recorded
-    /// before the hook changes it. Returns false if the hook fails, in which case that is added to `failures`.
-    fn tear_down(
+    /// Compares the end of a test with its call of `test::expect_failure`, and returns the reason with the outcome. The
+    /// expected failures are taken out of `failures`. Returns `None` if the test is skipped, or has any other failure.
+    fn compare_with(
+        &self,
+        expected: ExpectedFailure,
+        is_skipped: bool,
+        failures: &mut Vec<Failure>,
+    ) -> Option<(String, Expectation)> {
+        failures.splice(..0, self.test_host.take_recorded_failures());
+        let expectation = if failures.is_empty() && !is_skipped {
+            Expectation::Unmet(expected.reason.clone())
+        } else if !failures.is_empty() && expected.earlier_failures == 0 && failures.iter().all(can_be_expected) {
+            Expectation::Met(std::mem::take(failures))
+        } else {
+            return None;
+        };
+        Some((expected.reason, expectation))
+    }
+
+    /// Calls the `deferred` functions and the hook `tear_down`, unless the cluster is to be kept. The cluster is
+    /// recorded at the first failure, before later cleanups change it. Their failures are added to `failures`. Returns
+    /// whether `tear_down` has passed.
+    fn clean_up(
         &self,
         suite: SuiteId,
+        deferred: Vec<FnPtr>,
         begin: &TestStart,
         failures: &mut Vec<Failure>,
         result: &mut TestResult,
     ) -> bool {
-        let has_failed = !failures.is_empty() || self.test_host.failures().count() > 0;
+        let mut has_failed = !failures.is_empty() || self.test_host.failures().count() > 0;
         if has_failed {
             self.record_cluster(begin, failures.first(), result);
         }
@@ -190,6 +208,10 @@ impl FileHost<'_> {
         let is_last_attempt =
             result.attempts >= self.settings.retries || failures.iter().any(|failure| failure.error.stop.is_some());
         if has_failed && is_last_attempt && self.settings.keep {
+            if !deferred.is_empty() {
+                let note = "deferred functions did not run: the cluster is kept";
+                result.notes.push(note.to_owned());
+            }
             if self.has_hook(suite, "tear_down") {
                 result
                     .notes
@@ -198,18 +220,31 @@ impl FileHost<'_> {
             return true;
         }
 
-        result.notes.extend(self.omitted_hook(suite, "tear_down"));
-        let (failure, duration) = self.call_hook(suite, Phase::TearDown, Some(&result.name));
-        result.tear_down = duration;
+        result.tear_down = Duration::ZERO;
+        let mut add_outcome = |(failure, duration): (Option<Failure>, Duration), result: &mut TestResult| {
+            result.tear_down += duration;
+            let Some(failure) = failure else { return true };
+            if std::mem::replace(&mut has_failed, true) {
+                self.test_host.pause_at(Some(&failure), self.settings);
+            } else {
+                self.record_cluster(begin, Some(&failure), result);
+            }
+            failures.push(failure);
+            false
+        };
 
-        let Some(failure) = failure else { return true };
-        if has_failed {
-            self.test_host.pause_at(Some(&failure), self.settings);
-        } else {
-            self.record_cluster(begin, Some(&failure), result);
+        for cleanup in deferred.into_iter().rev() {
+            if self.has_run_ended() {
+                let note = "deferred functions did not run: all tests have been ended";
+                result.notes.push(note.to_owned());
+                break;
+            }
+            let code = self.closure_call(suite, cleanup, Vec::new());
+            add_outcome(self.run_code("a deferred function", code, None, Phase::Defer), result);
         }
-        failures.push(failure);
-        false
+
+        result.notes.extend(self.omitted_hook(suite, "tear_down"));
+        add_outcome(self.call_hook(suite, Phase::TearDown, Some(&result.name)), result)
     }
 
     /// Records the timeline, and writes it and a dump of the agency to files if the settings ask for that. A host that
@@ -231,7 +266,8 @@ impl FileHost<'_> {
             result.timeline.end_at(failed_after);
         }
         if let Some(folder) = &settings.dumps {
-            failure_dump::write_files(host, folder, self.path, settings.timeout, result);
+            let stem = failure_dump::dump_stem(self.path, &result.name);
+            failure_dump::write_files(host, folder, stem, settings.timeout, result);
             if has_moved_on {
                 result.notes.push("the dump has the state after the pause".to_owned());
             }
@@ -282,23 +318,47 @@ impl FileHost<'_> {
         }
     }
 
+    fn has_run_ended(&self) -> bool {
+        self.test_host.is_cancelled() || self.settings.has_ended()
+    }
+
     /// A note if `tear_down` or `tear_down_all` cannot run, because all tests have been ended.
     pub(crate) fn omitted_hook(&self, suite: SuiteId, hook: &str) -> Option<String> {
-        let has_ended = self.test_host.is_cancelled() || self.settings.has_ended();
-        let is_omitted = has_ended && hook.starts_with("tear_down");
+        let is_omitted = self.has_run_ended() && hook.starts_with("tear_down");
         if !is_omitted || !self.has_hook(suite, hook) {
             return None;
         }
         Some(format!("{hook} did not run: all tests have been ended"))
     }
 
-    /// Calls a test or hook: a closure of the suite if there is one of that name, or else a function of the
-    /// file. Returns its failure, if any, and its duration without the time spent paused in the debugger.
-    fn call(
+    /// Calls a test or hook: a closure of the suite if there is one of that name, or else a function of the file.
+    fn call(&self, suite: SuiteId, name: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
+        let closure = self.added_suite(suite).and_then(|suite| closure_of(suite, name));
+        let is_declared = closure.is_none() || self.script.runs_own_tests;
+        let declared = self.script.function(name).filter(|_| is_declared);
+        let code = match (closure, self.script.case(name)) {
+            (Some(closure), _) => self.closure_call(suite, closure, arguments),
+            (None, Some(case)) => TestCode::Function(&case.function.name, case.arguments.clone()),
+            (None, None) => TestCode::Function(name, arguments),
+        };
+        self.run_code(name, code, declared, phase)
+    }
+
+    /// A closure has to be called in the state of the file, if that waits for its suite.
+    fn closure_call(&self, suite: SuiteId, closure: FnPtr, arguments: Vec<Dynamic>) -> TestCode<'_> {
+        match self.added_suite(suite).and_then(|suite| suite.caller.as_ref()) {
+            Some(caller) => TestCode::Awaited(closure, arguments, caller),
+            None => TestCode::Closure(closure, arguments),
+        }
+    }
+
+    /// Runs the code that messages call `function`. Returns its failure, if any, and its duration without the time
+    /// spent paused in the debugger.
+    fn run_code(
         &self,
-        suite: SuiteId,
         function: &str,
-        arguments: Vec<Dynamic>,
+        code: TestCode<'_>,
+        declared: Option<&TestFunction>,
         phase: Phase,
     ) -> (Option<Failure>, Duration) {
         let debugger = self.test_host.context().extension::<Debugger>();
@@ -309,20 +369,6 @@ impl FileHost<'_> {
             .extension::<CurrentLine>()
             .failed_locals
             .clear();
-
-        let closure = self.added_suite(suite).and_then(|suite| closure_of(suite, function));
-        let caller = self.added_suite(suite).and_then(|suite| suite.caller.as_ref());
-        let is_declared = closure.is_none() || self.script.runs_own_tests;
-        let declared = if is_declared {
-            self.script.function(function)
-        } else {
-            None
-        };
-        let code = match (closure, caller) {
-            (Some(closure), Some(caller)) => TestCode::Awaited(closure, arguments, caller),
-            (Some(closure), None) => TestCode::Closure(closure, arguments),
-            (None, _) => TestCode::Function(function, arguments),
-        };
 
         let recorded_before = self.test_host.failures().count();
         let error = match self.test_host.call(function, code, self.settings) {

@@ -27,7 +27,7 @@ use crate::settings::CallTimeLimit;
 use crate::{Failure, KeptCluster, Phase, TestSettings, crash_analysis};
 
 /// Error kind of a function that has exceeded its own time limit.
-const TIMEOUT_KIND: &str = "test.timeout";
+pub(crate) const TIMEOUT_KIND: &str = "test.timeout";
 
 #[derive(Clone)]
 pub(crate) struct TestHost(pub(crate) Rc<dyn ScriptHost>);
@@ -188,6 +188,12 @@ impl TestHost {
             .is_some_and(|cluster| cluster.backend().kind().is_in_process())
     }
 
+    /// Returns whether the harness of the target has been asked for a partition, and has not healed it since.
+    pub(crate) fn is_partitioned_by_harness(&self) -> bool {
+        self.cluster()
+            .is_some_and(|cluster| cluster.backend().is_partitioned_by_harness())
+    }
+
     /// A handle that keeps the servers running after the end of this host.
     pub(crate) fn keep_cluster(&self) -> Option<KeptCluster> {
         let cluster = detached(&self.cluster()?).owning().restrict_hosts(None);
@@ -221,6 +227,11 @@ impl TestHost {
     /// Ends the test and returns its recorded failures.
     pub(crate) fn end_test(&self) -> Vec<Failure> {
         self.test_registry().set_running(None);
+        self.take_recorded_failures()
+    }
+
+    /// Removes and returns the failures after which the test has gone on.
+    pub(crate) fn take_recorded_failures(&self) -> Vec<Failure> {
         let failures = self.failures().take(|_| true);
         failures.iter().map(|failure| self.explain_check(failure)).collect()
     }

@@ -47,7 +47,8 @@ const SEED_VARIABLE: &str = "AGENCYSH_SEED";
 /// ```
 ///
 /// Names of tests have the form `FILE::FUNCTION`, such as `leader_test.rhai::test_resigns`, with the path below the
-/// directory. A file that cannot be loaded is one failing test with the name of the file. Files run concurrently,
+/// directory, and with the values of any parameters in brackets.
+/// A file that cannot be loaded is one failing test with the name of the file. Files run concurrently,
 /// each with its own servers unless [`Self::cluster`] or the target has running ones. The options are those of Rust's
 /// test programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`,
 /// `--quiet`, `--format`, `--color`, `--ignored`, `--include-ignored`.
@@ -177,7 +178,7 @@ impl Harness {
                 return false;
             };
             let mut results = run.files.iter().filter(|result| result.file == *file);
-            !results.any(|result| result.skip_reason.is_some() || result.tests.iter().any(|other| other.name == test))
+            !results.any(|result| result.skip_reason.is_some() || result.tests.iter().any(|other| other.is_named(test)))
         })
     }
 

@@ -83,7 +83,9 @@ impl HarnessOptions {
 
     fn matches(&self, name: &str, filter: &str) -> bool {
         if self.exact {
+            let case = name.strip_prefix(filter);
             is_file_or_its_test(name, filter)
+                || case.is_some_and(|case| agencysh_testing::function_of_case(case) == Some(""))
         } else {
             name.contains(filter)
         }

@@ -125,8 +125,8 @@ struct ClusterOrigin {
 }
 
 /// A host whose output and log messages are recorded.
-struct RecordingHost {
-    host: Host,
+pub(super) struct RecordingHost {
+    host: Arc<Host>,
     output: Arc<Mutex<CapturedOutput>>,
     /// `None` for a host without servers.
     origin: Option<ClusterOrigin>,
@@ -168,11 +168,19 @@ impl RecordingHost {
             host.context.extension::<EnvironmentVariables>().set(name, None);
         }
         Ok(Self {
+            output,
+            ..Self::of(Arc::new(host))
+        })
+    }
+
+    /// Lets the runner use a host on this thread. Its output is not recorded.
+    pub(super) fn of(host: Arc<Host>) -> Self {
+        Self {
             _secrets: host.context.control.services().credentials().enter(),
             host,
-            output,
+            output: Arc::default(),
             origin: None,
-        })
+        }
     }
 }
 

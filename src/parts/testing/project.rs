@@ -140,6 +140,14 @@ impl ModuleSettings {
     }
 }
 
+/// Adds `module-path` and `working-dir` of the project that a file is in.
+///
+/// # Errors
+/// A project file is invalid.
+pub fn with_project_modules(builder: HostBuilder, file: &Path) -> Result<HostBuilder, HostError> {
+    Ok(ProjectSettings::of(file, &builder)?.modules.apply(builder))
+}
+
 /// Checks that the file exists and was not planted in a world-writable directory such as `/tmp`.
 fn check_trusted(path: &Path) -> io::Result<()> {
     const STICKY_AND_WRITABLE_BY_ALL: u32 = 0o1002;

@@ -14,6 +14,7 @@ mod services;
 mod stop;
 mod task;
 mod waits;
+mod witness;
 
 pub use backoff::Backoff;
 pub use cancel::{CancelToken, OnCancel, is_work_cancelled};
@@ -25,3 +26,4 @@ pub use services::RunServices;
 pub use stop::{INTERRUPT_REASON, Stop, TIMEOUT_REASON};
 pub use task::Task;
 pub use waits::{WaitGuard, Waits};
+pub use witness::WitnessSlot;

@@ -56,6 +56,17 @@ impl Credentials {
         }
     }
 
+    /// Returns whether both are clones of the same set.
+    pub fn is_same(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+
+    /// Adds the credentials that another set has now.
+    pub fn add_all(&self, other: &Self) {
+        let added = lock(&other.0).clone();
+        lock(&self.0).extend(added);
+    }
+
     pub(crate) fn insert(&self, credential: &str) {
         lock(&self.0).insert(credential.to_owned());
     }
@@ -100,7 +111,7 @@ impl Drop for EnteredCredentials {
         let _ = ENTERED.try_with(|entered| {
             let mut entered = entered.borrow_mut();
             // Guards can be dropped in any order, so this set need not be the last one.
-            if let Some(index) = entered.iter().rposition(|set| Arc::ptr_eq(&set.0, &self.credentials.0)) {
+            if let Some(index) = entered.iter().rposition(|set| set.is_same(&self.credentials)) {
                 entered.remove(index);
             }
         });

@@ -7,6 +7,9 @@ use crate::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
 /// Prefix of the names of test functions.
 pub const TEST_PREFIX: &str = "test_";
 
+/// The function that returns the values for the parameters of tests.
+pub const CASES_FUNCTION: &str = "cases";
+
 /// The functions of the namespace `test` that create tests.
 const ADDING_FUNCTIONS: [&str; 2] = ["add_suite", "await_suite"];
 
@@ -67,7 +70,8 @@ impl ScriptIndex {
         let DeclarationKind::Function { parameters, is_private } = &function.kind else {
             return false;
         };
-        if *is_private || !parameters.is_empty() || !function.name.starts_with(TEST_PREFIX) {
+        let can_be_called = || parameters.is_empty() || self.functions().any(|other| other.name == CASES_FUNCTION);
+        if *is_private || !function.name.starts_with(TEST_PREFIX) || !can_be_called() {
             return false;
         }
         // The definition is one of the references.
@@ -84,6 +88,7 @@ mod tests {
         for (text, expected) in [
             ("fn test_a() {}", true),
             ("fn test_a() { let", true),
+            ("fn cases() { #{ test_a: [1] } } fn test_a(n) {}", true),
             ("fn test_mode() { #{ test_mode: 1 }.test_mode }", true),
             ("fn test_a() { test_b() } fn test_b() {}", true),
             ("test::add_suite(``, [], #{});", true),

@@ -54,6 +54,7 @@ fn translate_first(count: usize, files: &[(&str, &str)]) -> Vec<TranslatedFile> 
     let search = Search {
         catalogue: Default::default(),
         has_startup_directory: false,
+        host_modules: Vec::new(),
         module_path: vec![root.join("modules")],
         working_dir: root.to_owned(),
     };
@@ -349,6 +350,7 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
     let search = Search {
         catalogue: Default::default(),
         has_startup_directory: false,
+        host_modules: Vec::new(),
         module_path: Vec::new(),
         working_dir: "/tree".into(),
     };
@@ -413,6 +415,7 @@ fn a_translation_obeys_the_deadline_and_the_memory_limit() {
     let search = Search {
         catalogue: Default::default(),
         has_startup_directory: false,
+        host_modules: Vec::new(),
         module_path: Vec::new(),
         working_dir: "/tree".into(),
     };

@@ -175,7 +175,7 @@ impl FileHost<'_> {
 
     /// Returns whether a test is in a suite, or is a function that the runner calls by itself.
     pub(super) fn has_test(&self, name: &str) -> bool {
-        let is_function = !self.script.runs_own_tests && self.script.tests.iter().any(|test| test == name);
+        let is_function = !self.script.runs_own_tests && self.script.has_test(name);
         is_function || self.added_names.contains(name)
     }
 

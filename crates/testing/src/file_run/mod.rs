@@ -183,7 +183,7 @@ impl<'a> FileRun<'a> {
     /// The selected tests in these suites, except tests that are functions of the file.
     fn added_tests(&self, script: &TestScript, suites: &[TestSuite]) -> Vec<String> {
         let names = suites.iter().flat_map(|suite| &suite.tests).map(|(name, _)| name);
-        let added = names.filter(|name| !script.tests.contains(name));
+        let added = names.filter(|name| !script.has_test(name));
         added.filter(|name| self.file.selects(name)).cloned().collect()
     }
 

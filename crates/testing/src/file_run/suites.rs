@@ -204,10 +204,11 @@ impl SuiteRun<'_, '_> {
             if self.file.is_kept {
                 return;
             }
-            if !self.recover(result) {
-                self.host.is_unusable = true;
-                return;
-            }
+        }
+        let was_cut_short = result.ended_with_failure() || !result.expected_failures().is_empty();
+        if was_cut_short && !self.recover(result) {
+            self.host.is_unusable = true;
+            return;
         }
         self.host.record_new_objects(&result.name);
     }

@@ -96,7 +96,9 @@ impl FileRun<'_> {
 
     /// Adds a test's result to the file and tells the observer. The runner learns of a failure at once, so that
     /// `fail_fast` also stops the files that are running concurrently.
-    pub(super) fn report(&mut self, result: TestResult) {
+    pub(super) fn report(&mut self, mut result: TestResult) {
+        let seeds = self.runner.seed_count(self.file);
+        self.runner.expectations.count(&self.name, &mut result, seeds);
         if result.verdict == Verdict::Failed {
             self.runner.note_failure();
         }

@@ -23,13 +23,14 @@ use crate::cluster_events::LogCheckpoint;
 use crate::test_host::TestHost;
 
 /// The moment at which a timeline starts.
+#[derive(Debug)]
 pub(crate) struct TestStart(LogCheckpoint);
 
 impl TestStart {
     /// Starts a timeline, and discards the steps that the host has recorded so far.
     pub(crate) fn now(host: &TestHost) -> Self {
         let position = LogCheckpoint::now(host);
-        host.context().extension::<Activity>().restart();
+        Activity::of(&host.context().control).restart();
         Self(position)
     }
 
@@ -44,7 +45,7 @@ impl TestStart {
         // The script's entries are collected first, because time passes while the agency is queried.
         let start = self.0.time;
         let end = host.context().control.environment().system_now();
-        let recording = host.context().extension::<Activity>().recording();
+        let recording = Activity::of(&host.context().control).recording();
         let clusters = host.clusters();
         let lost = clusters.iter().flat_map(|cluster| cluster.backend().lost_responses());
         let mut lost: Vec<_> = lost.filter(|(_, response)| response.time > start).collect();

@@ -1,6 +1,7 @@
 //! The test runner, `agencysh test`, and `init`.
 
 mod aborted_tests;
+mod conventions;
 mod crashes;
 mod deployments;
 mod evidence;

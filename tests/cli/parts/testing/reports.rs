@@ -198,7 +198,7 @@ fn a_broken_file_is_a_failure_and_the_others_run() {
 
     // Readable text goes to stderr, the report to stdout.
     assert_contains(&result.stderr, "1 test: 1 passed, 3 failed outside of tests");
-    assert_contains(&result.stderr, "test_c takes no argument");
+    assert_contains(&result.stderr, "test_c has parameters, but no values for them");
     assert_contains(&result.stderr, "did you mean 'agents'?");
     assert_eq!(
         lines(&result.stdout, "::error file=a_test.rhai,line=1,").len(),

@@ -189,7 +189,7 @@ impl RequestOutcome {
     }
 }
 
-/// Calls `send` with a request, logs it, and notifies the listener of `control`, if there is one.
+/// Calls `send` with a request, logs it, and notifies the listener of `control` or of its witness, if there is one.
 pub(super) fn recorded(
     request: Request,
     control: &RunControl,
@@ -198,7 +198,10 @@ pub(super) fn recorded(
     control.check().map_err(HttpError::Stopped)?;
     control.delay_request().map_err(HttpError::Stopped)?;
     // An observer may send requests itself, so the lock is not held.
-    let observers = lock(&control.services().extension::<RequestObservers>().0).clone();
+    let observers_of = |run: &RunControl| lock(&run.services().extension::<RequestObservers>().0).clone();
+    let witness = control.services().witness();
+    let mut observers = observers_of(control);
+    observers.extend(witness.iter().flat_map(observers_of));
     let callbacks: Vec<_> = observers.iter().filter_map(|observer| observer(&request)).collect();
     let send = |request| {
         let result = await_write(request, control, |request| send_and_log(request, control, send));
@@ -208,7 +211,11 @@ pub(super) fn recorded(
         result
     };
 
-    let listener = control.services().extension::<RequestListener>();
+    let listener = witness
+        .as_ref()
+        .unwrap_or(control)
+        .services()
+        .extension::<RequestListener>();
     let Some(listener) = listener.0.get() else {
         return send(request);
     };

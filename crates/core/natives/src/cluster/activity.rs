@@ -1,12 +1,12 @@
 //! Records a script's changes to its clusters and its failed requests, for the timeline of a failed test.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
 use agencysh_client::http::{RequestOutcome, RequestRecord, set_request_listener};
 use agencysh_cluster::{Action, Fault, Server};
-use agencysh_control::Task;
+use agencysh_control::{RunControl, Task};
 use agencysh_os::fiber;
 use agencysh_runtime::link::{CurrentLine, ScriptLine};
 use agencysh_runtime::{NativeContext, lock};
@@ -190,44 +190,70 @@ impl DisturbedServers {
 }
 
 /// The recording of a run. There is none until [`Self::enable`] is called.
-#[derive(Debug, Default)]
-pub struct Activity(Mutex<Option<Recording>>);
+#[derive(Default)]
+pub struct Activity {
+    recording: Mutex<Option<Recording>>,
+    /// Returns the line of the test that is running.
+    line: OnceLock<Box<dyn Fn() -> Option<ScriptLine> + Send + Sync>>,
+}
+
+impl std::fmt::Debug for Activity {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("Activity")
+    }
+}
 
 impl Activity {
+    /// The activity of a run.
+    pub fn of(control: &RunControl) -> Arc<Self> {
+        control.services().extension()
+    }
+
     /// Runs `work` without recording it.
     pub fn suspend_during<T>(&self, work: impl FnOnce() -> T) -> T {
-        let recording = lock(&self.0).take();
+        let recording = lock(&self.recording).take();
         let result = work();
-        *lock(&self.0) = recording;
+        *lock(&self.recording) = recording;
         result
     }
 
     /// Starts recording the scripts of a run. Line numbers are known only for files that are compiled afterwards.
     pub fn enable(run: &NativeContext) {
-        let activity = run.extension::<Self>();
         let current_line = run.extension::<CurrentLine>();
-        activity.restart();
         current_line.enable();
+        Self::enable_with_lines(&run.control, move || {
+            // While a thread works for a task, the current line may be that of another task.
+            let is_on_other_thread = Task::current().is_some() && !fiber::is_in_fiber();
+            if is_on_other_thread { None } else { current_line.get() }
+        });
+    }
 
-        let environment = run.control.environment().clone();
-        set_request_listener(&run.control, move |record| {
-            if let Some(recording) = &mut *lock(&activity.0) {
-                // While a thread works for a task, the current line may be that of another task.
-                let is_on_other_thread = Task::current().is_some() && !fiber::is_in_fiber();
-                let line = if is_on_other_thread { None } else { current_line.get() };
-                recording.add_request(environment.system_now(), line, record);
+    /// Starts recording. `line` returns the line of the test that causes a step, and is called on the step's thread.
+    pub fn enable_with_lines(control: &RunControl, line: impl Fn() -> Option<ScriptLine> + Send + Sync + 'static) {
+        let activity = Self::of(control);
+        activity.restart();
+        activity.line.get_or_init(|| Box::new(line));
+
+        let environment = control.environment().clone();
+        set_request_listener(control, move |record| {
+            if let Some(recording) = &mut *lock(&activity.recording) {
+                recording.add_request(environment.system_now(), activity.line(), record);
             }
         });
     }
 
+    fn line(&self) -> Option<ScriptLine> {
+        self.line.get()?()
+    }
+
     /// Forgets all steps so far.
     pub fn restart(&self) {
-        *lock(&self.0) = Some(Recording::default());
+        *lock(&self.recording) = Some(Recording::default());
     }
 
     /// The steps since the last restart.
     pub fn recording(&self) -> Recording {
-        lock(&self.0).clone().unwrap_or_default()
+        lock(&self.recording).clone().unwrap_or_default()
     }
 
     /// Calls `apply`, which makes a change, and records the change if that succeeds.
@@ -240,8 +266,9 @@ impl Activity {
         apply: impl FnOnce() -> Result<T, E>,
     ) -> Result<T, E> {
         let time = run.control.environment().system_now();
+        let recorder = run.control.services().witness().unwrap_or_else(|| run.control.clone());
         // An action that fails or is interrupted may still have its effect.
-        let disturbed = run.extension::<DisturbedServers>();
+        let disturbed = recorder.services().extension::<DisturbedServers>();
         if let ClusterChange::Server(target, _) | ClusterChange::Signal(target, _) = &change {
             lock(&disturbed.0).insert(target.clone());
         }
@@ -256,8 +283,9 @@ impl Activity {
         if let ClusterChange::Server(_, Action::Restart(arguments)) = &mut change {
             arguments.clear();
         }
-        if let Some(recording) = &mut *lock(&run.extension::<Self>().0) {
-            let step = recording.next_step(time, run.extension::<CurrentLine>().get(), change);
+        let activity = Self::of(&recorder);
+        if let Some(recording) = &mut *lock(&activity.recording) {
+            let step = recording.next_step(time, activity.line(), change);
             recording.dropped += usize::from(push_bounded(&mut recording.changes, step).is_some());
         }
         Ok(value)

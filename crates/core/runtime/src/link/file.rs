@@ -232,6 +232,15 @@ impl File {
         })
     }
 
+    /// Returns the public functions with a name, the one with the fewest parameters first.
+    pub fn public_overloads(&self, name: &str) -> Vec<&ScriptFuncDef> {
+        let definitions = self.functions.iter().map(|function| &*function.definition);
+        let public = definitions.filter(|definition| definition.access == FnAccess::Public && definition.name == name);
+        let mut overloads: Vec<_> = public.collect();
+        overloads.sort_by_key(|definition| definition.params.len());
+        overloads
+    }
+
     /// Calls `observer` whenever [`Self::declared_exports`] has changed. Only the first observer counts.
     pub fn observe_exports(&self, observer: fn(&Self)) {
         self.observer.get_or_init(|| observer);

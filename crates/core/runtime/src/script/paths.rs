@@ -11,6 +11,8 @@ use crate::library::Catalogue;
 pub struct Search {
     /// The libraries, whose modules come before all files.
     pub catalogue: &'static Catalogue,
+    /// The names of the embedding program's modules, which also come before all files.
+    pub host_modules: Vec<String>,
     /// The directories for names that are not paths.
     pub module_path: Vec<PathBuf>,
     /// The working directory.

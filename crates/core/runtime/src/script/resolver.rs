@@ -52,6 +52,8 @@ pub trait ImportCheck: Send + Sync {
 pub struct ModuleSearch {
     /// Source texts by module name.
     pub host_modules: HashMap<String, Arc<str>>,
+    /// The namespaces of functions that the embedding program has added. Rhai needs no import for them.
+    pub native_modules: HashMap<String, Shared<Module>>,
     /// The module directories, which are searched after all other places.
     pub folders: Vec<PathBuf>,
     /// Called for each candidate file of a module, before the file is read.
@@ -353,7 +355,9 @@ impl Resolver {
     pub fn directories(&self) -> Search {
         let working_dir = self.search.working_dir.as_deref().unwrap_or(Path::new("."));
         let folders = self.search.folders.iter();
+        let host_modules = self.search.host_modules.keys().chain(self.search.native_modules.keys());
         Search {
+            host_modules: host_modules.cloned().collect(),
             module_path: folders.filter_map(|folder| self.canonical_path(folder)).collect(),
             working_dir: self.canonical_path(working_dir).unwrap_or_else(|| "/".into()),
             catalogue: self.context.catalogue,

@@ -39,6 +39,8 @@ pub(crate) enum Function {
         handle: Dynamic,
         name: &'static str,
     },
+    /// A function that the embedding program has added, by its path in Rhai.
+    OfHost(String),
     /// A function of JavaScript that this library lacks, by its path. Calling it aborts the run.
     Missing(String),
     /// `function.bind(this, ...arguments)`
@@ -63,6 +65,7 @@ impl Function {
             Self::BuiltInClass(name) | Self::OfHandle { name, .. } => (*name).into(),
             Self::Native(native) => native.name().into(),
             Self::Missing(path) => path.rsplit('.').next().unwrap_or_default().into(),
+            Self::OfHost(path) => path.rsplit(':').next().unwrap_or_default().into(),
             Self::Method(method) => method.name.into(),
             Self::Bound { function, .. } | Self::Variadic { function, .. } => {
                 let function = function.read_lock::<FnPtr>();
@@ -101,6 +104,7 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
         Some(Function::Native(native)) => native.call(ctx, arguments.into_iter().map(to_js).collect()),
         Some(Function::Method(method)) => method.call(ctx, this.unwrap_or(&Dynamic::UNIT), &arguments),
         Some(Function::OfHandle { handle, name }) => handles::call_method(ctx, handle.clone(), name, &arguments),
+        Some(Function::OfHost(path)) => crate::loader::native_module::call(ctx, path, arguments),
         Some(Function::Missing(path)) => {
             let message = format!("{path} has no translation: use the functions that `agencysh doc js` lists");
             Err(error::unsupported(ctx, &message))

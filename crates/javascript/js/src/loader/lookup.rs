@@ -3,9 +3,10 @@
 //! "Our" modules are those that agencysh has in place of arangosh's, such as `fs`. A `require` tries, in this order:
 //!
 //! 1. our module of that name, unless it is only a *fallback*;
-//! 2. the result of an earlier `require` in this run;
-//! 3. a file or a package in each of the directories that `Lookup::bases` returns;
-//! 4. our fallback, which stands in for a module of ArangoDB that is not installed, or a module of the agency manager.
+//! 2. a module of the embedding program;
+//! 3. the result of an earlier `require` in this run;
+//! 4. a file or a package in each of the directories that `Lookup::bases` returns;
+//! 5. our fallback, which stands in for a module of ArangoDB that is not installed, or a module of the agency manager.
 //!
 //! A `load` only looks for files.
 
@@ -227,6 +228,8 @@ impl ShellModule {
 pub enum ResolvedModule {
     /// One of our modules.
     Shell(ShellModule),
+    /// The embedding program's module of the name that was looked up.
+    Host,
     /// A file in JavaScript, JSON or Rhai.
     File(PathBuf),
 }
@@ -278,6 +281,9 @@ impl Lookup<'_> {
         }
         if let Some(module) = ShellModule::named(name) {
             return Some(ResolvedModule::Shell(module));
+        }
+        if self.search.host_modules.iter().any(|known| known == name) {
+            return Some(ResolvedModule::Host);
         }
         if let Some(found) = lock(&self.found.required).get(&self.key(name)) {
             return Some(found.clone());

@@ -5,6 +5,7 @@
 //! * [`modules`]: modules as CommonJS objects
 //! * `arangosh_module`: the conventions of the modules in `arangosh/`
 //! * `counterparts`: completes our version of a module from ArangoDB's, and the reverse
+//! * `native_module`: the functions that the embedding program has added
 //! * `require`, [`lookup`]: load modules, and search for their files
 //! * `cache`: the modules that a run has found
 //! * [`translation`]: a translated script, with its mapping back to the JavaScript
@@ -24,6 +25,7 @@ pub mod globals;
 pub mod kind;
 pub mod lookup;
 pub mod modules;
+pub(crate) mod native_module;
 pub mod own_manager;
 mod port_header;
 pub(crate) mod replacements;
@@ -172,7 +174,7 @@ fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -
 
         let file = match &found {
             Some(ResolvedModule::File(file)) => Some(file),
-            Some(ResolvedModule::Shell(_)) => return found,
+            Some(ResolvedModule::Shell(_) | ResolvedModule::Host) => return found,
             None => None,
         };
 

@@ -25,7 +25,7 @@ use crate::builtins::replacement::ObjectOwner;
 use crate::functions::function::get_property;
 use crate::functions::function_object::FunctionObjects;
 use crate::loader::arangosh_module::{self, ArangoshModule};
-use crate::loader::{self, RequiredModule, counterparts, globals, replacements};
+use crate::loader::{self, RequiredModule, counterparts, globals, native_module, replacements};
 use crate::objects::handles::{Side, Wrappers};
 use crate::objects::object::{JsObject, ObjectKind, Properties};
 use crate::values::coercion::to_string;
@@ -50,7 +50,7 @@ pub(crate) struct FileObjects {
 /// Caches the results of `require`.
 #[derive(Default)]
 struct LoadedValues {
-    /// The modules below `arangosh/`, by their paths.
+    /// The modules below `arangosh/`, by their paths, and the native ones of the embedding program.
     library: Mutex<HashMap<String, JsObject>>,
     json: Mutex<HashMap<JsonSource, Dynamic>>,
 }
@@ -83,6 +83,11 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
     let file = match loader::require(ctx, path)? {
         RequiredModule::Module(file) => file,
         RequiredModule::Builtin(name) => return builtins::value(ctx, &name),
+        RequiredModule::Native(module) => {
+            let exports = native_module::object_of(ctx, path, &module)?;
+            lock(&loaded.library).insert(path.to_owned(), exports.clone());
+            return Ok(exports.into());
+        }
         RequiredModule::Json { path, text } => return json_module(ctx, &loaded, path, text),
     };
     let objects = objects_of(ctx, Some(&file))?;

@@ -24,6 +24,8 @@ pub enum RequiredModule {
     Module(Arc<File>),
     /// A name for `js::builtin`.
     Builtin(String),
+    /// The functions that the embedding program has added under the required name.
+    Native(Arc<rhai::Module>),
     /// A file in JSON.
     Json {
         /// Its canonical path.
@@ -38,6 +40,7 @@ enum ModuleLocation {
     Source(ModuleSource),
     Json(ModuleSource),
     Builtin(String),
+    Native(Arc<rhai::Module>),
 }
 
 /// Returns the module that the calling file requires as `path`, loading it unless it is already loaded or loading.
@@ -70,6 +73,7 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
     match location.map_err(at_call)? {
         ModuleLocation::Source(source) => resolver.linked_file(call, importer, source).map(RequiredModule::Module),
         ModuleLocation::Builtin(name) => Ok(RequiredModule::Builtin(name)),
+        ModuleLocation::Native(module) => Ok(RequiredModule::Native(module)),
         ModuleLocation::Json(source) => {
             resolver.record_use(importer, &source);
             let text = read_json(&resolver, &source).map_err(at_call)?;
@@ -132,6 +136,12 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
         ResolvedModule::Shell(ShellModule::Library(path)) => {
             let name = format!("{}{path}", library::SOURCE_PREFIX);
             resolver.locate(importer, &name).map(ModuleLocation::Source)
+        }
+        ResolvedModule::Host => {
+            let module = resolver.search.native_modules.get(path).cloned();
+            module
+                .map(ModuleLocation::Native)
+                .ok_or_else(|| not_found(resolver, path))
         }
         ResolvedModule::File(file) if has_extension(&file, "json") => {
             resolver.permitted_source(&file).map(ModuleLocation::Json)

@@ -73,6 +73,7 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
             match test.verdict {
                 Verdict::Failed => failed_now.entry(name).or_default().insert(file.seed),
                 Verdict::Passed | Verdict::Flaky => passed_now.insert(name),
+                Verdict::Skipped if test.has_failed_as_expected() => passed_now.insert(name),
                 Verdict::Unsupported | Verdict::Skipped => continue,
             };
             // Once a file's tests have run, drop its own entry, unless it has again failed outside its tests.

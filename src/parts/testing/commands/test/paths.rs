@@ -104,7 +104,7 @@ impl TestPaths {
             let tests = result.map_or(&[][..], |result| &result.tests);
             for name in self
                 .tests_in(file)
-                .filter(|name| tests.iter().all(|test| test.name != *name))
+                .filter(|name| tests.iter().all(|test| !test.is_named(name)))
             {
                 let functions = runner.test_names(file);
                 let remedy = match nearest(name, functions.iter()) {

@@ -1,9 +1,11 @@
 //! `test`: functions for running tests, and the registry through which the test runner learns what they record.
 //!
 //! `sequence` has the order of hooks and tests; `script_suite` runs a suite without the test runner.
-//! `failure_order` determines whether a failure came before an unsupported feature.
+//! `failure_order` determines whether a failure came before an unsupported feature. `requests` has what a test asks of
+//! the runner for its end.
 
 pub mod failure_order;
+pub mod requests;
 mod script_suite;
 pub mod sequence;
 
@@ -302,6 +304,10 @@ fn missing_feature(cluster: &Cluster, feature: &str) -> Result<Option<&'static s
             cluster.backend().capabilities().faults,
             "faults of the network need simulated or embedded servers",
         ),
+        "partitions" => (
+            cluster.backend().capabilities().partitions,
+            "partitions need simulated or embedded servers, or a harness that provides them",
+        ),
         "failure_points" => (
             get_from_leader(cluster, "/_admin/debug/failat")? == true,
             "this arangod is built without failure points",
@@ -310,7 +316,7 @@ fn missing_feature(cluster: &Cluster, feature: &str) -> Result<Option<&'static s
             get_from_leader(cluster, "/_api/version?details=true")?["details"]["replication2-enabled"] == "true",
             "this arangod is built without replication version 2",
         ),
-        _ => bail!("unknown feature '{feature}', expected faults, failure_points or replication2"),
+        _ => bail!("unknown feature '{feature}', expected faults, partitions, failure_points or replication2"),
     };
     if is_available { Ok(None) } else { Ok(Some(reason)) }
 }
@@ -356,8 +362,8 @@ pub(crate) mod natives {
     ///
     /// `test::skip_without(feature: string) -> ()`
     ///
-    /// The features are "faults" (network faults, which only servers inside this process have), "failure_points" and
-    /// "replication2" (which the releases of ArangoDB lack).
+    /// The features are "faults" (network faults, which only servers inside this process have), "partitions" (which a
+    /// harness may provide too), "failure_points" and "replication2" (which the releases of ArangoDB lack).
     /// Errors: `test.skipped`; `argument.invalid` for an unknown feature; those of `server.request`.
     ///
     /// ```rhai
@@ -369,6 +375,51 @@ pub(crate) mod natives {
             Some(reason) => skip(reason),
             None => Ok(()),
         }
+    }
+
+    /// Calls a function at the end of the running test, however that ends.
+    ///
+    /// `test::defer(cleanup: function) -> ()`
+    ///
+    /// The functions run in reverse order, after the dump of a failure and before `tear_down`, and only if that would
+    /// run. If one fails, so does the test, and the others still run.
+    /// Errors: `test.not_running` outside of a test and its `set_up`.
+    ///
+    /// ```rhai
+    /// fn test_lock() {
+    ///     assert(agency::cas("Test/lock", (), "ann"));
+    ///     test::defer(|| agency::remove("Test/lock"));
+    /// }
+    /// assert::throws(|| test::defer(|| 1), "test.not_running");
+    /// ```
+    fn defer(run: &Run, cleanup: FnPtr) -> Result<()> {
+        requests::change(run, "test::defer", |requests| requests.deferred.push(cleanup))
+    }
+
+    /// Declares that the rest of the running test fails, for example because of a known bug. The test goes on.
+    ///
+    /// `test::expect_failure(reason: string) -> ()`
+    ///
+    /// If it then fails, it is skipped with this reason, and if it passes, it has failed. With several seeds, one
+    /// failing seed is enough. A crash, a mistake in the script such as an unknown function, and a failure of a cleanup
+    /// still fail the test.
+    /// Errors: `test.not_running` outside of a test and its `set_up`.
+    ///
+    /// ```rhai
+    /// fn test_rounding() {
+    ///     test::expect_failure("floats are inexact");
+    ///     assert::equal(0.1 + 0.2, 0.4);
+    /// }
+    /// assert::throws(|| test::expect_failure("why"), "test.not_running");
+    /// ```
+    fn expect_failure(run: &Run, reason: &str) -> Result<()> {
+        let expected = requests::ExpectedFailure {
+            reason: reason.to_owned(),
+            earlier_failures: run.extension::<Failures>().count(),
+        };
+        requests::change(run, "test::expect_failure", |requests| {
+            requests.expected_failure.get_or_insert(expected);
+        })
     }
 
     /// Records an error as a failure of the running test, and continues.
