@@ -24,6 +24,7 @@ __all__ = [
     "SharedServers",
     "Shell",
     "TestRun",
+    "TestWitness",
     "__version__",
     "check_launch",
     "choose_target",
@@ -44,9 +45,21 @@ class ServerWatch:
     def end_announcements(self) -> None: ...
 
 @final
+class TestWitness:
+    def __new__(cls, shell: Shell) -> TestWitness: ...
+    def explain_failure(
+        self, name: str, file: PathLike[str], line: int | None, folder: PathLike[str]
+    ) -> dict[str, Any]: ...
+    @property
+    def is_attached(self) -> bool: ...
+    def heal(self) -> tuple[bool, list[str]]: ...
+    def has_recovered(self) -> bool: ...
+    def close(self) -> None: ...
+
+@final
 class SharedServers:
     def __new__(
-        cls, servers: dict[str, Any], actions: dict[str, Callable[[str], None]], start_timeout: float
+        cls, servers: dict[str, Any], actions: dict[str, Callable[..., None]], start_timeout: float
     ) -> SharedServers: ...
 
 @final

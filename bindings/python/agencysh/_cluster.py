@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from agencysh._agencysh import Agency, SharedServers, Shell, check_launch
 from agencysh._errors import AgencyshError
-from agencysh._harness import ServerControl, provided_actions
+from agencysh._harness import ServerActions, provided_actions
 from agencysh._manager import BaseCluster
 
 if TYPE_CHECKING:
@@ -79,16 +79,16 @@ class Cluster(BaseCluster):
 
     @classmethod
     def attach(
-        cls, servers: Mapping[str, Any], harness: ServerControl | None = None, start_timeout: float = 120
+        cls, servers: Mapping[str, Any], harness: ServerActions | None = None, start_timeout: float = 120
     ) -> Self:
-        """Attaches to servers that ``harness`` has started, and lets it perform all actions on them.
+        """Attaches to servers that ``harness`` has started, and lets it perform the actions of `ServerControl`.
 
         ``servers`` has any of ``agents``, ``dbservers`` and ``coordinators``. Each is a list of endpoints, or of dicts
-        with ``endpoint`` and ``name``; the default names are ``agent1``, ``dbserver1`` and so on. In their place,
-        ``single`` is the endpoint of a single server, whose name is ``single1``. It may also have the keywords of
-        `Shell` that concern a connection, such as ``endpoints``, ``jwt_secret``, ``username`` and ``proxy``. The
-        cluster also has the other servers that its agency lists, now or later. But only the listed ones are awaited,
-        and passed to ``harness``::
+        with ``endpoint``, and optionally ``name`` and ``log_file``. The default names are ``agent1``, ``dbserver1`` and
+        so on. In place of the lists, ``single`` is the endpoint of a single server, whose name is ``single1``. It may
+        also have the keywords of `Shell` that concern a connection, such as ``endpoints``, ``jwt_secret``, ``username``
+        and ``proxy``. The cluster also has the other servers that its agency lists, now or later. But only the listed
+        ones are awaited, and passed to ``harness``::
 
             with agencysh.Cluster.attach({"agents": endpoints}, harness) as cluster:
                 cluster.leader().kill()

@@ -5,22 +5,17 @@ from __future__ import annotations
 import functools
 import inspect
 import threading
-from typing import Callable, Protocol
+from typing import Any, Callable, Protocol
 
 _ACTIONS = ("kill", "stop", "restart", "suspend", "resume")
+_NETWORK_ACTIONS = ("partition", "heal")
 
 # The functions with which certain threads, by their ids, have another thread perform an action.
-RELAYS: dict[int, Callable[[Callable[[str], object], str], object]] = {}
+RELAYS: dict[int, Callable[..., object]] = {}
 
 
-class ServerControl(Protocol):
-    """The actions that a harness performs on its own servers. See `Cluster.attach`.
-
-    Inherit from this class and override the actions that you offer, or pass any object that has some of these methods.
-    Each gets the name of a server, and runs on the thread that has requested it, or on that of pytest. No deadline
-    interrupts it. An action other than `resume` fails if the same process still serves requests 10 s later.
-    Its exception becomes the ``__cause__`` of an `AgencyshError` of the kind ``cluster.harness_failed``.
-    """
+class ServerActions(Protocol):
+    """The methods of `ServerControl` that any object may have. Each gets the name of a server."""
 
     def kill(self, name: str, /) -> None:
         """Ends a server at once, and returns when it has ended."""
@@ -46,25 +41,58 @@ class ServerControl(Protocol):
         raise _not_provided("resume")
 
 
+class ServerControl(ServerActions, Protocol):
+    """The actions that a harness performs on its own servers. See `Cluster.attach`.
+
+    Inherit from this class and override the actions that you offer. Any other object may have `kill`, `stop`,
+    `restart`, `suspend` and `resume`, but its `partition` and `heal` are never called. An action runs on the thread
+    that has requested it, or on that of pytest. No deadline interrupts it. One on a server, other than `resume`, fails
+    if the same process still serves requests 10 s later. An exception becomes the ``__cause__`` of an `AgencyshError`
+    of the kind ``cluster.harness_failed``.
+    """
+
+    def partition(self, groups: list[list[str]], /) -> None:
+        """Keeps the servers in different groups from reaching each other, even after a restart. It needs `heal` too.
+
+        This process still has to reach all of them. The name of each listed server is in exactly one group, and an
+        earlier partition has been healed.
+        """
+        raise _not_provided("partition")
+
+    def heal(self) -> None:
+        """Ends the partition. It is called only if there is one."""
+        raise _not_provided("heal")
+
+
 def _not_provided(action: str) -> NotImplementedError:
     return NotImplementedError(f"this harness does not provide '{action}'")
 
 
-def _act(action: str, method: Callable[[str], object], name: str) -> None:
+def _act(action: str, method: Callable[..., object], *arguments: object) -> None:
     relay = RELAYS.get(threading.get_ident())
-    result = method(name) if relay is None else relay(method, name)
+    result = method(*arguments) if relay is None else relay(method, *arguments)
     if inspect.iscoroutine(result):
         result.close()
     if inspect.isawaitable(result):
         raise TypeError(f"the harness's '{action}' returned an awaitable: finish the action before returning")
 
 
-def provided_actions(harness: ServerControl | None) -> dict[str, Callable[[str], None]]:
+def _own_method(harness: ServerActions | None, action: str) -> Any:
+    method = getattr(harness, action, None)
+    return None if getattr(method, "__func__", None) is getattr(ServerControl, action) else method
+
+
+def provided_actions(harness: ServerActions | None) -> dict[str, Callable[..., None]]:
     """Returns the methods that a harness implements, by name."""
-    actions: dict[str, Callable[[str], None]] = {}
-    for action in _ACTIONS:
-        method = getattr(harness, action, None)
-        if method is None or getattr(method, "__func__", None) is getattr(ServerControl, action):
+    names = list(_ACTIONS)
+    # On any other object, or alone, these names may mean something else.
+    if ServerControl in type(harness).__mro__ and all(_own_method(harness, name) for name in _NETWORK_ACTIONS):
+        names.extend(_NETWORK_ACTIONS)
+
+    actions: dict[str, Callable[..., None]] = {}
+    for action in names:
+        method = _own_method(harness, action)
+        if method is None:
             continue
 
         # Calling a coroutine function would seem to succeed, and do nothing.

@@ -14,10 +14,10 @@ For example::
         agency_cluster.leader().kill()
         assert agency_cluster.agency.get("Plan/Version") == 1
 
-The report of a failed test contains the path of an agency dump, and for simulated servers the command that repeats it
-with the same seed. The Rhai tests that ``agencysh test`` finds are tests of pytest as well, and so are
-those of jsunity files that the command line names or the setting ``agencysh_js_files`` matches. The options
-``--agencysh-…`` are in ``pytest --help``.
+The report of a failed test contains its timeline, the path of an agency dump, and for simulated servers the command
+that repeats it with the same seed. A cluster that outlives it is healed. The Rhai tests that ``agencysh test`` finds
+are tests of pytest as well, and so are those of jsunity files that the command line names or the setting
+``agencysh_js_files`` matches. The options ``--agencysh-…`` are in ``pytest --help``.
 
 pytest loads this plugin in every run, so the hooks import the rest of the package only when a test needs it.
 """
@@ -229,13 +229,15 @@ def agency_shell(
 ) -> Iterator[Shell]:
     """An agencysh.Shell whose scripts use the agency of the fixture ``agency``, without its path prefix.
 
-    Embedded and simulated servers are started for this test alone, as scripts may do anything with them.
+    Embedded and simulated servers are started for this test alone, as scripts may do anything with them. Modules are
+    found as ``agencysh.toml`` says for the file of the test.
     """
     from agencysh._pytest.session import session_of
 
     servers, _ = _agencysh_servers
     session = session_of(request.config)
     settings = {"deadline": session.deadline, **session.target.route, **agency_shell_settings}
+    settings["_project_of"] = request.node.path
     # servers of which only the endpoints are known tell nobody but this shell what they lack
     with unsupported.watched(request.config, servers.shell(**settings)) as shell:
         yield shell
@@ -253,6 +255,14 @@ def _watch_servers(item: pytest.Item, of_test: dict[int, ServerWatch]) -> None:
         from agencysh._pytest import watches
 
         watches.begin_test(item, of_test)
+
+
+def _witness(item: pytest.Item, new_value: object = None) -> None:
+    # not loaded means not used, and the runner has its own hosts for a script
+    if "agencysh._cluster" in sys.modules and item.path.suffix not in _SCRIPT_SUFFIXES:
+        from agencysh._pytest import witnesses
+
+        witnesses.watch(item, new_value)
 
 
 def _report_lost_servers(item: pytest.Item, of_test: dict[int, ServerWatch], outcome: Any) -> None:
@@ -276,9 +286,23 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
 
     of_test: dict[int, ServerWatch] = {}
     _watch_servers(item, of_test)
-    with private_api.after_getfixturevalue(item, lambda: _watch_servers(item, of_test)):
+
+    def watch_new_fixture() -> None:
+        _watch_servers(item, of_test)
+        _witness(item)
+
+    with private_api.after_getfixturevalue(item, watch_new_fixture):
         outcome = yield
     _report_lost_servers(item, of_test, outcome)
+
+
+@pytest.hookimpl(tryfirst=True, specname="pytest_runtest_call")
+def pytest_runtest_call_begin(item: pytest.Item) -> None:
+    # not loaded means not used
+    witnesses = sys.modules.get("agencysh._pytest.witnesses")
+    if witnesses is not None:
+        witnesses.skip_if_broken(item, is_script=item.path.suffix in _SCRIPT_SUFFIXES)
+    _witness(item)
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -307,14 +331,16 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         return
 
     # not loaded means not used
-    dumps = sys.modules.get("agencysh._pytest.dumps")
-    report: pytest.TestReport = outcome.get_result()
-    if dumps is not None and report.failed:
-        dumps.attach_to(item, report)
+    if "agencysh._cluster" in sys.modules:
+        from agencysh._pytest import witnesses
+
+        witnesses.complete(item, call, outcome.get_result())
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+    if request.scope == "function":
+        _witness(request.node)
     outcome = yield
     if request.fixturename == "agency_cluster" and fixturedef.func.__module__ != __name__ and outcome.excinfo is None:
         from agencysh._pytest import harnesses
@@ -324,9 +350,12 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
 
     # not loaded means not used
     if "agencysh._cluster" in sys.modules and outcome.excinfo is None:
-        from agencysh._pytest import watches
+        from agencysh._pytest import watches, witnesses
 
         watches.begin_fixture(request, outcome.get_result())
+        witnesses.heal_before_end_of(request, outcome.get_result())
+        if request.scope == "function":
+            _witness(request.node, outcome.get_result())
 
     # not loaded means not used
     scripts = sys.modules.get("agencysh._pytest.scripts")
@@ -348,6 +377,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     unsupported.require_a_pass(session)
 
     # not loaded means not used
-    sessions = sys.modules.get("agencysh._pytest.session")
-    if sessions is not None:
-        sessions.close(session.config)
+    for name in ("witnesses", "session"):
+        module = sys.modules.get(f"agencysh._pytest.{name}")
+        if module is not None:
+            module.close(session.config)

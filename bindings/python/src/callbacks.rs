@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use agencysh::unstable::{NativeError, RunControl, lock};
+use agencysh::unstable::{NativeError, RunControl, WitnessSlot, lock};
 use agencysh::{HostError, InterruptHandle, Stop};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -48,14 +48,14 @@ struct Exceptions {
 }
 
 impl Callbacks {
-    pub(crate) fn new() -> Self {
+    pub(crate) fn new(witness: Arc<WitnessSlot>) -> Self {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         Self {
             shell: NEXT.fetch_add(1, Ordering::Relaxed),
             interrupts: OnceLock::new(),
             exceptions: Mutex::default(),
             functions: Mutex::default(),
-            handles: Handles::default(),
+            handles: Handles::new(witness),
         }
     }
 

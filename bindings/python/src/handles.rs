@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Instant;
 
 use agencysh::unstable::handle::{self, HandleType};
-use agencysh::unstable::{AgencyClient, Cluster, cluster_of_scripts, lock, rebind_handle};
+use agencysh::unstable::{AgencyClient, Cluster, WitnessSlot, cluster_of_scripts, lock, rebind_handle};
 use pyo3::exceptions::{PyTypeError, PyValueError};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -24,14 +24,24 @@ use crate::timeouts::deadline_within;
 type Slot = Mutex<Option<Dynamic>>;
 
 /// The handles and agencies that one shell has passed to Python.
-#[derive(Default)]
 pub(crate) struct Handles {
+    /// Shared by all shells on the same servers.
+    pub(crate) witness: Arc<WitnessSlot>,
     shell: OnceLock<Py<PyWeakrefReference>>,
     slots: Mutex<Vec<Weak<Slot>>>,
     pools: Mutex<Vec<Weak<ClientPool>>>,
 }
 
 impl Handles {
+    pub(crate) fn new(witness: Arc<WitnessSlot>) -> Self {
+        Self {
+            witness,
+            shell: OnceLock::new(),
+            slots: Mutex::default(),
+            pools: Mutex::default(),
+        }
+    }
+
     /// Sets the shell that runs the methods of the handles.
     pub(crate) fn set_shell(&self, shell: &Bound<'_, Shell>) -> PyResult<()> {
         let shell = PyWeakrefReference::new(shell.as_any())?.unbind();
@@ -115,7 +125,7 @@ impl Handles {
 
     /// Creates the clients of an agency, which are interrupted and closed with the shell.
     pub(crate) fn new_pool(&self, client: AgencyClient, servers: Option<Cluster>) -> Arc<ClientPool> {
-        track(&self.pools, ClientPool::new(client, servers))
+        track(&self.pools, ClientPool::new(client, servers, Arc::clone(&self.witness)))
     }
 
     /// The clients of all agencies that are in use.

@@ -19,15 +19,38 @@ impl ServerControl for Actions {
     }
 
     fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
-        let function = self.0.get(action.name()).ok_or("the harness lacks this action")?;
-        agencysh::unstable::on_caller_stack(|| attach_unless_exiting(|py| call(py, function, server)).ok())
+        self.call(action.name(), |function| function.call1((server,)).map(drop))
+    }
+
+    fn supports_partitions(&self) -> bool {
+        self.0.contains_key("partition")
+    }
+
+    fn partition(&self, groups: &[Vec<String>]) -> Result<(), Box<dyn Error + Send + Sync>> {
+        self.call("partition", |function| function.call1((groups,)).map(drop))
+    }
+
+    fn heal(&self) -> Result<(), Box<dyn Error + Send + Sync>> {
+        self.call("heal", |function| function.call0().map(drop))
+    }
+}
+
+impl Actions {
+    /// Passes the function of an action to `call`.
+    fn call(
+        &self,
+        action: &str,
+        call: impl FnOnce(&Bound<'_, PyAny>) -> PyResult<()> + Send,
+    ) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let function = self.0.get(action).ok_or("the harness lacks this action")?;
+        agencysh::unstable::on_caller_stack(|| attach_unless_exiting(|py| outcome(py, call(function.bind(py)))).ok())
             .ok_or("Python has shut down")?
             .map_err(Into::into)
     }
 }
 
-fn call(py: Python<'_>, function: &Py<PyAny>, server: &str) -> Result<(), HarnessException> {
-    let Err(exception) = function.call1(py, (server,)) else {
+fn outcome(py: Python<'_>, result: PyResult<()>) -> Result<(), HarnessException> {
+    let Err(exception) = result else {
         return Ok(());
     };
 

@@ -1,10 +1,11 @@
 //! Keyword arguments of `Shell`.
 
 use std::collections::HashMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use agencysh::unstable::target_choice::{self, RunKind, TargetSetting};
-use agencysh::unstable::{ConnectionSettings, decode_document, share_cluster};
+use agencysh::unstable::{ConnectionSettings, WitnessSlot, decode_document, share_cluster, with_project_modules};
 use agencysh::{HostBuilder, LaunchOptions};
 use pyo3::exceptions::{PyTypeError, PyValueError};
 use pyo3::prelude::*;
@@ -42,9 +43,10 @@ fn json_settings() -> impl Iterator<Item = &'static str> {
     HOST_SETTINGS.iter().copied().chain(ConnectionSettings::NAMES)
 }
 
-/// The settings whose values are Python objects. Only the pytest plugin uses `_cluster_of`: it is another shell with
-/// the same `endpoints` or `topology`, whose cluster this one shares.
-const OBJECT_SETTINGS: &[&str] = &["cluster", "functions", "output", "_cluster_of"];
+/// The settings whose values are Python objects. Only the pytest plugin uses the last two. `_cluster_of` is another
+/// shell with the same `endpoints` or `topology`, whose cluster this one shares. `_project_of` is a file whose
+/// `agencysh.toml` says where modules are.
+const OBJECT_SETTINGS: &[&str] = &["cluster", "functions", "output", "_cluster_of", "_project_of"];
 
 /// Keyword arguments of `Shell`.
 pub(crate) struct ShellSettings<'py>(HashMap<String, Bound<'py, PyAny>>);
@@ -67,6 +69,23 @@ impl<'py> ShellSettings<'py> {
     /// Returns a setting, unless it is missing or None.
     pub(crate) fn get(&self, name: &str) -> Option<Bound<'py, PyAny>> {
         self.0.get(name).filter(|value| !value.is_none()).cloned()
+    }
+
+    /// Returns the slot for a witness that the shell shares with the one whose servers it gets, or else a new one.
+    pub(crate) fn witness_slot(&self, py: Python<'py>) -> PyResult<Arc<WitnessSlot>> {
+        let _guard = ExitGuard::new()?;
+        let mut other = self.get("_cluster_of");
+        if let Some(cluster) = self.get("cluster")
+            && let Some(value) = cluster.getattr_opt("_script_value")?
+        {
+            other = Some(value.getattr("shell")?);
+        }
+        match other {
+            Some(other) => Ok(Arc::clone(
+                &other.cast::<Shell>()?.get().open(py)?.callbacks.handles.witness,
+            )),
+            None => Ok(Arc::default()),
+        }
     }
 
     /// Creates the host builder.
@@ -101,6 +120,10 @@ impl<'py> ShellSettings<'py> {
             let other = other.cast::<Shell>()?.get().open(py)?;
             let sharing = other.with_host(py, |host| share_cluster(builder, host))?;
             builder = sharing.ok_or_else(|| errors::closed(py, "shell"))?;
+        }
+        if let Some(file) = self.get("_project_of") {
+            builder = with_project_modules(builder, &file.extract::<PathBuf>()?)
+                .map_err(|error| errors::from_host(py, &error))?;
         }
         if let Some(functions) = self.get("functions") {
             for (name, module) in functions::modules(&functions, callbacks)? {

@@ -10,7 +10,7 @@ use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
 use pyo3::types::{PyDict, PyTuple};
-use rhai::Scope;
+use rhai::{Dynamic, Scope};
 
 use crate::agency::Agency;
 use crate::callbacks::Callbacks;
@@ -51,7 +51,7 @@ impl Shell {
         };
 
         let spare = Bound::new(py, Self::default())?;
-        let callbacks = Arc::new(Callbacks::new());
+        let callbacks = Arc::new(Callbacks::new(Arc::clone(&open.callbacks.handles.witness)));
         callbacks.handles.set_shell(&spare)?;
         let host = py
             .detach(|| builder.build())
@@ -105,7 +105,7 @@ impl Shell {
         let seconds = settings.get("deadline").and_then(|seconds| seconds.extract().ok());
         let run_timeout = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
 
-        let callbacks = Arc::new(Callbacks::new());
+        let callbacks = Arc::new(Callbacks::new(settings.witness_slot(py)?));
         callbacks.handles.set_shell(slf)?;
         let builder = settings.builder(py, &callbacks)?;
         let host = py
@@ -178,13 +178,44 @@ impl Shell {
         timeout: Option<f64>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let open = self.open(py)?;
-        let converted = arguments.iter().enumerate().map(|(index, argument)| {
-            dynamic(&argument, &open.callbacks).map_err(|error| error.into_error(&format!("argument {}", index + 1)))
-        });
-        let converted = converted.collect::<PyResult<Vec<_>>>()?;
-
+        let arguments = script_arguments(arguments, &open)?;
         open.run(py, timeout, |host, timeout| {
-            Ok(call_function(host, function, converted, timeout)?.value)
+            Ok(call_function(host, function, arguments, timeout)?.value)
+        })
+    }
+
+    /// Imports a module as scripts do, and returns a Python module whose attributes are its functions.
+    ///
+    /// They run in this shell, with its deadline, and their doc comments are their help. If the file has changed,
+    /// another call loads it again. Errors: an `AgencyshError` of the kind ``import.not_found``; those of the module::
+    ///
+    ///     with agencysh.Shell(modules={"helpers": "fn twice(n) { 2 * n }"}) as other:
+    ///         assert other.module("helpers").twice(21) == 42
+    fn module<'py>(slf: &Bound<'py, Self>, py: Python<'py>, name: &str) -> PyResult<Bound<'py, PyAny>> {
+        let mut description = serde_json::Value::Null;
+        slf.get().open(py)?.run(py, None, |host, _| {
+            description = agencysh::unstable::import_module(host, name)?;
+            Ok(Dynamic::UNIT)
+        })?;
+
+        let _guard = ExitGuard::new()?;
+        let create = py.import("agencysh._script_module")?.getattr("create")?;
+        create.call1((slf, name, from_json(py, &description)?))
+    }
+
+    /// For `module`: calls one of its functions.
+    #[pyo3(name = "_call_in_module")]
+    fn call_in_module<'py>(
+        &self,
+        py: Python<'py>,
+        module: &str,
+        function: &str,
+        arguments: &Bound<'py, PyTuple>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        let open = self.open(py)?;
+        let arguments = script_arguments(arguments, &open)?;
+        open.run(py, None, |host, _| {
+            Ok(agencysh::unstable::call_in_module(host, module, function, arguments)?.value)
         })
     }
 
@@ -387,6 +418,12 @@ impl Shell {
         Ok(file)
     }
 
+    /// For the pytest plugin: a number that all shells on the same servers have; None if the shell is closed.
+    #[pyo3(name = "_servers_key")]
+    fn servers_key(&self, py: Python<'_>) -> Option<usize> {
+        Some(Arc::as_ptr(&self.open(py).ok()?.callbacks.handles.witness).addr())
+    }
+
     /// For the pytest plugin: interrupts the running test, but not its run.
     #[pyo3(name = "_interrupt_test")]
     fn interrupt_test(&self, py: Python<'_>) -> PyResult<()> {
@@ -523,6 +560,14 @@ impl Shell {
         drop((kind, error, trace));
         self.close(py)
     }
+}
+
+/// Converts the arguments of a call.
+fn script_arguments(arguments: &Bound<'_, PyTuple>, open: &OpenShell) -> PyResult<Vec<Dynamic>> {
+    let converted = arguments.iter().enumerate().map(|(index, argument)| {
+        dynamic(&argument, &open.callbacks).map_err(|error| error.into_error(&format!("argument {}", index + 1)))
+    });
+    converted.collect()
 }
 
 const BUSY_KIND: &str = "host.busy";

@@ -29,7 +29,8 @@ use crate::values::from_json;
 ///   unsupported outside of tests.
 /// * A test has ``test`` (the name of the function), ``verdict`` (``"passed"``, ``"flaky"``, ``"failed"``,
 ///   ``"unsupported"``, ``"skipped"``), ``attempts``, ``duration``, ``set_up``, ``tear_down``, ``failures``,
-///   ``skip_reason``, ``output``, ``notes``, ``unsupported`` (a list of what the emulator lacks).
+///   ``skip_reason``, ``expected_failure`` (true if it is skipped for that reason), ``output``, ``notes``,
+///   ``timeline`` with its ``timeline_summary``, and ``unsupported`` (a list of what the emulator lacks).
 /// * A failure has ``phase`` and the attributes of an `AgencyshError`.
 ///
 /// The object is true for a success. Otherwise it is the ``run`` of `TestsFailed`::

@@ -84,3 +84,30 @@ def test_an_action_that_returns_an_awaitable_fails(harness):
         leader = cluster.leader()
         with pytest.raises(agencysh.AgencyshError, match="returned an awaitable"):
             leader.kill()
+
+
+class Network:
+    def __init__(self, servers):
+        self.partition, self.heal = servers.partition, servers.heal
+
+
+class OfferedNetwork(Network, agencysh.ServerControl):
+    pass
+
+
+@pytest.mark.parametrize("kind", [Network, OfferedNetwork])
+def test_only_a_subclass_offers_partitions(kind):
+    with agencysh.Cluster(agents=3) as own:
+        servers = {"agents": [agent.url for agent in own.servers()]}
+        with agencysh.Cluster.attach(servers, kind(own)) as cluster:
+            assert cluster.capabilities()["partitions"] == (kind is OfferedNetwork)
+            leader = cluster.leader()
+            if kind is Network:
+                with pytest.raises(agencysh.AgencyshError) as raised:
+                    cluster.partition([[leader]])
+                assert raised.value.kind == "cluster.unsupported"
+            else:
+                cluster.partition([[leader]])
+                cluster.agency.set("x", 1)
+                assert cluster.leader() != leader
+            cluster.heal()

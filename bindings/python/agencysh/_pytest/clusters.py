@@ -126,7 +126,7 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
         except (Exception, pytest.fail.Exception):
             # the cluster is stopped before there is a report; a failed dump must not hide the failure
             with contextlib.suppress(Exception):
-                print(f"{dumps.SECTION}: {started.dump(folder, request.node.nodeid)}")
+                print(f"{dumps.SECTION}: {started.cluster.within(dumps.TIMEOUT).dump(folder).absolute()}")
             raise
 
 

@@ -1,4 +1,4 @@
-"""Agency dumps of failed tests."""
+"""The dump and the timeline in the report of a failed test."""
 
 from __future__ import annotations
 
@@ -7,17 +7,15 @@ import hashlib
 import os
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Optional
+from typing import TYPE_CHECKING, Any, Optional
 
 import pytest
 
 from . import private_api
 
 if TYPE_CHECKING:
-    from agencysh import Shell
-
     from .servers import Servers
 
 # Name of the report section, and of the property in JUnit XML.
@@ -30,12 +28,9 @@ TIMEOUT = 30.0
 # Leaves room for a suffix in a file name.
 _MAX_NAME_LENGTH = 120
 
-_SCRIPT = """
-let arguments = env::args();
-let source = if arguments[2] == "cluster" { cluster::current() } else { agency::current() };
-let options = #{ output: arguments[0], test: arguments[1], reason: "test_failed", timeout: 20, request_timeout: 5 };
-dump::agency(source, options).archive
-"""
+# The beginnings of the runner's notes about a dump.
+_DUMP_NOTE = "the agency dump is in "
+_NO_DUMP_NOTE = "cannot dump the agency: "
 
 
 def folder_of(config: pytest.Config, nodeid: str) -> Path:
@@ -64,12 +59,6 @@ def name_of(nodeid: str) -> str:
     return f"{plain[:_MAX_NAME_LENGTH]}-{digest}"
 
 
-def take(shell: Shell, folder: Path, test: str, source: str) -> Path:
-    """Dumps the shell's ``"agency"`` or ``"cluster"`` and returns the path of the archive."""
-    folder.mkdir(parents=True, exist_ok=True)
-    return Path(shell.run_text(_SCRIPT, str(folder), test, source, name="<dump>")).absolute()
-
-
 # Servers of a test, module or session that can be dumped, most specific last, with the fixture that provides them;
 # None if all tests use them.
 _SOURCES = pytest.StashKey["list[tuple[Optional[str], Servers]]"]()
@@ -86,7 +75,8 @@ def registered(node: pytest.Item | pytest.Collector, source: Servers, fixture: O
         sources.remove((fixture, source))
 
 
-def _sources_of(item: pytest.Item) -> list[Servers]:
+def sources_of(item: pytest.Item) -> list[Servers]:
+    """Returns the registered servers of a test, the most specific ones last."""
     fixtures = private_api.used_fixtures(item)
     sources = (source for node in item.listchain() for source in node.stash.get(_SOURCES, []))
     return [source for fixture, source in sources if fixture is None or fixture in fixtures]
@@ -104,27 +94,39 @@ def attach_seed(node: pytest.Item | pytest.File, report: pytest.TestReport, seed
     report.sections.append(("agencysh seed", f"to repeat with the same seed: {command}"))
 
 
-def attach_to(item: pytest.Item, report: pytest.TestReport) -> None:
-    """Takes a dump for a failed test and adds its path to the report."""
-    sources = _sources_of(item)
-    if not sources or dict(item.user_properties).get(PROPERTY) is not None:
-        return
+def attach(item: pytest.Item, report: pytest.TestReport, result: Mapping[str, Any]) -> None:
+    """Adds timeline, notes and dump to the report of a failed test. `result` is a test of `agencysh.TestRun`."""
+    notes = []
+    for note in result["notes"]:
+        if note.startswith(_DUMP_NOTE):
+            archive = str(Path(note[len(_DUMP_NOTE) :]).absolute())
+            report.sections.append((SECTION, archive))
+            _add_property(item, report, PROPERTY, archive)
+        elif note.startswith(_NO_DUMP_NOTE):
+            report.sections.append((SECTION, note))
+        else:
+            notes.append(f"note: {note}")
 
-    if sources[-1].seed is not None:
-        attach_seed(item, report, sources[-1].seed)
+    timeline = result["timeline_summary"].rstrip()
+    for title, text in (("agencysh timeline", timeline), ("agencysh notes", "\n".join(notes))):
+        # JUnit XML has the sections of the failure, but not those of the report
+        add_to_failure = getattr(report.longrepr, "addsection", None)
+        if text and add_to_failure is not None:
+            add_to_failure(title, text)
+        elif text:
+            report.sections.append((title, text))
+            _add_property(item, report, title.replace(" ", "_"), text)
 
-    try:
-        archive = sources[-1].dump(folder_of(item.config, item.nodeid), item.nodeid)
-    except Exception as error:
-        # must not hide the failure of the test
-        report.sections.append((SECTION, f"cannot dump the agency: {error}"))
-    else:
-        attach(item, report, archive)
+
+def attach_healing(item: pytest.Item, report: pytest.TestReport, notes: list[str]) -> None:
+    """Adds the notes of the healing to the report of a teardown."""
+    text = "\n".join(f"note: {note}" for note in notes)
+    # pytest shows only the sections of a teardown that have this word in their titles
+    report.sections.append(("agencysh notes after teardown", text))
+    _add_property(item, report, "agencysh_healing", text)
 
 
-def attach(item: pytest.Item, report: pytest.TestReport, archive: Path) -> None:
-    """Adds the path of a dump to a report."""
-    report.sections.append((SECTION, str(archive)))
+def _add_property(item: pytest.Item, report: pytest.TestReport, name: str, value: str) -> None:
     # JUnit XML contains the properties of the test's last report
-    item.user_properties.append((PROPERTY, str(archive)))
-    report.user_properties.append((PROPERTY, str(archive)))
+    item.user_properties.append((name, value))
+    report.user_properties.append((name, value))

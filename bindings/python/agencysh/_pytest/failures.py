@@ -34,6 +34,8 @@ def rendered(failure: Mapping[str, Any]) -> str:
     lines.extend(_context(failure))
     if failure.get("hint"):
         lines.append(f"  = help: {failure['hint']}")
+    for section in failure.get("sections") or ():
+        lines.extend([f"{section['title']}:", *(f"  {line}" for line in section["text"].splitlines())])
     return "\n".join(lines)
 
 

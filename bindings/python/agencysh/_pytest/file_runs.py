@@ -182,16 +182,17 @@ class FileRun:
             return {name: self._relayed(member) for name, member in functions.items()}
         return functools.partial(self._relay, functions) if callable(functions) else functions
 
-    def _relay_action(self, action: Callable[[str], object], server: str) -> object:
+    def _relay_action(self, action: Callable[..., object], *arguments: object) -> object:
         """To a script, an outcome in an action is an error that it may catch. So a failure also interrupts it."""
         try:
-            return self._relay(action, server)
+            return self._relay(action, *arguments)
         except _errors.TestEnded as ended:
             if ended.kind == "test.skipped":
                 self._skips[self._running] = ended.message
             else:
                 self._shell._interrupt_test()
-                print(f"the harness's action for {server} has failed: {ended.message}")
+                subject = arguments[0] if arguments else "the network"
+                print(f"the harness's action for {subject} has failed: {ended.message}")
             raise
 
     def _work(self) -> None:

@@ -46,11 +46,8 @@ _NIGHTLY = "nightly"
 # The description of a marker that is registered for a tag.
 _TAG = "tag in the name of a script"
 
-# Prefix of a note with the path of a dump.
-_DUMP_NOTE = "the agency dump is in "
-
-# The dumps of a failed test.
-_ARCHIVES = pytest.StashKey["list[Path]"]()
+# The result of a test, until its report is complete.
+_RESULT = pytest.StashKey["Optional[dict[str, Any]]"]()
 
 
 def is_test_file(path: Path, parent: pytest.Collector) -> bool:
@@ -328,13 +325,7 @@ def _report(item: pytest.Item, result: dict[str, Any], outside: list[dict[str, A
     if result["output"]:
         item.add_report_section("call", "stdout", result["output"])
 
-    archives = []
-    for note in result["notes"]:
-        if note.startswith(_DUMP_NOTE):
-            archives.append(Path(note[len(_DUMP_NOTE) :]))
-        else:
-            item.add_report_section("call", "notes", note)
-    item.stash[_ARCHIVES] = archives
+    item.stash[_RESULT] = result
 
     if result["verdict"] == "unsupported":
         unsupported.record(item.config, result["unsupported"])
@@ -346,23 +337,29 @@ def _report(item: pytest.Item, result: dict[str, Any], outside: list[dict[str, A
         pytest.xfail(failed[0]["message"])
     if failed:
         pytest.fail(failures.rendered_all(failed), pytrace=False)
+    if result["expected_failure"]:
+        pytest.xfail(result["skip_reason"])
     if result["verdict"] == "skipped":
         pytest.skip(result["skip_reason"])
 
 
 def complete(item: pytest.Item, report: pytest.TestReport) -> None:
-    """Adds seed, dumps and the location of a skipped test to a report."""
+    """Adds seed, timeline, dumps and the location of a skipped test to a report."""
     if report.when != "call" or not isinstance(item.parent, ScriptFile):
         return
 
     if report.skipped and isinstance(report.longrepr, tuple):
         report.longrepr = (str(item.path), (item.location[1] or 0) + 1, report.longrepr[2])
-    if report.failed:
-        if item.parent.seed is not None:
-            # the whole file, as its tests share the servers
-            dumps.attach_seed(item.parent, report, item.parent.seed)
-        for archive in item.stash.get(_ARCHIVES, []):
-            dumps.attach(item, report, archive.absolute())
+    if report.failed and item.parent.seed is not None:
+        # the whole file, as its tests share the servers
+        dumps.attach_seed(item.parent, report, item.parent.seed)
+
+    result = item.stash.get(_RESULT, None)
+    item.stash[_RESULT] = None
+    if result is not None and report.failed:
+        dumps.attach(item, report, result)
+    elif result is not None and result["notes"]:
+        report.sections.append(("Captured notes call", "\n".join(result["notes"])))
 
 
 def _tags_of(config: pytest.Config, path: Path) -> list[str]:

@@ -7,7 +7,6 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional
 
-from . import dumps
 from .options import Target
 
 if TYPE_CHECKING:
@@ -29,6 +28,8 @@ class Servers:
 
     #: the seed, if they are simulated
     seed: Optional[int] = None
+    #: a shell that is open for as long as these servers are in use
+    owner: Shell
     #: the settings of `agencysh.Shell` that select these servers
     _settings: dict[str, Any]
 
@@ -45,11 +46,6 @@ class Servers:
         shell.limit = deadline
         return shell
 
-    def dump(self, folder: Path, test: str) -> Path:
-        """Takes a dump and returns the path of the archive."""
-        with self.shell(dumps.TIMEOUT) as shell:
-            return dumps.take(shell, folder, test, "cluster" if "cluster" in self._settings else "agency")
-
     def is_unchanged(self) -> bool:
         """Returns whether all servers are still the initial ones and running, as far as known."""
         return True
@@ -64,6 +60,7 @@ class ClusterServers(Servers):
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
+        self.owner = cluster._script_value.shell
         self.seed = cluster.seed
         self._settings = {"cluster": cluster}
 
@@ -114,7 +111,7 @@ class RunningServers(Servers):
         from agencysh import Shell
 
         self._settings = settings
-        self._shell = Shell(permissions="all", **self._settings)
+        self.owner = Shell(permissions="all", **self._settings)
         try:
             (self.agency if deadline is None else self.agency.within(deadline)).leader()
         except BaseException:
@@ -123,12 +120,12 @@ class RunningServers(Servers):
 
     @property
     def agency(self) -> Agency:
-        return self._shell.agency
+        return self.owner.agency
 
     @functools.cached_property
     def cluster(self) -> Cluster:
         """The servers that the agency knows."""
-        return self._shell.cluster
+        return self.owner.cluster
 
     def close(self) -> None:
-        self._shell.close()
+        self.owner.close()

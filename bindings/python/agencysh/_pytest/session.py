@@ -69,6 +69,13 @@ class Session:
         if servers is not None:
             servers.close()
 
+    def discard_if_own(self, shell: Shell) -> bool:
+        """Calls `discard` if the shared servers are those of a shell, and can be replaced. Returns whether they are."""
+        is_own = self.target.is_own and self._shared is not None and self._shared.owner is shell
+        if is_own:
+            self.discard()
+        return is_own
+
     def close(self) -> None:
         """Cleans up after the last test."""
         try:

@@ -272,7 +272,6 @@ def test_a_server_that_goes_outside_of_a_watched_test_fails_the_next_one(suite):
 
         def test_crash_in_fixture(crashing): pass
         def test_reported_once(agency_cluster, own):
-            own.find("dbserver1").restart()
             kept.extend([agency_cluster.find("dbserver1"), own.find("dbserver1")])
         def test_unwatched_announces():
             kept[0].expect_down()

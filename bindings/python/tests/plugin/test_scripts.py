@@ -118,7 +118,7 @@ def test_syntax_errors_are_collection_errors_with_location(suite):
     result.stdout.fnmatch_lines(
         ["*error[[]script.syntax[]]:*", "  --> *some_test.rhai:2:*", "2 | fn test_b() { let = 1; }"]
     )
-    result.stdout.fnmatch_lines(["*test_c takes no argument*", "  --> *test_shape.rhai:1:1"])
+    result.stdout.fnmatch_lines(["*test_c has parameters, but no values*", "  --> *test_shape.rhai:1:1"])
 
 
 def test_tests_are_selected_by_id_keyword_and_marker(suite):
