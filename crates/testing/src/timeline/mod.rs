@@ -27,6 +27,9 @@ use agencysh_natives::cluster::activity::ClusterChange;
 pub(crate) use collect::TestStart;
 pub use elections::FailedElection;
 
+/// How the effect of a write ends if it has left the tree as it was.
+const NO_EFFECT: &str = ", which changes nothing";
+
 /// The events from `set_up` until a failure. `Display` prints a line for each entry.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Timeline {
@@ -120,6 +123,10 @@ impl TestRequest {
     /// Returns whether it has succeeded and may have changed something.
     fn is_change(&self) -> bool {
         !self.outcome.is_failure() && !self.is_read
+    }
+
+    fn has_no_effect(&self) -> bool {
+        self.effect.as_ref().is_some_and(|effect| effect.ends_with(NO_EFFECT))
     }
 }
 

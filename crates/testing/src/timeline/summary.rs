@@ -142,8 +142,8 @@ fn polling_text<'a>(kinds: impl Iterator<Item = &'a EntryKind>) -> String {
 enum Similarity<'a> {
     /// Reads, and attempts that found a server unavailable, whichever server they went to.
     Polling,
-    /// Successful writes with this method, to these keys if they went to the agency.
-    Writes(&'a str, &'a [String]),
+    /// Successful writes with this method, to these keys if they went to the agency, and whether they had no effect.
+    Writes(&'a str, &'a [String], bool),
     Requests {
         server: &'a str,
         method: &'a str,
@@ -171,7 +171,7 @@ impl<'a> Similarity<'a> {
         match &entry.kind {
             EntryKind::Request(request) if entry.line.is_some() && is_polling(request) => Self::Polling,
             EntryKind::Request(request) if request.is_change() && !request.is_repeat => {
-                Self::Writes(&request.method, &request.keys)
+                Self::Writes(&request.method, &request.keys, request.has_no_effect())
             }
             EntryKind::Request(request) => Self::Requests {
                 server: &request.server,
@@ -221,7 +221,8 @@ struct Ranking<'a> {
     unanswered_requests: usize,
     /// Requests other than writes that succeeded at the first attempt.
     other_requests: usize,
-    writing_lines: HashSet<Option<&'a SourceLine>>,
+    /// A write without effect must not take the place of one that has changed something.
+    writing_lines: HashSet<(Option<&'a SourceLine>, bool)>,
 }
 
 impl<'a> Ranking<'a> {
@@ -255,7 +256,7 @@ impl<'a> Ranking<'a> {
             self.other_requests += 1;
         }
         // A loop that writes many keys must not push out the single write of another line.
-        let is_last_write_of_line = is_write && self.writing_lines.insert(line);
+        let is_last_write_of_line = is_write && self.writing_lines.insert((line, request.has_no_effect()));
 
         if is_unanswered && self.unanswered_requests <= RESERVED_LINES {
             return Rank::Essential;
@@ -353,6 +354,24 @@ mod tests {
                 "all 6 entries are in out/a.txt",
             ]
         );
+    }
+
+    #[test]
+    fn writes_without_effect_do_not_hide_the_one_that_has_one() {
+        let write = |effect: &str| {
+            let ok = RequestOutcome::Response {
+                status: 200,
+                error_num: None,
+            };
+            let mut kind = request("POST", "/write", ok, false);
+            if let EntryKind::Request(request) = &mut kind {
+                request.effect = Some(effect.to_owned());
+            }
+            kind
+        };
+        let idle = std::iter::repeat_n(write("writes /a, which changes nothing"), 3);
+        let lines = summary([write("changes /a from 4 to 3")].into_iter().chain(idle));
+        assert_eq!(lines[0], "+0.000 s  test     changes /a from 4 to 3");
     }
 
     #[test]

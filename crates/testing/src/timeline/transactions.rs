@@ -135,7 +135,7 @@ impl<'a> TransactionExplainer<'a> {
 
         match self.logged_changes(own) {
             None => format!("writes {paths}"),
-            Some(changes) if changes.is_empty() => format!("writes {paths}, which changes nothing"),
+            Some(changes) if changes.is_empty() => format!("writes {paths}{}", super::NO_EFFECT),
             Some(mut changes) => {
                 // Most writes also raise a version, which says least about them.
                 changes.sort_by_key(|change| change.path.ends_with("/Version"));
