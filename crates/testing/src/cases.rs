@@ -89,8 +89,10 @@ fn label(value: &Dynamic) -> Result<String, String> {
     let text = json.as_str().map_or_else(|| json.to_string(), str::to_owned);
 
     // Names are shown, and `::` separates them from their files.
-    let text = agencysh_logging::secrets::mask(&text).replace("::", ":");
-    Ok(escape_control_characters(&text).chars().take(MAX_LABEL_CHARS).collect())
+    let text = agencysh_logging::secrets::mask(&text);
+    let mut letters: Vec<char> = escape_control_characters(&text).chars().collect();
+    letters.dedup_by(|next, last| *next == ':' && *last == ':');
+    Ok(letters.into_iter().take(MAX_LABEL_CHARS).collect())
 }
 
 fn has_handle(value: &Dynamic) -> bool {

@@ -32,11 +32,18 @@ pub(crate) struct TestFile {
     pub(crate) script: Result<TestScript, Box<ScriptError>>,
     pub(crate) tests: Vec<String>,
     selection: Selection,
+    /// The seed with which it was read.
+    seed: u64,
     /// Set if the tags in its name exclude it.
     skip_reason: Option<String>,
 }
 
 impl TestFile {
+    /// Returns whether it has selected tests, may add some, or has to fail.
+    fn has_to_run(&self) -> bool {
+        !self.tests.is_empty() || self.script.as_ref().ok().is_none_or(|script| script.adds_suites)
+    }
+
     /// Returns whether a test that the file adds is selected.
     pub(crate) fn selects(&self, test: &str) -> bool {
         self.selection.selects(&self.path.to_string_lossy(), test)
@@ -94,8 +101,8 @@ impl<'a> Runner<'a> {
 
     fn list_file(&self, file: &TestFile) -> FileResult {
         match self.skip_reason().or_else(|| file.skip_reason.clone()) {
-            Some(reason) => skipped_file(file, self.empty_result(file, self.seed), &reason),
-            None => FileRun::new(self, file, self.seed, &()).list(),
+            Some(reason) => skipped_file(file, self.empty_result(file, file.seed), &reason),
+            None => FileRun::new(self, file, file.seed, &()).list(),
         }
     }
 
@@ -280,13 +287,15 @@ impl<'a> Runner<'a> {
 
     /// Runs a file exactly as a run that starts with this seed would, so that `--seed` reproduces it.
     fn run_with_seed(&self, file: &TestFile, seed: u64, observer: &dyn Observer) -> FileResult {
-        if seed == self.seed || file.script.as_ref().is_ok_and(|script| !script.depends_on_seed()) {
+        if seed == file.seed || file.script.as_ref().is_ok_and(|script| !script.depends_on_seed()) {
             return FileRun::new(self, file, seed, observer).run();
         }
 
-        match self.read_file(&file.path, &file.selection, seed) {
-            Some(file) => FileRun::new(self, &file, seed, observer).run(),
-            None => self.empty_result(file, seed),
+        let file = self.read_file(&file.path, &file.selection, seed);
+        if file.has_to_run() {
+            FileRun::new(self, &file, seed, observer).run()
+        } else {
+            self.empty_result(&file, seed)
         }
     }
 
@@ -302,8 +311,23 @@ impl<'a> Runner<'a> {
                 Some(shard) => sorted.binary_search(path).is_ok_and(|index| shard.contains(index)),
                 None => true,
             })
-            .filter_map(|path| self.read_file(path, selection, self.seed))
+            .filter(|path| selection.may_select_from(&path.to_string_lossy()))
+            .filter_map(|path| self.read_if_selected(path, selection))
             .collect()
+    }
+
+    /// Reads a file with the first of its seeds for which it has to run. The names of cases may depend on the seed.
+    fn read_if_selected(&self, path: &Path, selection: &Selection) -> Option<TestFile> {
+        let own_seed = selection.seeds.get(path).and_then(BTreeSet::first);
+        let mut file = self.read_file(path, selection, own_seed.copied().unwrap_or(self.seed));
+        let mut round = 0;
+        while !file.has_to_run() {
+            round += 1;
+            let has_cases = file.script.as_ref().is_ok_and(TestScript::has_cases);
+            let seed = self.seed_of(&file, round).filter(|_| has_cases)?;
+            file = self.read_file(path, selection, seed);
+        }
+        Some(file)
     }
 
     /// Reason if a tag in the name of a file asks for another deployment.
@@ -340,30 +364,27 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Reads a file; `None` if it cannot have a selected test.
-    fn read_file(&self, path: &Path, selection: &Selection, seed: u64) -> Option<TestFile> {
-        let name = path.to_string_lossy();
-        if !selection.may_select_from(&name) {
-            return None;
-        }
-
+    fn read_file(&self, path: &Path, selection: &Selection, seed: u64) -> TestFile {
         // Even reading a script executes some of it.
         let script = match check_found_file(path) {
             Err(error) if !selection.is_named(path) => Err(error),
             _ => TestScript::read(path, self.hosts, self.settings, seed),
         };
         let mut tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
-        tests.retain(|test| selection.selects(&name, test));
-        if tests.is_empty() && script.as_ref().is_ok_and(|script| !script.adds_suites) {
-            return None;
-        }
+        tests.retain(|test| selection.selects(&path.to_string_lossy(), test));
 
-        Some(TestFile {
+        let mut file = TestFile {
             path: path.to_owned(),
             script,
             tests,
             selection: selection.clone(),
-            skip_reason: selection.skip_reason(path).or_else(|| self.unmet_tag(path)),
-        })
+            seed,
+            skip_reason: None,
+        };
+        // A tag may need servers to be started.
+        if file.has_to_run() {
+            file.skip_reason = selection.skip_reason(path).or_else(|| self.unmet_tag(path));
+        }
+        file
     }
 }

@@ -194,9 +194,11 @@ impl TestScript {
 
     /// Returns whether [`Self::read`] may have another result with another seed.
     pub(crate) fn depends_on_seed(&self) -> bool {
-        self.function(CLUSTER_FUNCTION).is_some()
-            || self.function(UNCHECKED_FUNCTION).is_some()
-            || !self.cases.is_empty()
+        self.function(CLUSTER_FUNCTION).is_some() || self.function(UNCHECKED_FUNCTION).is_some() || self.has_cases()
+    }
+
+    pub(crate) fn has_cases(&self) -> bool {
+        !self.cases.is_empty()
     }
 
     /// Returns the function with this name, or that of the case with this name.
