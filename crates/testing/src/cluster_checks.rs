@@ -85,6 +85,8 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
         (None, None) => StateSnapshot::default(),
     };
 
+    snapshot.faults.network = host.cluster().iter().flat_map(Cluster::network_faults).collect();
+
     // Failure points have to be read from each server, so ask those that are known to be reachable. Without an agency,
     // that includes the frontend, which has just supplied the snapshot.
     let reaches_all = host.cluster().is_some();

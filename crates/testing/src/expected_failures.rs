@@ -14,7 +14,7 @@ use crate::test_host::TIMEOUT_KIND;
 use crate::{Failure, FileResult, Phase, TestResult, Verdict};
 
 /// The beginnings of the kinds of errors that say nothing about the code under test.
-const MISTAKES: [&str; 12] = [
+const MISTAKES: [&str; 13] = [
     "argument.",
     "import.",
     "limit.",
@@ -27,6 +27,7 @@ const MISTAKES: [&str; 12] = [
     "test.unused_predicate",
     "usage.",
     "cluster.unknown_server",
+    "cluster.unsupported",
 ];
 
 /// What has become of the expectation of a test.
@@ -44,8 +45,14 @@ pub(crate) fn can_be_expected(failure: &Failure) -> bool {
     if let Some(stop) = &failure.error.stop {
         return *stop == Stop::Deadline && kind == TIMEOUT_KIND;
     }
-    let is_marked = context.contains_key("option") || context.contains_key("mistake");
+    // A failed `errors::finally` counts as a failed `tear_down` does.
+    let is_marked = ["option", "mistake", "cleanup"]
+        .iter()
+        .any(|key| context.contains_key(*key));
     let is_of_javascript = matches!(failure.error.class.as_deref(), Some("ReferenceError" | "TypeError"));
+    // The error that `assert::throws` has got in place of the expected one decides.
+    let thrown = context.get("actual").filter(|_| kind == "assert.throws");
+    let kind = thrown.and_then(|kind| kind.as_str()).unwrap_or(kind);
     let has_kind_of_mistake = kind != "script.thrown" && MISTAKES.iter().any(|start| kind.starts_with(start));
     !is_marked && !is_of_javascript && !has_kind_of_mistake
 }

@@ -79,16 +79,23 @@ impl ExternalTest {
         result
     }
 
-    /// Restores the state before the test, and adds to `notes` what that took. Returns whether it has succeeded.
+    /// Returns whether the test has changed anything on these servers, or has had a request to them fail.
+    pub fn has_steps(host: &dyn ScriptHost) -> bool {
+        let recording = Activity::of(&host.context().control).recording();
+        let mut requests = recording.writes.iter().chain(&recording.requests);
+        !recording.changes.is_empty() || requests.any(|step| step.line.is_some())
+    }
+
+    /// Restores the state before the test, and adds to `notes` what that took. Returns whether later tests can run.
     pub fn heal(&self, host: Rc<dyn ScriptHost>, notes: &mut Vec<String>) -> bool {
-        healing::heal_after_test(&TestHost(host), self.faults_before.as_ref(), &self.settings, notes)
+        let before = self.faults_before.as_ref();
+        // If the servers were down before the test, a fixture wants them so.
+        healing::heal_after_test(&TestHost(host), before, &self.settings, notes) || before.is_none()
     }
 
     /// Returns whether somebody else has ended the faults that [`Self::heal`] could not. Changes nothing.
     pub fn has_recovered(&self, host: Rc<dyn ScriptHost>) -> bool {
-        let host = TestHost(host);
         let before = self.faults_before.clone().unwrap_or_default();
-        !host.is_partitioned_by_harness()
-            && cluster_checks::take_snapshot(&host).is_some_and(|now| now.faults.is_within(&before))
+        cluster_checks::take_snapshot(&TestHost(host)).is_some_and(|now| now.faults.is_within(&before))
     }
 }

@@ -2,16 +2,16 @@
 //! outlast the run.
 //!
 //! The goal is the state before the test, as recorded in `ActiveFaults`: a server that was already down stays down.
-//! Only the network is always healed completely. On servers that the runner has not started, others may be at work, so
-//! whatever is not among the [`OwnChanges`] is only reported. Each step appends a phrase such as "resumed dbserver1" to
-//! a list of `actions`, from which the caller builds a note for the report.
+//! On servers that the runner has not started, others may be at work, so whatever is not among the [`OwnChanges`] is
+//! only reported. Each step appends a phrase such as "resumed dbserver1" to a list of `actions`, from which the caller
+//! builds a note for the report.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use agencysh_client::{AgencyClient, ClientError, Outcome};
-use agencysh_cluster::{BackendKind, Cluster, ClusterError, Role, Server, State};
+use agencysh_cluster::{BackendKind, Cluster, ClusterError, Fault, Role, Server, State};
 use agencysh_model::{Transaction, paths};
 use agencysh_natives::with_causes;
 use serde_json::Value;
@@ -34,7 +34,7 @@ pub(crate) const MAINTENANCE_PATHS: [&str; 2] = [paths::MAINTENANCE, paths::TARG
 pub(crate) type MaintenanceKeys = BTreeMap<String, Value>;
 
 /// The faults that exist at one moment. Faults from `set_up_all` are part of the fixture, and are kept.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct ActiveFaults {
     /// Servers that do not run.
     pub(crate) down: BTreeSet<String>,
@@ -43,6 +43,7 @@ pub(crate) struct ActiveFaults {
     /// Servers that are running, but have not reported their failure points.
     pub(crate) unknown_points: BTreeMap<String, FailurePointsError>,
     pub(crate) maintenance: MaintenanceKeys,
+    pub(crate) network: Vec<Fault>,
 }
 
 impl ActiveFaults {
@@ -56,6 +57,7 @@ impl ActiveFaults {
         };
         let mut points = self.failure_points.iter();
         self.down.is_subset(&others.down)
+            && self.network.iter().all(|fault| others.network.contains(fault))
             && points.all(|(server, points)| points.iter().all(|point| has_point(server, point)))
             && self
                 .maintenance
@@ -75,6 +77,9 @@ impl ActiveFaults {
         }
         for path in self.maintenance.keys() {
             faults.push(format!("maintenance mode was set in {}", paths::short(path)));
+        }
+        if !self.network.is_empty() {
+            faults.push("the network had faults".to_owned());
         }
         if faults.is_empty() {
             return None;
@@ -175,13 +180,13 @@ pub(crate) fn wait_until_good(
 }
 
 /// Restores faults and maintenance to their state `before`. If one cannot be undone, the others still are. Returns the
-/// servers that should be running, and the actions taken.
+/// servers that should become GOOD, and the actions taken.
 pub(crate) fn end_faults(host: &TestHost, before: &ActiveFaults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
     let mut actions = Vec::new();
     let mut remaining = Vec::new();
 
     // The servers come first, because the agency needs its agents, and a server that is down would fail over.
-    let servers = revive_servers(host, before, &mut actions).unwrap_or_else(|error| {
+    let mut servers = revive_servers(host, before, &mut actions).unwrap_or_else(|error| {
         remaining.push(with_causes(&error));
         Vec::new()
     });
@@ -191,11 +196,49 @@ pub(crate) fn end_faults(host: &TestHost, before: &ActiveFaults) -> Result<(Vec<
             with_causes(&error)
         ));
     }
+    if !before.network.is_empty() {
+        // These faults may keep any server from being GOOD.
+        servers.clear();
+        remaining.extend(
+            restore_network(host, before, &mut actions)
+                .err()
+                .map(|error| with_causes(&error)),
+        );
+    }
 
     if !remaining.is_empty() {
         return Err(HealingError::Remaining(remaining));
     }
     Ok((servers, actions))
+}
+
+/// Injects the faults that the network had `before`, unless it still has them.
+fn restore_network(host: &TestHost, before: &ActiveFaults, actions: &mut Vec<String>) -> Result<(), ClusterError> {
+    let Some(cluster) = host
+        .cluster()
+        .filter(|cluster| cluster.network_faults() != before.network)
+    else {
+        return Ok(());
+    };
+    let cluster = cluster.with_control(cluster.control().independent_after(HEALING_TIMEOUT));
+    for fault in &before.network {
+        cluster.inject(fault.clone())?;
+    }
+    actions.push("restored the earlier faults of the network".to_owned());
+    Ok(())
+}
+
+fn heal_network(cluster: &Cluster, actions: &mut Vec<String>) -> Result<(), ClusterError> {
+    if !cluster.network_faults().is_empty() {
+        cluster.heal()?;
+        actions.extend(
+            cluster
+                .backend()
+                .has_harness()
+                .then(|| "healed the partition".to_owned()),
+        );
+    }
+    Ok(())
 }
 
 /// Resets the maintenance keys to their values `before`. It fails rather than interfere with a hot backup, or overwrite
@@ -270,9 +313,9 @@ fn revive_servers(
         return Ok(Default::default());
     };
     let cluster = cluster.with_control(cluster.control().independent_after(HEALING_TIMEOUT));
-    let was_partitioned = cluster.backend().is_partitioned_by_harness();
-    cluster.heal()?;
-    actions.extend(was_partitioned.then(|| "healed the partition".to_owned()));
+    if cluster.network_faults() != before.network {
+        heal_network(&cluster, actions)?;
+    }
 
     // A crash has been reported by now. If another process owns the server, its user may want to look at the traces.
     let keeps_crashes = cluster.backend().kind() == BackendKind::Attached;
@@ -284,6 +327,10 @@ fn revive_servers(
         let may_be_suspended = matches!(server.state, State::Suspended | State::Unreachable);
         Reverse((may_be_suspended, server.role == Role::Agent))
     });
+    // A server may need the whole network to start.
+    if servers.iter().any(|server| server.state.is_down()) {
+        heal_network(&cluster, actions)?;
+    }
 
     let mut remaining = Vec::new();
     let mut running = Vec::new();

@@ -65,7 +65,7 @@ pub fn validate_isolation_check(name: &str) -> Result<(), CheckNameError> {
 }
 
 /// Objects that exist at one moment, each with its check.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct StateSnapshot {
     objects: BTreeMap<String, &'static str>,
     pub(crate) faults: ActiveFaults,

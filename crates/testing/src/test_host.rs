@@ -188,12 +188,6 @@ impl TestHost {
             .is_some_and(|cluster| cluster.backend().kind().is_in_process())
     }
 
-    /// Returns whether the harness of the target has been asked for a partition, and has not healed it since.
-    pub(crate) fn is_partitioned_by_harness(&self) -> bool {
-        self.cluster()
-            .is_some_and(|cluster| cluster.backend().is_partitioned_by_harness())
-    }
-
     /// A handle that keeps the servers running after the end of this host.
     pub(crate) fn keep_cluster(&self) -> Option<KeptCluster> {
         let cluster = detached(&self.cluster()?).owning().restrict_hosts(None);

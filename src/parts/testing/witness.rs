@@ -56,6 +56,11 @@ impl TestWitness {
             .explain_failure(runner_host(&self.host), name, file, line, folder)
     }
 
+    /// See [`ExternalTest::has_steps`].
+    pub fn has_steps(&self) -> bool {
+        ExternalTest::has_steps(&*runner_host(&self.host))
+    }
+
     /// Ends the recording, restores the state before the test, and returns whether that has succeeded, with its notes.
     pub fn heal(&self) -> (bool, Vec<String>) {
         self.end();

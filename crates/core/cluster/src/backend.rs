@@ -236,11 +236,6 @@ pub trait Backend: Send + Sync {
         Err(no_faults())
     }
 
-    /// Returns whether a harness has been asked for a partition, and has not healed it since.
-    fn is_partitioned_by_harness(&self) -> bool {
-        false
-    }
-
     /// The latest responses that the network has dropped, each with the name of its sender. Sends no request.
     fn lost_responses(&self) -> Vec<(String, LostResponse)> {
         Vec::new()

@@ -330,10 +330,6 @@ impl Backend for DiscoveredCluster {
         }
     }
 
-    fn is_partitioned_by_harness(&self) -> bool {
-        self.harness.as_ref().is_some_and(Harness::is_partitioned)
-    }
-
     fn check_shutdown_allowed(&self) -> Result<()> {
         self.harness()?;
         Err(ClusterError::NotOurs(

@@ -20,8 +20,7 @@ fn has_new_faults(host: &FileHost<'_>) -> bool {
     let Some(before) = &host.cluster.state_before_file else {
         return false;
     };
-    host.test_host.is_partitioned_by_harness()
-        || cluster_checks::take_snapshot(&host.test_host).is_none_or(|now| now.faults != before.faults)
+    cluster_checks::take_snapshot(&host.test_host).is_none_or(|now| now.faults != before.faults)
 }
 
 impl FileRun<'_> {

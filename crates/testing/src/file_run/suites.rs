@@ -19,8 +19,10 @@ use std::sync::Arc;
 
 use agencysh_natives::testing::test::{SuiteCounts, sequence};
 use agencysh_runtime::random::with_named_stream;
+use agencysh_runtime::script::ScriptError;
 
 use super::{FileHost, FileRun, NOT_REQUESTED, SuiteId};
+use crate::isolation::LEFT_BEHIND_KIND;
 use crate::test_execution::skip_reason;
 use crate::{Failure, Phase, TestEvent, TestResult, Verdict};
 
@@ -227,6 +229,14 @@ impl SuiteRun<'_, '_> {
         if is_shared && !is_healed {
             let test = &result.name;
             runner.give_up_cluster(format!("{}::{test} left the cluster unusable", self.file.name));
+            // Otherwise the run would pass without the remaining tests.
+            if result.has_failed_as_expected() {
+                let message = "the test has failed as expected, but has left the cluster unusable";
+                let error = ScriptError::new(LEFT_BEHIND_KIND, message);
+                result.failures.push(Failure::new(Phase::Check, error));
+                result.verdict = Verdict::Failed;
+                result.skip_reason = None;
+            }
         }
 
         // After a timeout, parts of the test may still be running in this host.

@@ -120,11 +120,16 @@ fn only_a_failure_of_the_code_under_test_is_expected() {
         fn test_option() { agency::get("Plan", #{ timeot: 1 }); }
         fn test_cleanup() { test::defer(|| { throw 2; }); throw 1; }
         fn test_earlier() { test::note_failure("no"); test::expect_failure("bug 7"); throw 1; }
+        fn test_other_error() { assert::throws(|| { throw 1; }, "wait.timeout"); }
+        fn test_in_throws() { assert::throws(|| agency::get("Plan", #{ timeot: 1 })); }
+        fn test_in_named() { assert::throws(|| cluster::find("nobody"), "wait.timeout"); }
+        fn test_in_finally() { errors::finally(|| assert(false), || #{}.no_such_key); }
     "#;
     let (_, output, verdicts) = run(script, &["--no-dump"]);
     let expected = "skipped test_assertion,ok test_next,skipped test_thrown,skipped test_soft,skipped test_timeout,\
                     skipped test_skipped,FAILED test_passes,FAILED test_misspelt,FAILED test_option,\
-                    FAILED test_cleanup,FAILED test_earlier";
+                    FAILED test_cleanup,FAILED test_earlier,skipped test_other_error,FAILED test_in_throws,\
+                    FAILED test_in_named,FAILED test_in_finally";
     assert_eq!(verdicts.join(","), expected, "{output}");
     assert_contains(&output, "test_assertion: bug 7");
     assert_contains(&output, "test_passes has passed, but is expected to fail: bug 7");
@@ -152,4 +157,31 @@ fn one_failing_seed_is_enough() {
     let script =
         "fn cases() { #{ test_a: [random::current_seed()] } } fn test_a(seed) { test::expect_failure(`bug`); }";
     assert_eq!(run(script, &seeds).0, Some(1));
+}
+
+#[test]
+fn a_case_that_is_named_after_its_seed_can_be_selected() {
+    let folder = Folder::new();
+    let script = "fn cases() { #{ test_a: [random::current_seed()] } } fn test_a(seed) { assert(seed != 2); }";
+    folder.file("a_test.rhai", script);
+    let by_name = ["a_test.rhai::test_a[2]", "--seed", "1", "--seeds", "2"];
+    for options in [&by_name[..], &["--failed"]] {
+        let result = test(&folder, options);
+        assert_eq!(result.code, Some(1), "{}{}", result.stdout, result.stderr);
+        assert_contains(&result.stdout, "test_a[2]");
+    }
+}
+
+#[test]
+fn healing_keeps_the_partition_of_a_hook() {
+    let script = r#"
+        fn set_up_all() { cluster::partition([["dbserver1"]]); }
+        fn test_idle() { assert(false); }
+        fn test_heals() { cluster::heal(); assert(false); }
+        fn test_kills() { cluster::find("dbserver1").kill(); assert(false); }
+        fn test_next() { cluster::find("dbserver1").wait_until_failed(); }
+    "#;
+    let (_, output, verdicts) = run(script, &["--no-dump"]);
+    assert_eq!(verdicts.last().unwrap(), "ok test_next", "{output}");
+    assert_eq!(output.matches("restored the earlier faults").count(), 2, "{output}");
 }

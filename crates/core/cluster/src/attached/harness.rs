@@ -229,10 +229,6 @@ impl Harness {
         })
     }
 
-    pub(crate) fn is_partitioned(&self) -> bool {
-        self.is_partitioned.load(Ordering::Relaxed)
-    }
-
     /// Replaces the partition. The listed servers that are in none of the `groups` form one of their own.
     pub(crate) fn partition(&self, groups: &[Vec<String>]) -> Result<()> {
         for name in groups.iter().flatten() {
@@ -253,7 +249,7 @@ impl Harness {
     }
 
     pub(crate) fn heal(&self) -> Result<()> {
-        if self.is_partitioned() {
+        if self.is_partitioned.load(Ordering::Relaxed) {
             change_network("heal", || self.control.heal())?;
             self.is_partitioned.store(false, Ordering::Relaxed);
         }

@@ -1,5 +1,7 @@
 //! Actions on servers, and faults of the network. Each is checked before it is passed on to the `Backend`.
 
+use agencysh_os::lock;
+
 use super::Cluster;
 use super::turns::Turn;
 use crate::backend::no_faults;
@@ -113,7 +115,7 @@ impl Cluster {
         let capabilities = self.backend.capabilities();
         match fault {
             _ if capabilities.faults => {}
-            Fault::Heal if !self.backend.is_partitioned_by_harness() => return Ok(()),
+            Fault::Heal if self.network_faults().is_empty() => return Ok(()),
             Fault::Heal | Fault::Partition(_) if capabilities.partitions => self.check_control("partition")?,
             _ => return Err(no_faults()),
         }
@@ -128,7 +130,25 @@ impl Cluster {
 
         self.resolve_names(&mut fault)?;
         let _shield = self.control.shield();
-        self.backend.inject(&fault, &self.control)
+        let injected = self.backend.inject(&fault, &self.control);
+
+        // A harness that has failed may have done a part of its work.
+        let mut faults = lock(&self.network_faults);
+        match (&fault, &injected) {
+            (Fault::Heal, Ok(())) => faults.clear(),
+            (Fault::Heal, Err(_)) => {}
+            (_, Ok(()) | Err(ClusterError::Harness { .. })) => {
+                faults.retain(|earlier| !replaces(&fault, earlier));
+                faults.push(fault);
+            }
+            (_, Err(_)) => {}
+        }
+        injected
+    }
+
+    /// The faults that have been injected since the network was last healed, apart from those that others replace.
+    pub fn network_faults(&self) -> Vec<Fault> {
+        lock(&self.network_faults).clone()
     }
 
     /// Replaces each name in a fault by the one that the backend knows. Fails if two refer to the same server.
@@ -172,5 +192,15 @@ impl Cluster {
         let _turn = self.take_turn()?;
         let _wait = self.control.services().begin_wait("a DB-server to start");
         self.find(&self.backend.add_dbserver(&self.control)?)
+    }
+}
+
+/// Returns whether a fault takes the place of an earlier one.
+fn replaces(fault: &Fault, earlier: &Fault) -> bool {
+    match (fault, earlier) {
+        (Fault::Partition(_), Fault::Partition(_)) => true,
+        (Fault::Delay { server, .. }, Fault::Delay { server: other, .. })
+        | (Fault::LoseResponses { server, .. }, Fault::LoseResponses { server: other, .. }) => server == other,
+        _ => fault == earlier,
     }
 }

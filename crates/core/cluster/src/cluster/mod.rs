@@ -24,7 +24,7 @@ use agencysh_control::RunControl;
 use agencysh_os::{LockGuard, OwnerProcess, lock};
 
 use crate::expectations::Expectations;
-use crate::{Backend, BackendKind, ClusterError, Crash, Result, State};
+use crate::{Backend, BackendKind, ClusterError, Crash, Fault, Result, State};
 
 /// Number of the newest cluster in this process. Names of dumps contain it, so that they are unique.
 static LAST_NUMBER: AtomicI64 = AtomicI64::new(0);
@@ -72,6 +72,8 @@ pub struct Cluster {
     short_names: Arc<Mutex<BTreeMap<String, String>>>,
     expectations: Arc<Mutex<Expectations>>,
     turns: Arc<turns::Turns>,
+    /// See [`Self::network_faults`].
+    network_faults: Arc<Mutex<Vec<Fault>>>,
 }
 
 /// Stops the servers when the last handle that owns them is gone.
@@ -144,6 +146,7 @@ impl Cluster {
             short_names: Arc::default(),
             expectations: Arc::default(),
             turns: Arc::default(),
+            network_faults: Arc::default(),
         }
     }
 

@@ -377,7 +377,12 @@ fn unexpected_outcome(outcome: Result<Dynamic, ActionError>, kind: Option<&str>)
                      if this error is expected, write assert::throws(action, \"{thrown}\")"
                 ),
             };
-            FailedClaim::new(text).with("actual", &thrown)
+            let failure = FailedClaim::new(text).with("actual", &thrown);
+            if error.is_mistake && !thrown.to_string().starts_with("assert.") {
+                failure.with("mistake", &Dynamic::TRUE)
+            } else {
+                failure
+            }
         }
     };
     failure.with("expected", &kind.map_or(Dynamic::UNIT, Into::into))
