@@ -46,7 +46,12 @@ def _function(shell: Shell, path: str, entry: dict[str, Any]) -> Callable[..., A
 
 def _signature(parameters: list[str]) -> inspect.Signature:
     kind = inspect.Parameter.POSITIONAL_OR_KEYWORD
-    return inspect.Signature([inspect.Parameter(python_name(name), kind) for name in parameters])
+    names: list[str] = []
+    for name in map(python_name, parameters):
+        while name in names:
+            name += "_"
+        names.append(name)
+    return inspect.Signature([inspect.Parameter(name, kind) for name in names])
 
 
 def _bound(

@@ -28,6 +28,7 @@ import contextlib
 import os
 import sys
 from collections.abc import Generator, Iterator, Mapping
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional
 
@@ -257,9 +258,13 @@ def _watch_servers(item: pytest.Item, of_test: dict[int, ServerWatch]) -> None:
         watches.begin_test(item, of_test)
 
 
-def _witness(item: pytest.Item, new_value: object = None) -> None:
+def _is_witnessed(item: pytest.Item) -> bool:
     # not loaded means not used, and the runner has its own hosts for a script
-    if "agencysh._cluster" in sys.modules and item.path.suffix not in _SCRIPT_SUFFIXES:
+    return "agencysh._cluster" in sys.modules and item.path.suffix not in _SCRIPT_SUFFIXES
+
+
+def _witness(item: pytest.Item, new_value: object = None) -> None:
+    if _is_witnessed(item):
         from agencysh._pytest import witnesses
 
         witnesses.watch(item, new_value)
@@ -341,7 +346,12 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
 def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
     if request.scope == "function":
         _witness(request.node)
-    outcome = yield
+    with contextlib.ExitStack() as stack:
+        if request.scope == "function" and _is_witnessed(request.node):
+            from agencysh._pytest import witnesses
+
+            stack.enter_context(private_api.watch_finalizers(fixturedef, partial(witnesses.note_failure, request.node)))
+        outcome = yield
     if request.fixturename == "agency_cluster" and fixturedef.func.__module__ != __name__ and outcome.excinfo is None:
         from agencysh._pytest import harnesses
 

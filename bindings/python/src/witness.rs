@@ -99,6 +99,12 @@ impl TestWitness {
         lock(&self.0).as_ref().is_some_and(|witness| witness.is_attached())
     }
 
+    /// Whether the test has changed anything on these servers, or has had a request to them fail.
+    #[getter]
+    fn has_steps(&self) -> bool {
+        lock(&self.0).as_ref().is_some_and(|witness| witness.has_steps())
+    }
+
     /// Restores the state before the test. Returns whether that has succeeded, and notes for the report.
     fn heal(&self, py: Python<'_>) -> PyResult<(bool, Vec<String>)> {
         self.with_witness(py, unstable::TestWitness::heal)

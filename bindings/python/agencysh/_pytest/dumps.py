@@ -118,6 +118,11 @@ def attach(item: pytest.Item, report: pytest.TestReport, result: Mapping[str, An
             _add_property(item, report, title.replace(" ", "_"), text)
 
 
+def without_dump(error: Exception) -> dict[str, Any]:
+    """Returns the result for `attach` if the servers are out of reach."""
+    return {"notes": [f"{_NO_DUMP_NOTE}{error}"], "timeline_summary": ""}
+
+
 def attach_healing(item: pytest.Item, report: pytest.TestReport, notes: list[str]) -> None:
     """Adds the notes of the healing to the report of a teardown."""
     text = "\n".join(f"note: {note}" for note in notes)

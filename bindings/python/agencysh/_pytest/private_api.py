@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 from typing import Any
@@ -79,3 +80,24 @@ def as_if_requesting_cluster(metafunc: Any) -> Iterator[None]:
     yield
     for name in added:
         metafunc.fixturenames.remove(name)
+
+
+@contextlib.contextmanager
+def watch_finalizers(fixturedef: Any, on_failure: Callable[[BaseException], None]) -> Iterator[None]:
+    """Makes the finalizers that a fixture gets in this block call `on_failure` at once.
+
+    pytest reports their errors only after the teardown of all other fixtures.
+    """
+
+    def run(finalizer: Callable[[], object]) -> None:
+        __tracebackhide__ = True
+        try:
+            finalizer()
+        except (Exception, pytest.fail.Exception) as error:
+            on_failure(error)
+            raise
+
+    finalizers = fixturedef._finalizers
+    first = len(finalizers)
+    yield
+    finalizers[first:] = [functools.partial(run, finalizer) for finalizer in finalizers[first:]]

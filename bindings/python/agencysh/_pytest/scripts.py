@@ -94,7 +94,7 @@ class ScriptFile(pytest.Module):
     _parameters: dict[str, int]
     #: the fixtures of the test that has started the run
     _fixtures: set[str]
-    _collected: set[str]
+    _collected: frozenset[str] = frozenset()
     #: the error for a file that must not be executed
     _refusal: Optional[str]
     #: the result of the file in the run that has ended last
@@ -125,7 +125,7 @@ class ScriptFile(pytest.Module):
         if _NIGHTLY in tags and not self._is_selected():
             self.add_marker(pytest.mark.skip(reason=f"-{_NIGHTLY} is skipped by default"))
 
-        self._collected = {name for name, _ in tests}
+        self._collected = frozenset(name for name, _ in tests)
         for name, line in tests:
             function = self._function(name, line)
             setattr(self.obj, name, function)
@@ -154,8 +154,7 @@ class ScriptFile(pytest.Module):
         """
         from agencysh import Shell
 
-        # all workers of xdist have to get the same names
-        settings: dict[str, Any] = {"seed": session_of(self.config).target.seed or 0}
+        settings: dict[str, Any] = {"seed": session_of(self.config).listing_seed}
         has_settings = harnesses.overrides(self, harnesses.SETTINGS)
         if has_settings and self.path.suffix == ".rhai":
             settings["permissions"] = "none"
@@ -233,7 +232,7 @@ class ScriptFile(pytest.Module):
         self._fixtures = set(private_api.used_fixtures(item))
         self.config.stash[_CURRENT_FILE] = self
         folder = dumps.folder_of(self.config, self.nodeid)
-        return FileRun(self.path, settings, session_of(self.config).deadline, folder, self._collected)
+        return FileRun(self.path, settings, session_of(self.config).deadline, folder, set(self._collected))
 
     def _shell_settings(self, cluster: Optional[Cluster], settings: Mapping[str, Any]) -> dict[str, Any]:
         from agencysh._agencysh import random_seed
@@ -246,7 +245,10 @@ class ScriptFile(pytest.Module):
             servers = target.script_shell()
         else:
             servers = session.given_settings()
-        self.seed = settings.get("seed", random_seed() if target.seed is None else target.seed)
+        # the names of cases may depend on the seed
+        has_cases = any(name.endswith("]") for name in self._collected)
+        is_fixed = has_cases or target.seed is not None
+        self.seed = settings.get("seed", session.listing_seed if is_fixed else random_seed())
         return shell_settings({"seed": self.seed, **servers}, settings)
 
     @contextlib.contextmanager

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 import os
+import zlib
 from typing import TYPE_CHECKING, Any, Optional
 
 import pytest
@@ -39,6 +41,16 @@ class Session:
     def is_forked(self) -> bool:
         """Whether this is a forked child, as with pytest-forked: it runs one test and does not finish the session."""
         return self.process != self._config.stash[PROCESS]
+
+    @functools.cached_property
+    def listing_seed(self) -> int:
+        """The seed with which the tests of scripts are listed. All workers of xdist have to get the same names."""
+        from agencysh._agencysh import random_seed
+
+        if self.target.seed is not None:
+            return self.target.seed
+        run = getattr(self._config, "workerinput", {}).get("testrunuid")
+        return random_seed() if run is None else zlib.crc32(run.encode())
 
     def given_settings(self) -> dict[str, Any]:
         """Returns the settings of `agencysh.Shell` for the running servers that the options name.

@@ -73,6 +73,13 @@ def begin_test(item: pytest.Item, watches: dict[int, ServerWatch]) -> None:
                 watches[number] = ServerWatch(cluster)
 
 
+def lost_servers(config: pytest.Config, key: int) -> list[str]:
+    """Returns the losses that no test has reported yet, among the servers of the shells with this key."""
+    known = [(reference(), watch) for reference, watch in config.stash.get(_KNOWN, [])]
+    own = [watch for cluster, watch in known if cluster and cluster._script_value.shell._servers_key() == key]
+    return [message for watch in own for message in watch.lost_servers()]
+
+
 def end_teardown(config: pytest.Config) -> None:
     """Ends the stops that a test or its fixtures have announced, whether or not that test was watched."""
     known = config.stash.get(_KNOWN, [])

@@ -8,15 +8,17 @@ has only attached to its servers is closed.
 from __future__ import annotations
 
 import os
+import traceback
 from dataclasses import dataclass, field
-from typing import Optional
+from pathlib import Path
+from typing import Any, Optional
 
 import pytest
 
 from agencysh import AgencyshError, Cluster, Shell
 from agencysh._agencysh import TestWitness
 
-from . import dumps, private_api
+from . import dumps, private_api, watches
 from .session import session_of
 
 
@@ -42,8 +44,12 @@ class _State:
     broken: dict[int, _Watched] = field(default_factory=dict)
     #: whether the current test has failed, as expected or not
     needs_healing: bool = False
-    is_explained: bool = False
+    #: the timelines and dumps of its first failure, until a report takes them
+    explanations: Optional[list[dict[str, Any]]] = None
+    is_reported: bool = False
     notes: list[str] = field(default_factory=list)
+    #: what the healing has found, and has to fail the test
+    failures: list[str] = field(default_factory=list)
 
 
 # By process id, as a forked child cannot use the servers of its parent.
@@ -102,13 +108,34 @@ def heal_before_end_of(request: pytest.FixtureRequest, value: object) -> None:
             request.addfinalizer(lambda: _release(request.config, key))
 
 
+def note_failure(item: pytest.Item, error: Optional[BaseException]) -> None:
+    """Takes the timelines and dumps at the first failure of a test, before further cleanups change its servers."""
+    state = _state_of(item.config)
+    state.needs_healing = True
+    if state.explanations is not None:
+        return
+
+    # a fixture of a wider scope may have failed before the test began
+    watch(item)
+    state.explanations = []
+    folder = dumps.folder_of(item.config, item.nodeid)
+    for number, key in enumerate(reversed(_shells_of(item)), 1):
+        witness = state.watched[key].witness if key in state.watched else None
+        if witness is not None and (number == 1 or witness.has_steps):
+            target = folder if number == 1 else folder / f"cluster{number}"
+            state.explanations.append(witness.explain_failure(item.nodeid, item.path, _line_of(item, error), target))
+        elif number == 1 and key in state.errors:
+            state.explanations.append(dumps.without_dump(state.errors[key]))
+
+
 def complete(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.TestReport) -> None:
     """Adds timeline and dump to the first report of a failure, and heals the servers after the teardown."""
     state = _state_of(item.config)
     state.needs_healing |= report.failed or (call.excinfo is not None and hasattr(report, "wasxfail"))
-    if report.failed and not state.is_explained:
-        state.is_explained = True
-        _explain(item, call, report)
+    if report.failed and not state.is_reported:
+        state.is_reported = True
+        note_failure(item, None if call.excinfo is None else call.excinfo.value)
+        _attach_explanations(item, report)
     if report.when != "teardown":
         return
 
@@ -117,33 +144,30 @@ def complete(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.Test
         _release(item.config, key)
     if state.notes:
         dumps.attach_healing(item, report, state.notes)
+    if state.failures:
+        # `xfail` does not cover these
+        vars(report).pop("wasxfail", None)
+        report.longrepr = "\n".join([*state.failures, report.longreprtext]).rstrip()
+        report.outcome = "failed"
 
     for key in [key for key, servers in state.broken.items() if servers.shell._servers_key() is None]:
         state.broken.pop(key).witness.close()
     item.config.stash[_STATES][os.getpid()] = _State(broken=state.broken)
 
 
-def _explain(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.TestReport) -> None:
-    # a fixture of a wider scope may have failed before the test began
-    watch(item)
-    state = _state_of(item.config)
-    key = next(reversed(_shells_of(item)), None)
+def _attach_explanations(item: pytest.Item, report: pytest.TestReport) -> None:
     sources = dumps.sources_of(item)
     if sources and sources[-1].seed is not None:
         dumps.attach_seed(item, report, sources[-1].seed)
-
-    if key in state.watched:
-        folder = dumps.folder_of(item.config, item.nodeid)
-        result = state.watched[key].witness.explain_failure(item.nodeid, item.path, _line_of(item, call), folder)
-        dumps.attach(item, report, result)
-    elif key in state.errors:
-        report.sections.append((dumps.SECTION, f"cannot dump the agency: {state.errors[key]}"))
+    for explanation in _state_of(item.config).explanations or []:
+        dumps.attach(item, report, explanation)
 
 
-def _line_of(item: pytest.Item, call: pytest.CallInfo[None]) -> Optional[int]:
+def _line_of(item: pytest.Item, error: Optional[BaseException]) -> Optional[int]:
     """The innermost line of a failure in the file of its test."""
-    entries = [] if call.excinfo is None else call.excinfo.traceback
-    return next((entry.lineno + 1 for entry in reversed(entries) if entry.path == item.path), None)
+    frames = traceback.walk_tb(None if error is None else error.__traceback__)
+    lines = [line for frame, line in frames if Path(frame.f_code.co_filename) == item.path]
+    return lines[-1] if lines else None
 
 
 def _release(config: pytest.Config, key: int) -> None:
@@ -155,6 +179,8 @@ def _release(config: pytest.Config, key: int) -> None:
 
     is_usable = True
     if state.needs_healing and servers.shell._servers_key() is not None:
+        # the healing would hide these, or leave them to the next test
+        state.failures.extend(watches.lost_servers(config, key))
         is_usable, notes = servers.witness.heal()
         state.notes.extend(notes)
 
@@ -163,6 +189,9 @@ def _release(config: pytest.Config, key: int) -> None:
         servers.witness.close()
     else:
         state.broken[key] = servers
+        # otherwise the run would pass without the remaining tests
+        if state.explanations is None:
+            state.failures.append("the test has failed as expected, but has left the cluster unusable")
 
 
 def close(config: pytest.Config) -> None:

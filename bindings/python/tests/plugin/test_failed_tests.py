@@ -157,3 +157,86 @@ def test_cases_and_expected_failures_are_those_of_pytest(suite):
     """)
     suite.passes("-rx", "some_test.rhai::test_n", passed=1, xfailed=1).stdout.fnmatch_lines(["XFAIL*bug 7"])
     suite.passes("some_test.rhai::test_n[1]", passed=1)
+
+
+def test_an_expected_failure_that_leaves_the_cluster_unusable_fails(suite):
+    suite.python(ATTACHED.replace("SCOPE", "session").replace("ACTIONS", "('kill',)"), "conftest.py")
+    suite.python(KILLING.replace("def test_fails", "@pytest.mark.xfail\n    def test_fails"))
+    suite.script("""
+        fn test_fails() { test::expect_failure("bug"); cluster::find("dbserver1").kill(); assert(false); }
+        fn test_next() {}
+    """)
+    for file in ("test_it.py", "some_test.rhai"):
+        result = suite.run(file)
+        assert result.ret == 1
+        result.stdout.fnmatch_lines(["*failed as expected, but has left the cluster unusable*", "*1 skipped*"])
+
+
+@pytest.mark.parametrize(
+    "fault, check",
+    [
+        ("find('agent1').kill()", "find('agent1').state() == 'stopped'"),
+        ("partition([['dbserver1']])", "find('dbserver1').wait_until_failed(timeout=60) is None"),
+    ],
+)
+def test_the_outage_of_a_wider_fixture_stays_and_skips_nothing(suite, fault, check):
+    suite.python(SHARED, "conftest.py")
+    suite.python(f"""
+        @pytest.fixture(scope="module", autouse=True)
+        def outage(agency_cluster): agency_cluster.{fault}
+        def test_idle(agency_cluster): assert False
+        def test_heals(agency_cluster):
+            agency_cluster.heal()
+            assert False
+        def test_next(agency_cluster): assert agency_cluster.{check}
+    """)
+    suite.passes(passed=1, failed=2)
+
+
+def test_a_failed_teardown_is_explained_and_healed_before_its_cluster_is_closed(suite):
+    suite.python(ATTACHED.replace("SCOPE", "function").replace("ACTIONS", "('kill', 'restart')"), "conftest.py")
+    suite.python("""
+        @pytest.fixture
+        def outage(agency_cluster):
+            agency_cluster.find("dbserver1").kill()
+            yield
+            assert False
+        def test_a(outage): pass
+        def test_next(agency_cluster): assert agency_cluster.find("dbserver1").state() == "running"
+    """)
+    suite.passes(passed=2, errors=1).stdout.fnmatch_lines(["*kills dbserver1*", "*fails (test_it.py:*"])
+
+
+def test_a_loss_in_the_teardown_is_reported_before_it_is_healed(suite):
+    suite.python(ATTACHED.replace("SCOPE", "session").replace("ACTIONS", "('kill', 'restart')"), "conftest.py")
+    suite.python("""
+        @pytest.fixture
+        def accident(deployment, agency_cluster):
+            yield
+            deployment.find("dbserver1").kill()
+        @pytest.mark.xfail
+        def test_a(accident): assert False
+        def test_next(agency_cluster): assert agency_cluster.find("dbserver1").state() == "running"
+    """)
+    result = suite.passes(passed=1, xfailed=1, errors=1)
+    result.stdout.fnmatch_lines(["*teardown of test_a*", "dbserver1 was running and then*"])
+
+
+def test_each_cluster_that_a_test_has_changed_is_explained(suite):
+    suite.python("""
+        @pytest.fixture
+        def other():
+            with agencysh.Cluster(agents=1, backend="simulated") as cluster:
+                yield cluster
+        def test_a(other, agency):
+            other.agency.set("mine", 1)
+            assert False
+    """)
+    output = suite.passes(passed=0, failed=1).stdout.str()
+    assert "sets /arango/mine" in output and output.count("- agencysh dump") == 2
+
+
+@pytest.mark.parametrize("options", [[], ["--numprocesses=2"]])
+def test_cases_run_with_the_seed_that_has_named_them(suite, options):
+    suite.script("fn cases() { #{ test_a: [random::current_seed()] } } fn test_a(seed) {}")
+    suite.passes(*options, passed=1)
