@@ -181,7 +181,8 @@ fn the_command_line_and_cargo_give_the_same_names_and_verdicts() {
     // This is how nextest runs them.
     let listed = scripts.run(&["--list", "--format=terse"]).1;
     let names = listed.lines().map(|line| line.trim_end_matches(": test"));
-    let failed: Vec<_> = names.filter(|name| scripts.run(&["--exact", name]).0 != 0).collect();
+    let mut failed: Vec<_> = names.filter(|name| scripts.run(&["--exact", name]).0 != 0).collect();
+    failed.sort_unstable();
     assert_eq!(serde_json::json!(failed), table["failed"]);
 }
 
