@@ -118,10 +118,10 @@ def note_failure(item: pytest.Item, error: Optional[BaseException]) -> None:
     # a fixture of a wider scope may have failed before the test began
     watch(item)
     state.explanations = []
-    folder = dumps.folder_of(item.config, item.nodeid)
     for number, key in enumerate(reversed(_shells_of(item)), 1):
         witness = state.watched[key].witness if key in state.watched else None
         if witness is not None and (number == 1 or witness.has_steps):
+            folder = dumps.folder_of(item.config, item.nodeid)
             target = folder if number == 1 else folder / f"cluster{number}"
             state.explanations.append(witness.explain_failure(item.nodeid, item.path, _line_of(item, error), target))
         elif number == 1 and key in state.errors:
