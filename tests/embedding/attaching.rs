@@ -390,3 +390,29 @@ fn only_a_harness_can_name_the_log_of_a_server() {
     let adopted = host.eval("cluster::adopt(listed).servers()[0].log_tail(1)");
     assert_eq!(adopted.unwrap_err().kind(), "cluster.no_log");
 }
+
+#[test]
+fn logs_are_searched_in_the_order_of_time() {
+    let own = launch(json!({"backend": "embedded", "agents": 3}));
+    let folder = tempfile::tempdir().unwrap();
+    let logs: [&[u8]; 2] = [
+        b"2026-01-01T10:00:01Z [7] INFO s1\r\n2026-01-01T10:00:04Z [7] INFO \xff\n  s1 continued",
+        b"{\"time\":\"2026-01-01T10:00:02.5Z\",\"message\":\"s1\"}\n2026-01-01T10:00:03Z s2\n",
+    ];
+    let mut agents = Vec::new();
+    for (number, endpoint) in endpoints(&own, Role::Agent).iter().enumerate() {
+        let file = folder.path().join(number.to_string());
+        logs.get(number).inspect(|log| std::fs::write(&file, log).unwrap());
+        agents.push(json!({"endpoint": endpoint, "log_file": file}));
+    }
+    let cluster = attach(&own, &json!({"agents": agents}), 60).unwrap();
+    let host = Host::builder().target(cluster).build().unwrap();
+    let search = r#"let found = cluster::search_logs("s1\\b"); let first = found.lines[0].time;
+        `${found.lines.map(|line| `${line.server} ${line.time - first}`).join(", ")}; ${found.unasked.join(" ")}`"#;
+
+    // The third file does not exist, so its server is asked.
+    let lines = "agent1 0.0, agent2 1.5, agent1 3.0; ";
+    assert_eq!(host.eval_as::<String>(search).unwrap(), lines);
+    own.kill("agent3").unwrap();
+    assert_eq!(host.eval_as::<String>(search).unwrap(), format!("{lines}agent3"));
+}

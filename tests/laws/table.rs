@@ -73,6 +73,7 @@ fn reads_of_keys() -> Vec<Operation> {
         row("agency::read", &[COUNT_PATH]).compare_result(),
         row("agency::tree", &[COUNT_PATH]).compare_result(),
         row("agency::read_tree", &[COUNT_PATH]).compare_result(),
+        row("agency::select", &[r#""Test/own/*""#]).compare_result(),
         row("agency::exists", &[COUNT_PATH]).compare_result(),
         row("agency::inquire", &[r#""id""#]),
         row("agency::preview", &[INCREMENT]).compare_result(),
@@ -402,7 +403,11 @@ fn servers() -> Vec<Operation> {
     vec![
         row("cluster::servers", &[]).local(),
         row("cluster::find", &[r#""DBServer0002""#]),
+        row("cluster::search_logs", &[r#""FATAL""#]).local(),
         row("server::health", &[]),
+        row("server::metric", &[r#""arangodb_shards_out_of_sync""#])
+            .local()
+            .exempt(Once, RAW),
         row("server::reboot_id", &[]),
         row("server::request", &[r#""GET""#, r#""/_api/version""#])
             .local()

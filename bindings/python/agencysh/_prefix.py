@@ -14,6 +14,8 @@ def arguments(agency: Any, method: str, given: dict[str, Any]) -> dict[str, Any]
     for name, value in given.items():
         if name == "path":
             converted[name] = agency._path(value, is_written=method not in ("always", "tree"))
+        elif name == "pattern":
+            converted[name] = agency._path(value, is_written=False)
         elif name == "paths":
             paths = [value] if isinstance(value, str) else value
             converted[name] = [agency._path(path, is_written=False) for path in paths]
@@ -32,6 +34,8 @@ def result(agency: Any, method: str, value: Any) -> Any:
         return value.prefix(prefix)
     if method == "read_tree":
         return _subtree(value, prefix)
+    if method == "select":
+        return [{**found, "path": found["path"][len(prefix) + 1 :]} for found in value]
     if method == "transient":
         return [_subtree(each, prefix) if isinstance(each, dict) else each for each in value]
     if method == "preview":

@@ -235,6 +235,7 @@ OPERATIONS: dict[str, tuple[tuple[Any, ...], Any, Any]] = {
     "remove": (("q",), ANY, None),
     "replace": (("q", 1, 3), ANY, [3, 2]),
     "request": (("GET", "/_api/agency/config"), lambda it: it["code"] == 200, [1, 2]),
+    "select": (("*",), [{"path": "n", "value": 7}, {"path": "q", "value": [1, 2]}], [1, 2]),
     "set": (("q", 3), ANY, 3),
     "shift": (("/q",), 1, [2]),
     "state": ((), lambda it: "Plan" in it["agency"]["arango"], [1, 2]),

@@ -21,6 +21,7 @@ mod error;
 mod expectations;
 mod launch;
 mod layout;
+mod metrics;
 mod observation;
 mod options;
 mod process_error;
@@ -43,6 +44,7 @@ pub use backend::{Backend, BackendKind, Capabilities, agent_urls, program_from_e
 pub use cluster::Cluster;
 pub use crash_analysis::{IncidentKind, IncidentMonitor, ServerIncident};
 pub use error::ClusterError;
+pub use metrics::{MetricSample, metric_samples};
 pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption};
 pub use readiness::member_problem;
 pub use server::{Action, Crash, Exit, FIRST_PSEUDO_PID, Fault, Role, Server, State, servers_in};

@@ -111,8 +111,8 @@ impl Cluster {
         let request = Request::new("GET", "/_admin/metrics").timeout(MAX_PROBE_TIMEOUT);
         let response = self.send_to(server, request).ok()?;
         let metrics = String::from_utf8_lossy(&response.body);
-        let line = metrics.lines().find(|line| line.starts_with(UPTIME_METRIC))?;
-        line.rsplit([' ', '}']).next()?.parse().ok()
+        let uptime = crate::metric_samples(&metrics).find(|sample| sample.name == UPTIME_METRIC)?;
+        Some(uptime.value)
     }
 
     /// Returns whether a server is a coordinator at an endpoint that the user has given.

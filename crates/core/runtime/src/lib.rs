@@ -84,6 +84,7 @@ mod script_error;
 pub mod source;
 mod suggestion;
 pub mod tree;
+pub mod tree_pattern;
 
 use std::sync::{Arc, LazyLock};
 

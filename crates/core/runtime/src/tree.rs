@@ -24,18 +24,21 @@ use crate::large_integer::from_unsigned;
 use crate::library::Catalogue;
 use crate::prelude::*;
 use crate::rewrite::is_empty_write_back;
+use crate::tree_pattern::TreePattern;
 
 /// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
 /// Each is listed with the numbers of arguments that it accepts.
-const READERS: [(&str, &[usize]); 25] = [
+const READERS: [(&str, &[usize]); 27] = [
     ("+", &[1]),
     ("all", &[1]),
     ("contains", &[1]),
+    ("count_by", &[1]),
     ("extract", &[1, 2]),
     ("filter", &[1]),
     ("find", &[1, 2]),
     ("find_map", &[1, 2]),
     ("flat", &[0, 1]),
+    ("group_by", &[1]),
     ("index_of", &[1, 2]),
     ("join", &[1]),
     ("map", &[1]),
@@ -96,6 +99,7 @@ const OTHER_READERS: &[&str] = &[
     "parse_float",
     "parse_int",
     "replaced",
+    "select",
     "starts_with",
     "sub_string",
     "to_chars",
@@ -336,6 +340,12 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("keys", |tree: MapTree| Ok(tree.keys()));
     module.set_native_fn("len", |tree: MapTree| Ok(length(tree.0.len())));
     module.set_native_fn("is_empty", |tree: MapTree| Ok(tree.0.is_empty()));
+
+    module.set_native_fn("select", |ctx: Call, tree: MapTree, pattern: &str| {
+        call(&ctx, "select", |run| {
+            TreePattern::parse(pattern)?.select(run, &Value::Object(tree.0))
+        })
+    });
 
     module.set_native_fn("to_json", |tree: MapTree| map_to_json(&Dynamic::from(tree)));
     module.set_native_fn("to_json", |map: Map| map_to_json(&map.into()));

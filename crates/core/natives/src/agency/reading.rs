@@ -8,6 +8,7 @@ use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::tree::to_tree;
+use agencysh_runtime::tree_pattern::TreePattern;
 use agencysh_store::{Value, absolute_path, segments};
 
 use super::{During, response_parser, strings, within_timeout};
@@ -142,6 +143,34 @@ pub mod natives {
             let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
             Ok(to_tree(&agency.read_value(&paths).during("read_tree", None)?))
         })
+    }
+
+    /// Lists the paths that match a pattern, with their values.
+    ///
+    /// `agency.select(pattern: string, options?: map) -> array`
+    ///
+    /// The pattern is a path as for `get`, in which `*` stands for one key, and `**` for any number, including none.
+    /// Only the subtree above the first wildcard is read, and arrays are not entered. Each match is a map with `path`,
+    /// which is relative if the pattern is, and `value`, as from `agency::tree`. A `Tree` has this method, too.
+    /// Errors: as for `get`; `argument.invalid` (10) for a wildcard in a part of a key.
+    ///
+    /// ```rhai
+    /// agency::set("Shop", #{ north: #{ stock: 7 }, south: #{ stock: 2 } });
+    /// assert::equal(agency::select("Shop/*/stock")[0], #{ path: "Shop/north/stock", value: 7 });
+    /// assert::equal(agency::tree("Shop").select("**/stock").map(|found| found.value), [7, 2]);
+    /// ```
+    fn select(run: &Run, agency: &mut AgencyClient, pattern: &str, options: CallOptions) -> Result<Array> {
+        let pattern = TreePattern::parse(pattern)?;
+        let subtree = pattern.subtree();
+        let tree = within_timeout(agency, &options, |agency| {
+            agency.read_value(&[&subtree]).during("select", subtree.as_str())
+        })?;
+
+        let matches = pattern.select_in_agency(run, &tree)?;
+        for found in matches.iter().filter_map(|found| found.as_map_ref().ok()) {
+            note_if_secret(run, &found["path"].to_string());
+        }
+        Ok(matches)
     }
 
     /// Returns whether there is a value at a path; `()`, `#{}` and `[]` count as values.

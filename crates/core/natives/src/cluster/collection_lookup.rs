@@ -69,7 +69,12 @@ pub(super) fn shards_of(
     database: Option<&str>,
 ) -> Result<Vec<Shard>> {
     let current = run.extension::<ArangoTarget>().database();
-    let database = database.unwrap_or(&current);
+    // Neither name can have a slash.
+    let (database, collection) = match (database, collection.split_once('/')) {
+        (None, Some(names)) => names,
+        (Some(given), Some(names)) if given == names.0 => names,
+        _ => (database.unwrap_or(&current), collection),
+    };
     let is_wanted = |planned: &Collection<'_>| planned.name() == Some(collection) && !planned.is_building();
 
     // Without an agent, each read gets the whole tree, so a guess saves nothing.

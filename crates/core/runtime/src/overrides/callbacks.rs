@@ -14,6 +14,7 @@ use super::sorting::wrong_result;
 use super::standard_functions::start_index;
 use crate::prelude::*;
 use crate::rewrite::lent_parameters::is_lent;
+use crate::tree::of_tree;
 
 // The two verdicts of a predicate on an element.
 const ACCEPTED: bool = true;
@@ -196,6 +197,28 @@ impl Callback<'_, 0> {
     fn accepts(&self, item: &mut Dynamic, index: usize) -> EngineResult<bool> {
         verdict(self.ctx, self.caller, &self.call([], item, index)?)
     }
+}
+
+/// Returns the key that a function gives each element, as a key of a map.
+pub(super) fn keys_of(
+    ctx: &Call,
+    caller: &'static str,
+    array: &mut Array,
+    key_of: &FnPtr,
+) -> EngineResult<Vec<ImmutableString>> {
+    let key_of = Callback::new(ctx, caller, key_of);
+    let keys = array.iter_mut().enumerate().map(|(index, item)| {
+        let key = key_of.call([], item, index)?.flatten();
+        if key.is_unit() {
+            Ok("()".into())
+        } else if key.is_map() || key.is_array() || key.is_fnptr() || of_tree(&key).is_some() {
+            Err(wrong_result(ctx, caller, "a key, such as a string or a number", &key))
+        } else {
+            key.try_cast_result()
+                .or_else(|key| ctx.call_native_fn("to_string", (key,)))
+        }
+    });
+    keys.collect()
 }
 
 fn map(ctx: Call, array: &mut Array, convert: FnPtr) -> EngineResult<Array> {

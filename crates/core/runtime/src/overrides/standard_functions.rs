@@ -1,11 +1,13 @@
 //! Functions of arrays, strings and numbers that Rhai's standard package lacks.
 
 use std::any::TypeId;
+use std::collections::BTreeMap;
 
 use rhai::plugin::*;
 use rhai::{FuncRegistration, Module};
 
 use super::bounded_functions::{SortOrder, add_reader, check_array, check_string, ordered, replace};
+use super::callbacks::keys_of;
 use crate::argument::type_with_article;
 use crate::call;
 use crate::data_handle::open_list;
@@ -193,6 +195,46 @@ mod functions {
     #[rhai_fn(pure)]
     pub fn reversed(array: &mut Array) -> Array {
         array.iter().rev().cloned().collect()
+    }
+
+    /// Returns a map with an array of the elements for each key that a function gives them.
+    ///
+    /// A key that is no string becomes one, and `()` becomes "()". The elements keep their order.
+    ///
+    /// # Example
+    ///
+    /// ```rhai
+    /// print([1, 2, 3].group_by(|n| n % 2)["1"]);  // prints "[1, 3]"
+    /// ```
+    #[rhai_fn(pure, return_raw)]
+    pub fn group_by(ctx: NativeCallContext, array: &mut Array, key_of: FnPtr) -> EngineResult<Map> {
+        let mut groups: BTreeMap<ImmutableString, Array> = BTreeMap::new();
+        for (key, item) in keys_of(&ctx, "group_by", array, &key_of)?.into_iter().zip(&*array) {
+            groups.entry(key).or_default().push(item.clone());
+        }
+        Ok(groups
+            .into_iter()
+            .map(|(key, group)| (key.into(), group.into()))
+            .collect())
+    }
+
+    /// Returns a map with the number of elements for each key that a function gives them, as in `group_by`.
+    ///
+    /// # Example
+    ///
+    /// ```rhai
+    /// print(["a", "b", "a"].count_by(|name| name).a);     // prints "2"
+    /// ```
+    #[rhai_fn(pure, return_raw)]
+    pub fn count_by(ctx: NativeCallContext, array: &mut Array, key_of: FnPtr) -> EngineResult<Map> {
+        let mut counts: BTreeMap<ImmutableString, INT> = BTreeMap::new();
+        for key in keys_of(&ctx, "count_by", array, &key_of)? {
+            *counts.entry(key).or_default() += 1;
+        }
+        Ok(counts
+            .into_iter()
+            .map(|(key, count)| (key.into(), count.into()))
+            .collect())
     }
 
     /// Builds a map from an array of pairs `[key, value]`, whose keys may be computed.

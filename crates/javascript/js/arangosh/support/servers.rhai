@@ -357,14 +357,7 @@ fn privileged_request(method, path, body) {
 /// `servers::metric(instance: Server, name: string) -> number`
 ///
 /// Errors: `argument.invalid` if the server has no such metric.
-fn metric(instance, name) {
-    let lines = instance.request("GET", "/_admin/metrics/v2").body.split("\n");
-    let samples = lines.filter(|line| line.starts_with(name + " ") || line.starts_with(name + "{"));
-    if samples.is_empty() {
-        throw errors::of_kind("argument.invalid", `${instance.name} has no metric '${name}'`);
-    }
-    js::value(samples.reduce(|sum, line| sum + parse_float(line.split(" ")[-1]), 0.0))
-}
+fn metric(instance, name) { js::value(instance.metric(name, #{}, #{ sum: true })) }
 
 /// Returns whether a server might respond to a request.
 fn may_respond(instance) { instance.state() in ["running", "unknown"] }

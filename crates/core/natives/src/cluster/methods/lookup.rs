@@ -103,7 +103,8 @@ pub mod natives {
     ///
     /// `cluster.shards(collection: string, database?: string, options?: map) -> array`
     ///
-    /// `database` defaults to the current one. A `Shard` has the properties `name`, `collection`, `collection_id`,
+    /// `database` defaults to the current one, unless the name has it, as in "shop/orders".
+    /// A `Shard` has the properties `name`, `collection`, `collection_id`,
     /// `database`, `log_id` (`()` with replication version 1) and `cluster`, and the methods in `agencysh doc shard`,
     /// which read the agency at each call. A coordinator is asked for the id of the collection. If none names it
     /// promptly, all collections of the database are read.
@@ -113,6 +114,7 @@ pub mod natives {
     /// db::create("orders", #{ numberOfShards: 2 });
     /// let leaders = cluster::shards("orders").map(|shard| shard.leader().name);
     /// assert::equal(leaders, ["dbserver1", "dbserver1"]);
+    /// assert::equal(cluster::shards("_system/orders"), cluster::shards("orders"));
     /// ```
     fn shards(
         run: &Run,

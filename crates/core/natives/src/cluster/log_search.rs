@@ -1,0 +1,184 @@
+//! Searches the logs of all servers of a cluster.
+
+use std::fs::OpenOptions;
+use std::io::{BufRead, BufReader, Read};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use agencysh_model::timestamp::parse_timestamp;
+use agencysh_runtime::check_room;
+use agencysh_runtime::log::{LogLevel, log};
+use agencysh_runtime::prelude::*;
+use regex::Regex;
+use serde::Deserialize;
+
+use super::{Cluster, Server};
+use crate::cluster_error;
+use crate::data::regex::cached_regex;
+
+/// The time that a server gets for its latest messages.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A longer line is searched in pieces.
+const MAX_LINE_BYTES: u64 = 16 << 20;
+
+/// The part at the start of a line that has its time.
+const TIME_BYTES: usize = 64;
+
+const BYTES_BETWEEN_CHECKS: usize = 1 << 20;
+
+/// How a line begins in arangod's format for JSON.
+const JSON_START: &str = "{\"time\":\"";
+
+struct LogLine {
+    time: Option<SystemTime>,
+    text: String,
+}
+
+/// The response of `/_admin/log/entries`.
+#[derive(Deserialize)]
+struct Entries {
+    messages: Vec<Entry>,
+}
+
+#[derive(Deserialize)]
+struct Entry {
+    date: String,
+    level: String,
+    topic: String,
+    message: String,
+}
+
+fn no_log(problem: impl ToString) -> NativeError {
+    NativeError::arango("cluster.no_log", ErrorCode::SysError, problem.to_string())
+}
+
+/// The word with which a message begins, if that may be its time.
+fn time_in(line: &str) -> Option<&str> {
+    let line = line.strip_prefix(JSON_START).unwrap_or(line);
+    let word = line[..line.floor_char_boundary(TIME_BYTES)].split([' ', '"']).next()?;
+    (word.starts_with(|first: char| first.is_ascii_digit()) && word.contains(':')).then_some(word)
+}
+
+/// Returns the matching lines. Those that continue a message have its time.
+fn search_lines(run: &Run, mut file: impl BufRead, pattern: &Regex) -> Result<Vec<LogLine>> {
+    let mut found = Vec::new();
+    let (mut bytes, mut time, mut unchecked) = (Vec::new(), String::new(), 0);
+    loop {
+        bytes.clear();
+        let mut limited = (&mut file).take(MAX_LINE_BYTES);
+        if limited.read_until(b'\n', &mut bytes).map_err(no_log)? == 0 {
+            return Ok(found);
+        }
+        unchecked += bytes.len();
+        if unchecked >= BYTES_BETWEEN_CHECKS {
+            run.control.check()?;
+            check_room(run, std::mem::take(&mut unchecked))?;
+        }
+
+        let line = String::from_utf8_lossy(&bytes);
+        let line = line.trim_end_matches(['\n', '\r']);
+        if let Some(word) = time_in(line) {
+            word.clone_into(&mut time);
+        }
+        if pattern.is_match(line) {
+            let (time, text) = (parse_timestamp(&time), line.to_owned());
+            found.push(LogLine { time, text });
+        }
+    }
+}
+
+/// Opens the log of a server; `None` unless it is known, on this machine, and permitted.
+fn log_file(run: &Run, server: &Server) -> Option<impl BufRead> {
+    let path = run.permitted_host_path(server.log_file.as_ref()?).ok()?;
+    path.open(OpenOptions::new().read(true)).ok().map(BufReader::new)
+}
+
+/// Searches the latest messages, which a server keeps in memory.
+fn search_entries(cluster: &Cluster, server: &Server, pattern: &Regex) -> Result<Vec<LogLine>> {
+    if server.state.is_down() {
+        return Err(no_log(format!("it is {}", server.state)));
+    }
+    let path = "/_admin/log/entries?upto=debug";
+    let response = cluster.request(&server.name, "GET", path, None, REQUEST_TIMEOUT);
+    let response = response.map_err(cluster_error)?;
+    if response.status != 200 {
+        return Err(no_log(format!("status {}", response.status)));
+    }
+
+    let Entries { messages } = serde_json::from_slice(&response.body).map_err(no_log)?;
+    let lines = messages.into_iter().map(|entry| LogLine {
+        time: parse_timestamp(&entry.date),
+        text: format!("{} {} {{{}}} {}", entry.date, entry.level, entry.topic, entry.message),
+    });
+    Ok(lines.filter(|line| pattern.is_match(&line.text)).collect())
+}
+
+/// Searches the log of each server, or says why it cannot.
+fn search_all(run: &Run, cluster: &Cluster, pattern: &Regex) -> Result<Vec<(String, Result<Vec<LogLine>>)>> {
+    // A log matters most when the agency is down.
+    let servers = cluster.without_removed(cluster.servers_for_diagnosis().map_err(cluster_error)?);
+    let results = run.control.environment().map_concurrently(servers, |server| {
+        let lines = match log_file(run, &server) {
+            Some(file) => search_lines(run, file, pattern),
+            None => search_entries(cluster, &server, pattern),
+        };
+        (server.name, lines)
+    });
+    run.control.check_run()?;
+    Ok(results)
+}
+
+#[natives("cluster")]
+pub mod natives {
+    /// Searches the logs of all servers for a regular expression.
+    ///
+    /// `cluster.search_logs(pattern: string, options?: map) -> map`
+    ///
+    /// Returns `lines` and `unasked`. Each of the `lines` is a map with the name of its `server`, its `time` in Unix
+    /// seconds or `()`, and its `text`; the earliest comes first. `unasked` has the names of the servers whose log
+    /// could not be searched, and a warning says why.
+    /// A log file is searched whole if it is known and can be read, without the files of earlier rotations. Any other
+    /// server is asked, for up to 5 s, and has only its latest messages. Servers inside this process log next to
+    /// nothing.
+    /// Option `timeout: seconds`: limits the whole call.
+    /// Errors: `regex.syntax`; those of `cluster::servers`.
+    ///
+    /// ```rhai
+    /// cluster::find("dbserver1").kill();
+    /// let found = cluster::search_logs("(?i)fatal");
+    /// assert::equal(found, #{ lines: [], unasked: ["dbserver1"] });
+    /// ```
+    fn search_logs(run: &Run, cluster: &mut Cluster, pattern: &str, options: CallOptions) -> Result<Map> {
+        let pattern = cached_regex(run, pattern)?;
+        let results = options.within_timeout(&run.control, || search_all(run, cluster, &pattern))?;
+
+        let (mut found, mut unasked) = (Vec::new(), Array::new());
+        for (server, result) in results {
+            let server = ImmutableString::from(server);
+            match result {
+                Ok(lines) => found.extend(lines.into_iter().map(|line| (server.clone(), line))),
+                Err(error) if error.kind().starts_with("limit.") => return Err(error),
+                Err(error) => {
+                    let warning = format!("cannot search the log of {server}: {}", error.message());
+                    log(run, LogLevel::Warning, "cluster", &warning.into())?;
+                    unasked.push(server.into());
+                }
+            }
+        }
+
+        found.sort_by_key(|(_, line)| line.time);
+        let lines = found.into_iter().map(|(server, LogLine { time, text })| {
+            let seconds = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+            let time = seconds.map_or(Dynamic::UNIT, |seconds| seconds.as_secs_f64().into());
+            Dynamic::from(map_of([
+                ("server", server.into()),
+                ("time", time),
+                ("text", text.into()),
+            ]))
+        });
+        Ok(map_of([
+            ("lines", lines.collect::<Array>().into()),
+            ("unasked", unasked.into()),
+        ]))
+    }
+}
