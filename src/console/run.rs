@@ -200,10 +200,13 @@ fn crash_error(host: &Host) -> Option<HostError> {
 pub(crate) fn note_unsupported(options: &GlobalOptions, host: &Host) {
     let entries = host.take_unsupported();
     if !entries.is_empty() {
+        let advice = match agencysh_client::unsupported::sufficient_backend(entries.iter().map(String::as_str)) {
+            Some(backend) => format!("use --{backend}"),
+            None => options.connection.advice_for_unsupported(),
+        };
         output::note(&format!(
-            "note: the emulator does not support {}; {}",
-            entries.join(", "),
-            options.connection.advice_for_unsupported()
+            "note: the emulator does not support {}; {advice}",
+            entries.join(", ")
         ));
     }
 }

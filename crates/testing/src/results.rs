@@ -221,7 +221,9 @@ impl TestResult {
         if features.is_empty() {
             return None;
         }
-        Some(format!("the emulator does not support {features}; use a real arangod"))
+        let backend = agencysh_client::unsupported::sufficient_backend(self.unsupported.iter().map(String::as_str));
+        let remedy = backend.map_or("a real arangod".to_owned(), |backend| format!("--backend {backend}"));
+        Some(format!("the emulator does not support {features}; use {remedy}"))
     }
 
     /// Returns whether it has ended with a failure, even if that does not count because the test is unsupported.

@@ -325,9 +325,14 @@ impl HarnessReporter<'_> {
 
         let mut text = format!("test {name} ... {verdict}\n");
         if !result.unsupported.is_empty() {
+            let features = result.unsupported.iter().map(String::as_str);
+            let remedy = match agencysh_client::unsupported::sufficient_backend(features) {
+                Some(_) => "choose that with the option `backend`",
+                None => "use a real server with the option `arangod`",
+            };
+            let features = result.unsupported.join(", ");
             text += &indented(&format!(
-                "the emulator does not support {}; use a real server with the option `arangod` of the cluster",
-                result.unsupported.join(", ")
+                "the emulator does not support {features}; {remedy} of the cluster"
             ));
         }
         text.extend(result.failures.iter().map(failure_text));

@@ -43,6 +43,22 @@ pub fn add(control: &RunControl, entry: String) {
     }
 }
 
+/// Precedes the name of a backend in an entry that needs no real server.
+const NEEDS_BACKEND: &str = " without the backend ";
+
+/// Returns the entry for a feature that the emulator has only with another backend.
+pub fn without_backend(feature: &str, backend: &str) -> String {
+    format!("{feature}{NEEDS_BACKEND}`{backend}`")
+}
+
+/// Returns the backend with which the emulator has all of these features, if there is one.
+pub fn sufficient_backend<'a>(entries: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let backend_of = |entry: &'a str| Some(entry.rsplit_once(NEEDS_BACKEND)?.1.trim_matches('`'));
+    let backends: BTreeSet<&str> = entries.into_iter().map(backend_of).collect::<Option<_>>()?;
+    // `processes` has all that `embedded` adds.
+    backends.last().copied()
+}
+
 /// Takes the entries that a run has encountered since the last call.
 pub fn take(control: &RunControl) -> BTreeSet<String> {
     std::mem::take(&mut lock(&control.services().extension::<RunEntries>().0))

@@ -64,14 +64,21 @@ impl RunServices {
     #[must_use = "the wait ends when this is dropped"]
     pub fn begin_wait(&self, goal: impl Display) -> Option<WaitGuard> {
         let waits = self.waits.get()?;
-        Some(waits.begin(self.id(), Some(goal.to_string())))
+        Some(waits.begin(self.id(), Some(goal.to_string()), false))
+    }
+
+    /// As [`Self::begin_wait`], for a single request. `server` is only called if there is a list.
+    #[must_use = "the wait ends when this is dropped"]
+    pub fn begin_request(&self, server: impl FnOnce() -> Option<String>) -> Option<WaitGuard> {
+        let waits = self.waits.get()?;
+        Some(waits.begin(self.id(), Some(format!("a response from {}", server()?)), true))
     }
 
     /// Keeps all waits from being shown until the result is dropped, since the user or another program may write to the
     /// terminal meanwhile.
     #[must_use = "the waits are shown again when this is dropped"]
     pub fn hide_waits(&self) -> Option<WaitGuard> {
-        Some(self.waits.get()?.begin(self.id(), None))
+        Some(self.waits.get()?.begin(self.id(), None, false))
     }
 
     /// Reports why the innermost wait is not over yet. `seen` is only called if there is a list for that.

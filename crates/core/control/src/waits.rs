@@ -32,6 +32,8 @@ struct WaitEntry {
     /// Completes "waiting for …". It is `None` while the user or another program is using the terminal.
     goal: Option<String>,
     seen: Option<String>,
+    /// Every wait has requests, so one is only worth showing if it takes long itself.
+    is_request: bool,
 }
 
 /// Ends a wait when it is dropped.
@@ -51,7 +53,7 @@ impl Waits {
         }
     }
 
-    pub(crate) fn begin(&'static self, run: usize, goal: Option<String>) -> WaitGuard {
+    pub(crate) fn begin(&'static self, run: usize, goal: Option<String>, is_request: bool) -> WaitGuard {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         lock(&self.entries).push(WaitEntry {
             id,
@@ -60,6 +62,7 @@ impl Waits {
             began: Instant::now(),
             goal,
             seen: None,
+            is_request,
         });
         (self.on_change)();
         WaitGuard { waits: self, id }
@@ -67,7 +70,7 @@ impl Waits {
 
     pub(crate) fn note_seen(&self, run: usize, seen: String) {
         let task = Task::current();
-        let is_own = |entry: &&mut WaitEntry| entry.run == run && entry.task == task;
+        let is_own = |entry: &&mut WaitEntry| entry.run == run && entry.task == task && !entry.is_request;
         if let Some(innermost) = lock(&self.entries).iter_mut().rfind(is_own) {
             innermost.seen = Some(seen);
         }
@@ -85,13 +88,14 @@ impl Waits {
 
         let owner = oldest.task.as_ref().map(|task| format!("{task} ")).unwrap_or_default();
         let mut text = format!("{owner}waiting {} s for {}", duration.as_secs(), oldest.goal.as_ref()?);
-        let of_run = entries.iter().filter(|entry| entry.run == oldest.run);
+        let is_long = |entry: &&WaitEntry| now.saturating_duration_since(entry.began) >= MIN_SHOWN_DURATION;
+        let shown = entries.iter().filter(|entry| !entry.is_request || is_long(entry));
+        let of_run = shown.filter(|entry| entry.run == oldest.run);
         let mut innermost_first = of_run.clone().rev().filter(|entry| entry.task == oldest.task);
         if let Some(step) = innermost_first.clone().find(|entry| entry.goal != oldest.goal) {
             text += &format!(", now for {}", step.goal.as_ref()?);
         }
 
-        let is_long = |entry: &&WaitEntry| now.saturating_duration_since(entry.began) >= MIN_SHOWN_DURATION;
         let others = describe_tasks(of_run.filter(is_long).filter(|entry| entry.task != oldest.task));
         if !others.is_empty() {
             text += &others;

@@ -666,8 +666,8 @@ impl Backend for InProcess {
         if let Action::Restart(arguments) = action
             && !arguments.is_empty()
         {
-            let feature = "a restart with arguments without the backend `processes`";
-            agencysh_client::unsupported::add(control, feature.to_owned());
+            let feature = agencysh_client::unsupported::without_backend("a restart with arguments", "processes");
+            agencysh_client::unsupported::add(control, feature);
             return Err(ClusterError::Unsupported(
                 "servers inside this process have no command line",
             ));

@@ -185,3 +185,10 @@ fn healing_keeps_the_partition_of_a_hook() {
     assert_eq!(verdicts.last().unwrap(), "ok test_next", "{output}");
     assert_eq!(output.matches("restored the earlier faults").count(), 2, "{output}");
 }
+
+#[test]
+fn the_advice_names_the_backend_that_is_enough() {
+    let (_, output, _) = run(r#"fn test_a() { process::start_script("a_test.rhai"); }"#, &[]);
+    assert_contains(&output, "run these tests with --backend embedded");
+    assert!(!output.contains("arangod"), "{output}");
+}

@@ -326,6 +326,12 @@ fn unsupported_features(run: &TestRun) -> String {
         return String::new();
     }
 
+    let backend = agencysh_client::unsupported::sufficient_backend(counts.keys().copied());
+    let (option, servers) = match backend {
+        Some(backend) => (format!("--backend {backend}"), ""),
+        None => ("--arangod PROGRAM".to_owned(), " on a real server"),
+    };
+
     let mut text = String::from("\nnot supported by the emulator:\n");
     for (feature, count) in counts {
         text += &format!(
@@ -334,15 +340,15 @@ fn unsupported_features(run: &TestRun) -> String {
             words::count(count, "test")
         );
     }
-    if has_only_agents {
+    if has_only_agents && backend.is_none() {
         text += "documents and queries need a coordinator: fn cluster() { #{ dbservers: 3, coordinators: 1 } }\n";
     }
     if !is_allowed {
-        text += "run these tests with --arangod PROGRAM, or accept a run without them with --allow-unsupported\n";
+        text += &format!("run these tests with {option}, or accept a run without them with --allow-unsupported\n");
     } else if run.is_clean() && !run.succeeded() {
-        text += "no test has passed, so the run does not succeed; run these tests with --arangod PROGRAM\n";
+        text += &format!("no test has passed, so the run does not succeed; run these tests with {option}\n");
     } else {
-        text += "--arangod PROGRAM runs these tests on a real server\n";
+        text += &format!("{option} runs these tests{servers}\n");
     }
     text
 }

@@ -187,8 +187,8 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
     let target = run.extension::<ArangoTarget>();
     let connection = target.usable(&run.control)?;
     if run.control.environment().simulation().is_some() {
-        let entry = "a shell in the background without the backend `embedded`";
-        agencysh_client::unsupported::add(&run.control, entry.to_owned());
+        let entry = agencysh_client::unsupported::without_backend("a shell in the background", "embedded");
+        agencysh_client::unsupported::add(&run.control, entry);
         let message = "another process cannot reach simulated servers: use embedded servers or processes";
         return Err(NativeError::arango(
             "process.simulated",
