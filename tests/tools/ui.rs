@@ -14,9 +14,11 @@ use crate::running_cluster::RunningCluster;
 pub(crate) const TESTS: &[Test] = tests! {
     each_view_shows_a_dump_at_any_time_and_names_are_text: [CHROMIUM];
     the_worst_comes_first_and_names_lead_to_their_pages: [CHROMIUM];
-    the_overview_follows_the_slider_and_a_file_says_which_moment_it_has: [CHROMIUM];
+    the_overview_follows_the_slider_in_a_file_too: [CHROMIUM];
     shards_are_not_called_healthy_in_a_part_of_a_tree_or_in_a_broken_collection: [CHROMIUM];
     no_view_is_wider_than_a_phone: [CHROMIUM];
+    the_tree_keeps_its_integers_and_its_place_and_finds_what_it_shows: [CHROMIUM];
+    each_server_of_a_problem_lists_it: [CHROMIUM];
     what_cannot_be_read_is_shown: [CHROMIUM];
     the_page_updates_with_a_running_agency_and_its_slider_goes_back: [CHROMIUM];
     updates_keep_focus_input_selection_scrolling_and_open_nodes: [CHROMIUM];
@@ -168,7 +170,7 @@ fn the_worst_comes_first_and_names_lead_to_their_pages() {
     browser.wait_for("Follower on DBServer0002: server lost");
 }
 
-fn the_overview_follows_the_slider_and_a_file_says_which_moment_it_has() {
+fn the_overview_follows_the_slider_in_a_file_too() {
     let folder = Folder::new();
     let dump = outage(&folder);
     let file = folder.path_of("page.html");
@@ -176,13 +178,7 @@ fn the_overview_follows_the_slider_and_a_file_says_which_moment_it_has() {
     let mut browser = Browser::start();
     let page = RunningPage::start(&[&dump]);
 
-    for (address, between_events) in [
-        (format!("http://{}/", page.address), "after entry 4. Back"),
-        (
-            format!("file://{file}"),
-            "after entry 3. This file has it only around events",
-        ),
-    ] {
+    for address in [format!("http://{}/", page.address), format!("file://{file}")] {
         browser.open(&address);
         browser.wait_for("1 open job");
         click(&mut browser, ".event-mark.error");
@@ -190,7 +186,7 @@ fn the_overview_follows_the_slider_and_a_file_says_which_moment_it_has() {
         browser.wait_for("0 of 3 shards healthy");
 
         click(&mut browser, "[aria-label='Next write']");
-        browser.wait_for(between_events);
+        browser.wait_for("after entry 4. Back");
 
         click(&mut browser, "[aria-label='Previous event']");
         click(&mut browser, "[aria-label='Previous event']");
@@ -369,4 +365,59 @@ fn the_page_works_under_the_security_policy_of_its_server() {
 
     browser.open(&format!("http://{}/#shards", page.address));
     browser.wait_for("2 shards");
+}
+
+fn the_tree_keeps_its_integers_and_its_place_and_finds_what_it_shows() {
+    let folder = Folder::new();
+    let tree = json!({ "arango": {
+        "Ids": { "Large": u64::MAX, "Odd\u{202e}": 1 },
+        "Plan": { "DBServers": { "PRMR-1": "none" } },
+        "Supervision": { "Health": { "PRMR-1": { "ShortName": "DBServer0001" } } },
+    } });
+    let dump = folder.file("tree.json", tree.to_string());
+    let file = folder.path_of("page.html");
+    assert_eq!(agencysh(&["ui", &dump, "--html", &file]).code, Some(0));
+    let page = RunningPage::start(&[&dump]);
+    let mut browser = Browser::start();
+
+    for address in [format!("http://{}/", page.address), format!("file://{file}")] {
+        browser.open(&format!("{address}#tree"));
+        for key in ["Ids", "Plan"] {
+            click(&mut browser, &format!("[data-key='/arango/{key}']"));
+        }
+        browser.evaluate("location.hash = '#servers'");
+        browser.wait_until("!document.querySelector('.browser')");
+        browser.evaluate("history.back()");
+        browser.wait_for("18446744073709551615");
+
+        for (query, found) in [
+            ("551615", "Ids/Large"),
+            ("u202e", "Ids/Odd"),
+            ("dbserver0001", "DBServers/PRMR-1"),
+        ] {
+            browser.evaluate(&format!("location.hash = '#tree?q={query}'"));
+            browser.wait_for(found);
+        }
+    }
+}
+
+fn each_server_of_a_problem_lists_it() {
+    let folder = Folder::new();
+    let ids = ["PRMR-1", "PRMR-2", "PRMR-3", "PRMR-4", "PRMR-5"];
+    let for_each =
+        |value: serde_json::Value| json!(serde_json::Map::from_iter(ids.map(|id| (id.into(), value.clone()))));
+    let tree = json!({ "arango": {
+        "Plan": {
+            "DBServers": for_each(json!("none")), "Databases": { "shop": {} },
+            "Collections": { "shop": { "1": planned(1, "orders", 5, &json!({ "s1": ids })) } },
+        },
+        "Current": { "Collections": { "shop": { "1": { "s1": { "servers": ids } } } } },
+        "Supervision": { "Health": for_each(json!({ "Status": "FAILED" })) },
+    } });
+    let page = RunningPage::start(&[&folder.file("tree.json", tree.to_string())]);
+    let mut browser = Browser::start();
+    for id in ids {
+        browser.open(&format!("http://{}/#server?name={id}", page.address));
+        browser.wait_until("document.querySelector('.problems .unavailable')");
+    }
 }

@@ -173,6 +173,12 @@ impl Finding {
         }
     }
 
+    /// Returns the ids of the servers that its texts name, and every key of its paths, which may be further ones.
+    pub fn possible_servers(&self) -> impl Iterator<Item = &str> {
+        let keys = self.paths.iter().flat_map(|path| path.split('/'));
+        self.servers.iter().map(String::as_str).chain(keys)
+    }
+
     /// Returns whether it is about system collections, and nothing else.
     pub(crate) fn is_of_system_collections(&self) -> bool {
         !self.subjects.is_empty() && self.subjects.iter().all(|subject| subject.is_system_collection)

@@ -1,14 +1,17 @@
 /** The whole tree, with search. */
 
 import { element, memoized, setAttributes, setChildren } from "./dom.js";
-import { compareNames, isObject, keysOf, members } from "./tree.js";
+import { at, child, compareNames, isLargeInteger, isObject, keysOf, members } from "./tree.js";
 import { plain, preview, time, timestamp } from "./text.js";
 import { setParams } from "./route.js";
 import { isolated, searchField, virtualList } from "./parts.js";
 import { detailsPane } from "./details.js";
+import { collectionNames } from "./subjects.js";
 
 const ROW_HEIGHT = 26;
 const MAX_RESULTS = 1000;
+
+const OPEN_SEPARATOR = "\n";
 
 export function treeView() {
     const field = searchField("Search keys and values");
@@ -25,10 +28,13 @@ export function treeView() {
     const toolbar = element("div", { class: "toolbar" }, element("h1", {}, "Tree"), field.node, status);
     const node = element("div", { class: "view browser" }, toolbar, panes);
 
-    const rowsOf = memoized((tree, open, query) => query ? search(tree, query) : visible(tree, open));
+    const namesOf = memoized(namesById);
+    const rowsOf = memoized((tree, open, query) => query ? search(tree, query, namesOf(tree)) : visible(tree, open));
 
     // paths of the open nodes; replaced instead of changed, so that `rowsOf` notices
     let open = new Set(["/arango"]);
+    // these paths as the address has them, so that Back finds them
+    let openInAddress;
     let state;
     let query;
     let path;
@@ -41,6 +47,10 @@ export function treeView() {
         query = state.params.q ?? "";
         path = state.params.path ?? "/arango";
 
+        if (state.params.open !== undefined && state.params.open !== openInAddress) {
+            openInAddress = state.params.open;
+            open = new Set(openInAddress.split(OPEN_SEPARATOR));
+        }
         if (path !== previous.path) openParents();
         rows = rowsOf(state.tree, open, query);
         selected = rows.findIndex(row => row.path === path);
@@ -78,22 +88,27 @@ export function treeView() {
         if (!open.delete(row.path)) open.add(row.path);
     }
 
+    function goTo(path) {
+        openInAddress = [...open].join(OPEN_SEPARATOR);
+        setParams({ path, open: openInAddress });
+    }
+
     function onClick(event) {
         const clicked = event.target.closest(".node")?.dataset.key;
         const row = rows.find(row => row.path === clicked);
         if (!row) return;
 
         if (row.size && !query) toggle(row);
-        setParams({ path: row.path });
+        goTo(row.path);
     }
 
     function onKeyDown(event) {
         const row = rows[selected];
-        const select = index => rows[index] && setParams({ path: rows[index].path });
+        const select = index => rows[index] && goTo(rows[index].path);
         const selectParent = () => select(rows.findIndex(other => other.path === path.slice(0, path.lastIndexOf("/"))));
         const toggleSelected = () => {
             toggle(row);
-            update(state);
+            goTo(path);
         };
         const actions = {
             ArrowDown: () => select(selected + 1),
@@ -141,7 +156,8 @@ function keyLabel(className, text) {
 
 /** A scalar or the beginning of an array, with the date if it is a timestamp. */
 function valueLabel(value) {
-    const type = value === null ? "null" : Array.isArray(value) ? "array" : typeof value;
+    const kind = isLargeInteger(value) ? "number" : typeof value;
+    const type = value === null ? "null" : Array.isArray(value) ? "array" : kind;
     const millis = type === "number" ? timestamp(value) : null;
 
     return element("span", { class: `value ${type}` },
@@ -167,10 +183,26 @@ function visible(tree, open) {
     return rows;
 }
 
-/** Nodes whose key, path or value contains a text. */
-function search(tree, text) {
+/** The names that the other views show for the ids of servers and collections. */
+function namesById(tree) {
+    const names = collectionNames(tree, []);
+    for (const [id, record] of members(at(tree, "arango", "Supervision", "Health"))) {
+        if (typeof child(record, "ShortName") === "string") names.set(id, record.ShortName);
+    }
+    return names;
+}
+
+/** Nodes whose key, path or value contains a text, as it is stored or shown, or is the id of something of that name. */
+function search(tree, text, names) {
     const wanted = text.toLowerCase();
-    const contains = value => String(value).toLowerCase().includes(wanted);
+    const named = new Set([...names].filter(([, name]) => name.toLowerCase() === wanted).map(([id]) => id));
+    const has = text => text.toLowerCase().includes(wanted);
+    const contains = value => {
+        const stored = String(value?.rawJSON ?? value);
+        const date = typeof value === "number" ? timestamp(value) : null;
+        return has(stored) || named.has(stored) || (date !== null && has(time(date)))
+            || (/[^ -~]|["\\]/.test(stored) && (has(plain(stored, Infinity)) || has(preview(stored, Infinity))));
+    };
     const matches = value => {
         if (Array.isArray(value)) return value.some(matches);
         if (isObject(value)) return members(value).some(([key, value]) => contains(key) || matches(value));

@@ -4,7 +4,7 @@
  * Each is loaded when a view first needs it, so that the first view of a large cluster does not wait for its tree.
  */
 
-import { seek } from "./tree.js";
+import { parseJson, seek } from "./tree.js";
 import { reloadPage, requestDocument, requestUpdate } from "./requests.js";
 
 /** Maximum number of log entries of a running agency. */
@@ -114,5 +114,5 @@ function withEntries(model, received) {
 function unpack(name, index) {
     const text = document.getElementById(index === undefined ? name : `details-${index}`).textContent;
     const bytes = Uint8Array.fromBase64?.(text) ?? Uint8Array.from(atob(text), letter => letter.charCodeAt(0));
-    return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))).json();
+    return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))).text().then(parseJson);
 }

@@ -82,7 +82,7 @@ function momentNotice({ model, report, needs, view, params, index, isLoading }) 
 
     return element("p", { class: "notice-past" },
         `This is ${shown}. `,
-        isSubstitute && "This file has it only around events, not at the selected entry. ",
+        isSubstitute && "This file has no room for the state at the selected entry. ",
         element("a", { href: link(view, { ...params, at: null }) }, "Back to the latest"));
 }
 

@@ -1,5 +1,7 @@
 /** Requests to the server of the page. Each has a timeout, and all responses are from the same model. */
 
+import { parseJson } from "./tree.js";
+
 /** The time without a byte after which a poll is given up. */
 const POLL_TIMEOUT_MILLIS = 4000;
 
@@ -85,7 +87,7 @@ async function request(name, parameters, timeoutMillis) {
         modelId ??= id;
         if (id !== modelId) return await startAnew();
 
-        return await new Response(response.body?.pipeThrough(progress)).json();
+        return parseJson(await new Response(response.body?.pipeThrough(progress)).text());
     } catch (error) {
         throw controller.signal.aborted ? new Error("no response in time") : error;
     } finally {

@@ -94,7 +94,7 @@ export function serverView() {
         const shortName = server?.name ?? name;
 
         const { problems, jobs, events } = related(state, {
-            hasProblem: problem => [problem.explanation, problem.path].some(text => text.includes(id)),
+            hasProblem: problem => problem.servers.includes(id) || problem.path.split("/").includes(id),
             hasJob: job => job.servers.includes(id),
             hasEvent: event => event.servers.includes(id) || event.text.includes(shortName),
         });

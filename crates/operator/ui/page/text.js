@@ -11,7 +11,7 @@ export const lines = text => text.split("\n").map(escaped).join("\n");
 
 /** A name in one line, escaped like `lines`. */
 export function plain(value, limit = 200) {
-    const text = String(value ?? "");
+    const text = String(value?.rawJSON ?? value ?? "");
     const start = text.length > limit ? `${text.slice(0, limit)}…` : text;
     return escaped(start);
 }

@@ -1,6 +1,19 @@
 /** The agency's tree. Keys can be any string, such as `__proto__`: only own properties are read. */
 
-export const isObject = value => typeof value === "object" && value !== null && !Array.isArray(value);
+/** Whether a value is an integer that no number can hold. It has its digits as `rawJSON`. */
+export const isLargeInteger = value => Boolean(JSON.isRawJSON?.(value));
+
+export const isObject = value =>
+    typeof value === "object" && value !== null && !Array.isArray(value) && !isLargeInteger(value);
+
+/** Parses JSON without rounding its integers, where the browser can do that. */
+export function parseJson(text) {
+    // a reviver takes several times as long
+    if (!JSON.rawJSON || !/[:,[]-?\d{16}/.test(text)) return JSON.parse(text);
+
+    const isRounded = (value, source) => !Number.isSafeInteger(value) && /^-?\d+$/.test(source);
+    return JSON.parse(text, (_key, value, { source }) => isRounded(value, source) ? JSON.rawJSON(source) : value);
+}
 
 export const child = (node, key) => isObject(node) && Object.hasOwn(node, key) ? node[key] : undefined;
 

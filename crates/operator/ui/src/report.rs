@@ -95,6 +95,8 @@ struct ProblemRow<'a> {
     advice: Vec<AdvicePart>,
     /// The collections that its texts name.
     collections: BTreeSet<&'a str>,
+    /// The ids of the servers that have a part in it.
+    servers: BTreeSet<&'a str>,
 }
 
 #[derive(Serialize)]
@@ -255,6 +257,7 @@ fn problem_rows<'a>(overview: &'a Overview, target: &AdviceTarget, limit: usize)
         .map(|collection| ((&*collection.database, &*collection.id), &*collection.name))
         .collect();
     let known: HashSet<&str> = names.values().copied().collect();
+    let server_ids: HashSet<&str> = overview.servers.iter().map(|server| &*server.id).collect();
 
     let rows = overview.problems.iter().take(limit).map(|problem| {
         // Names with spaces can only be found in the paths, and names in the cause only as separate words.
@@ -269,6 +272,8 @@ fn problem_rows<'a>(overview: &'a Overview, target: &AdviceTarget, limit: usize)
             .chain(words.filter_map(|word| known.get(word).copied()))
             .collect();
 
+        let servers = finding.possible_servers().filter(|id| server_ids.contains(id));
+
         let mut problem = problem.clone();
         problem.finding.paths.truncate(MAX_PATHS);
         ProblemRow {
@@ -276,6 +281,7 @@ fn problem_rows<'a>(overview: &'a Overview, target: &AdviceTarget, limit: usize)
             path_count: finding.paths.len(),
             advice: finding.next_step.parts_for(target),
             collections,
+            servers: servers.collect(),
         }
     });
     rows.collect()

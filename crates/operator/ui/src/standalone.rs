@@ -28,7 +28,7 @@ pub const STANDALONE_PAGE: OutputKind = OutputKind {
 };
 
 /// The page as a file that makes no requests. It has the diagnosis of the latest state and, as space allows, diagnoses
-/// for the moments of the events.
+/// for the moments of the events, and then for the other entries of the log.
 ///
 /// # Errors
 /// The data cannot be written as JSON.
@@ -70,7 +70,7 @@ fn reports(model: &PageModel, max_moments_bytes: usize) -> io::Result<String> {
 }
 
 /// The log indexes of past moments, the most important first. Moments after events rank above moments before them, and
-/// within each group the more severe and then the later event comes first.
+/// within each group the more severe and then the later event comes first. All other entries follow, the latest first.
 fn wanted_moments(model: &PageModel) -> Vec<u64> {
     let history = &model.history;
     let mut events: Vec<_> = model.events.iter().collect();
@@ -80,10 +80,11 @@ fn wanted_moments(model: &PageModel) -> Vec<u64> {
     let before = events.iter().map(|event| event.index.saturating_sub(1));
     let indexes = after.chain(before).map(|index| history.revision_at(index).index);
 
-    // The start of the log comes last, as it only stands in for the moments before all others.
+    // The start of the log stands in for the moments before all others. Any write may change the diagnosis.
     let indexes = indexes
         .filter(|index| *index > history.oldest.index)
-        .chain([history.oldest.index]);
+        .chain([history.oldest.index])
+        .chain(history.entries.iter().rev().map(|entry| entry.index));
     indexes.filter(|index| *index < history.index).collect()
 }
 
