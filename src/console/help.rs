@@ -15,10 +15,10 @@ pub(crate) fn examples(lines: &[&str]) -> String {
     })
 }
 
-/// Adds the help page to a REPL command. Such a command takes no shared options, because the REPL's options apply.
+/// Adds the help page to a REPL command. Such a command takes no options for the connection, as the REPL's apply.
 pub(crate) fn add_repl_page(command: Command) -> Command {
     with_page(command, "", NONE, &|command, path, _| {
-        let footer = "Shared options such as --endpoint and --format are given when the REPL is started.";
+        let footer = "Shared options such as --endpoint are given when the REPL is started.";
         render(command.clone().bin_name(format!(":{path}")), footer)
     })
 }

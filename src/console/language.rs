@@ -59,12 +59,21 @@ pub(crate) trait PromptLanguage: Sync {
         Ok(None)
     }
 
+    /// Takes all that concerns Rhai out of the error of a translated entry, which has run as the source `name`.
+    fn adapt_error(&self, _error: &mut HostError, _name: &str) {}
+
     /// Returns the script that `:save` writes to `file`, if it is not the Rhai that has run. `entries` are those that
     /// this language has translated, and `has_others` tells whether the session has had any other.
     ///
     /// # Errors
     /// The name of the file asks for this language, which cannot express the session.
-    fn script(&self, _host: &Host, _file: &Path, _entries: &[String], _has_others: bool) -> io::Result<Option<String>> {
+    fn script(
+        &self,
+        _host: &Host,
+        _file: &Path,
+        _entries: &[SavedEntry],
+        _has_others: bool,
+    ) -> io::Result<Option<String>> {
         Ok(None)
     }
 
@@ -156,6 +165,17 @@ pub(crate) struct TranslatedEntry {
     /// What has to run first, as an entry of its own.
     pub(crate) declaration: Option<Declaration>,
     pub(crate) code: String,
+}
+
+/// An entry that has been translated and has run, for `:save`.
+#[derive(Clone)]
+pub(crate) struct SavedEntry {
+    /// As it was typed.
+    pub(crate) source: String,
+    /// Whether the prompt has shown a value for it.
+    pub(crate) has_value: bool,
+    /// Whether a later entry has used that value as `_last`.
+    pub(crate) is_value_used: bool,
 }
 
 /// The declaration of a name that the prompt has, but a file does not.

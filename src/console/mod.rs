@@ -20,6 +20,7 @@ pub(crate) mod language;
 pub(crate) mod output;
 mod parent;
 pub(crate) mod program;
+pub(crate) mod prompt_commands;
 pub(crate) mod run;
 pub(crate) mod script_files;
 pub(crate) mod watch;

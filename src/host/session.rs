@@ -28,7 +28,7 @@ use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt
 use super::kept_handles::{has_stayed_behind, reaches};
 use super::run::is_data;
 use super::target::first_connection;
-use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
+use super::{Host, HostError, RunResult, TargetProbe};
 
 /// The maximum number of values that are inspected to tell the linter what a variable contains.
 const MAX_INSPECTED_VALUES: usize = 100_000;
@@ -203,6 +203,14 @@ impl ReplSession {
         parsed.ok()?
     }
 
+    /// As [`Self::parse_error`], for a script that has none of the variables of the session.
+    pub(crate) fn parse_error_of_script(&self, text: &str) -> Option<ParseError> {
+        self.host.start_run(None, self.host.timeout);
+        let text = text.to_owned();
+        let parse = move |interpreter: &Interpreter| interpreter.parse_input(&Scope::new(), &text).err();
+        self.host.run_on_script_stack(parse).ok()?
+    }
+
     /// Returns whether the input is incomplete, such as an open block or string.
     pub(crate) fn is_incomplete(&self, text: &str) -> bool {
         self.parse_error(text)
@@ -279,14 +287,14 @@ impl ReplSession {
         let name = self.begin_input();
         self.report_warnings(&name, text)?;
         self.run(&name, text, None)
-            .inspect(|outcome| self.set_last_value(outcome))
+            .inspect(|outcome| self.set_last_value(&outcome.value))
     }
 
     /// As [`Self::eval`], for code that the user has not written, and that therefore gets no warnings.
     pub(crate) fn eval_translation(&mut self, text: &str) -> RunResult {
         let name = self.begin_input();
         self.run(&name, text, None)
-            .inspect(|outcome| self.set_last_value(outcome))
+            .inspect(|outcome| self.set_last_value(&outcome.value))
     }
 
     /// Counts an input, and returns its name.
@@ -355,7 +363,7 @@ impl ReplSession {
             .checker()
             .report_warnings(&self.host, &path.to_string_lossy(), text)?;
         let result = self.run(&path.to_string_lossy(), text, Some(path));
-        result.inspect(|outcome| self.set_last_value(outcome))
+        result.inspect(|outcome| self.set_last_value(&outcome.value))
     }
 
     /// Resolves a path that a command of the REPL names, and fails unless a script could access it, too.
@@ -367,9 +375,9 @@ impl ReplSession {
         Ok(permitted?.into())
     }
 
-    pub(crate) fn set_last_value(&self, outcome: &ScriptOutcome) {
-        if !outcome.value.is_unit() {
-            lock(&self.scope).set_value(LAST_VALUE_VARIABLE, outcome.value.clone());
+    pub(crate) fn set_last_value(&self, value: &Dynamic) {
+        if !value.is_unit() {
+            lock(&self.scope).set_value(LAST_VALUE_VARIABLE, value.clone());
         }
     }
 

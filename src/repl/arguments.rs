@@ -5,6 +5,7 @@ use clap::{Arg, Command, Subcommand};
 
 use super::lookup::NameKind;
 use crate::console::keys;
+use crate::console::prompt_commands::with_format_options;
 use crate::parts::operator::command_context::AgencyCommand;
 use crate::parts::operator::inspect::InspectCommand;
 
@@ -76,11 +77,20 @@ pub(super) fn is_report(name: &str, words: &[String]) -> bool {
     !streams_or_asks
 }
 
+/// Returns whether a command that is no report only waits for changes.
+pub(super) fn only_follows(name: &str, words: &[String]) -> bool {
+    let has = |word: &str| words.iter().any(|given| given == word);
+    (InspectCommand::has_subcommand(name) && !has("--fix")) || (name == "watch" && !has("--"))
+}
+
 fn definition(name: &str) -> Option<Command> {
     if keys::source(name).is_some() {
         return Some(keys::repl_command(name));
     }
-    AgencyCommand::all().find_subcommand(name).cloned()
+    AgencyCommand::all()
+        .find_subcommand(name)
+        .cloned()
+        .map(with_format_options)
 }
 
 /// Finds the option for `--name` or `-n`. `word` must begin with a dash.

@@ -10,10 +10,13 @@ use agencysh_runtime::nearest;
 use rhai::Dynamic;
 
 use super::languages::{self, LANGUAGES};
+use super::rhai_language::Rhai;
 use super::runner::EntryRunner;
-use super::{arguments, in_home};
+use super::transcript::SavedCommand;
+use super::{arguments, in_home, saved_code};
 use crate::console::display::is_opaque;
 use crate::console::language::Vocabulary;
+use crate::console::prompt_commands::CommandOutcome;
 use crate::console::{ExitCode, keys, output};
 use crate::parts::operator::command_context;
 use crate::parts::operator::command_context::AgencyCommand;
@@ -124,7 +127,7 @@ const COMMANDS: &[CommandSpec] = &[
         name: ":save",
         action: ReplAction::Save,
         argument: "FILE",
-        description: "saves all successful entries as a new script",
+        description: "saves the session as a new script",
     },
     CommandSpec {
         name: ":target",
@@ -182,6 +185,11 @@ impl<'a> ReplCommand<'a> {
 
     pub(super) fn is_exit(&self) -> bool {
         self.action == ReplAction::Exit
+    }
+
+    /// Returns whether its arguments are separated and quoted as in a shell.
+    pub(super) fn has_words(&self) -> bool {
+        self.action == ReplAction::Other
     }
 
     /// The code in the argument.
@@ -390,7 +398,7 @@ impl EntryRunner<'_> {
                 continue;
             }
 
-            self.transcript.add_code(&code, true);
+            self.transcript.add_statements(&code);
             if let Some((before, after)) = in_rhai.zip(session.variable(&name))
                 && before.type_name() != after.type_name()
                 && session.objects().handle(&after).is_none()
@@ -485,39 +493,52 @@ impl EntryRunner<'_> {
 
     /// Runs an agencysh command. `arguments` are separated and quoted as in a shell.
     ///
-    /// The output of a command that only reports is collected, so that it can be paged. Other commands print as they
-    /// go, and are noted in the transcript, because later entries may depend on their effects.
+    /// The output of a command that only reports is collected, so that it can be paged. Others print as they go.
     fn run_program_command(&mut self, name: &str, arguments: &str) -> ExitCode {
         let Some(words) = shlex::split(arguments) else {
             self.reporter.message("a quote is not closed", None);
             return ExitCode::USAGE;
         };
 
-        if !arguments::is_report(name, &words) {
-            let is_trial = words
-                .iter()
-                .any(|word| ["-h", "--help", "--dry-run"].contains(&word.as_str()));
-            let code = self.run_words(name, words);
-            if code == ExitCode::OK && !is_trial {
-                self.transcript.add_command(&format!(":{name} {arguments}"));
+        let is_report = arguments::is_report(name, &words);
+        let outcome = if is_report {
+            let (outcome, held) = output::hold(|| self.run_words(name, words.clone()));
+            if !self.page_if_long(&held.text) {
+                output::write(&held.text);
             }
-            return code;
+            held.notes.iter().for_each(|note| output::eprintln(note));
+            outcome
+        } else {
+            self.run_words(name, words.clone())
+        };
+
+        // Each language has a variable of its own for the last value.
+        let mut session = self.session.borrow_mut();
+        let hand_over = (!session.is_in(&Rhai)).then(|| session.language.assignment(&session, "_last", "_last"));
+        session.set_last_value(&outcome.value);
+        if let Some(code) = hand_over.as_deref().filter(|_| !outcome.value.is_unit())
+            && let Err(error) = session.eval_aside(code)
+        {
+            self.reporter.host_error(&error);
         }
 
-        let (code, held) = output::hold(|| self.run_words(name, words));
-        if !self.page_if_long(&held.text) {
-            output::write(&held.text);
-        }
-        held.notes.iter().for_each(|note| output::eprintln(note));
-        code
+        let is_trial = |word: &String| ["-h", "--help", "-n", "--dry-run"].contains(&word.as_str());
+        let command = SavedCommand {
+            text: format!(":{name} {arguments}"),
+            code: saved_code::of_command(name, &words),
+            only_reads: is_report || words.iter().any(is_trial) || arguments::only_follows(name, &words),
+            hand_over,
+        };
+        self.transcript.add_command(command, &outcome);
+        outcome.code
     }
 
-    fn run_words(&self, name: &str, words: Vec<String>) -> ExitCode {
-        let session = self.session.borrow();
+    fn run_words(&self, name: &str, words: Vec<String>) -> CommandOutcome {
         if keys::source(name).is_some() {
-            return keys::run_words(session.host(), &self.reporter, name, words);
+            return keys::run_words(self.options, &mut self.session.borrow_mut(), name, words);
         }
-        command_context::run_words(self.options, session.host(), [vec![name.to_owned()], words].concat())
+        let words = [vec![name.to_owned()], words].concat();
+        command_context::run_words(self.options, self.session.borrow().host(), words)
     }
 }
 

@@ -13,15 +13,23 @@ use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Context, Helper};
 
 use super::arguments::{self, ExpectedArgument};
-use super::command::ReplCommand;
 use super::completion::{self, CompletionSources};
 use super::indentation::Indentation;
 use super::lookup::ClusterNames;
-use super::pasted::without_prompts;
-use super::{command, languages, tokens};
+use super::{command, has_typed_ahead, pasted, tokens};
 use crate::console::language::PromptSession;
 use crate::host::TargetProbe;
 use crate::parts::CATALOGUE;
+
+/// The length up to which an input is drawn again after each key.
+const MAX_FOLLOWED_BYTES: usize = 160;
+
+/// Returns whether colours and hints change with each key at the end of an input, and not only with each line.
+///
+/// The editor draws the whole input for that. It also reads ahead, so the end of a paste looks like typing.
+fn follows_each_key(input: &str) -> bool {
+    input.len() <= MAX_FOLLOWED_BYTES && !input.contains('\n') && !has_typed_ahead()
+}
 
 /// Uses the session without running code.
 pub(super) struct LineHelper {
@@ -29,8 +37,8 @@ pub(super) struct LineHelper {
     names: ClusterNames,
     files: FilenameCompleter,
     indentation: Indentation,
-    /// Set once the line has been entered, so that matching brackets are no longer highlighted.
-    is_entered: Cell<bool>,
+    /// Set if the next key may not draw the input again, so that highlighted brackets would stay.
+    hides_brackets: Cell<bool>,
     /// The input that is suggested while the line is empty.
     ///
     /// It is a hint, and not the initial text of the line, because lines that were typed ahead would be appended to
@@ -45,16 +53,18 @@ impl LineHelper {
             names: ClusterNames::new(probe),
             files: FilenameCompleter::new(),
             indentation,
-            is_entered: Cell::new(false),
+            hides_brackets: Cell::new(false),
             suggestion: None,
         }
     }
 
     /// Returns whether the lines that have been typed form an entry.
     pub(super) fn is_complete(&self, lines: &str) -> bool {
-        let text = &without_prompts(lines);
-        let code = ReplCommand::parse(text).map_or(Some(text.as_str()), |command| command.code());
-        code.is_none_or(|code| !languages::is_incomplete(&self.session.borrow(), code))
+        let session = self.session.borrow();
+        let parts = pasted::parts(&session, &pasted::without_prompts(lines));
+        parts
+            .last()
+            .is_none_or(|last| !pasted::has_incomplete_code(&session, last))
     }
 
     /// Completes a file name. `typed` is the part typed so far, at the end of `before`.
@@ -182,7 +192,7 @@ impl Hinter for LineHelper {
         if line.is_empty() {
             return self.suggestion.as_deref().map(LineHint::suggesting);
         }
-        if position < line.len() {
+        if position < line.len() || !follows_each_key(line) {
             return None;
         }
         let text = completion::signature_hint(line, &self.session.borrow())?;
@@ -192,7 +202,7 @@ impl Hinter for LineHelper {
 
 impl Highlighter for LineHelper {
     fn highlight<'l>(&self, line: &'l str, position: usize) -> Cow<'l, str> {
-        let brackets = if self.is_entered.get() {
+        let brackets = if self.hides_brackets.get() {
             None
         } else {
             tokens::bracket_pair(line, position)
@@ -204,9 +214,10 @@ impl Highlighter for LineHelper {
         tokens::dimmed(hint).into()
     }
 
-    fn highlight_char(&self, _: &str, _: usize, kind: CmdKind) -> bool {
-        self.is_entered.set(kind == CmdKind::ForcedRefresh);
+    fn highlight_char(&self, line: &str, position: usize, kind: CmdKind) -> bool {
         // Typing may change the colours of other tokens, and moving the cursor may change the colours of brackets.
-        true
+        let redraws = kind != CmdKind::Other || position < line.len() || follows_each_key(line);
+        self.hides_brackets.set(kind == CmdKind::ForcedRefresh || !redraws);
+        redraws
     }
 }

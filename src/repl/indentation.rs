@@ -77,17 +77,18 @@ fn depth(text: &str) -> Option<usize> {
 
     // The line number of each bracket that is still open, the innermost last.
     let mut lines = Vec::new();
+    let mut line = 0;
     for token in tokenize(code) {
         if !token.is_closed {
             return None;
         }
         match token.kind {
-            TokenKind::Open => lines.push(code[..token.start].matches('\n').count()),
+            TokenKind::Open => lines.push(line),
             TokenKind::Close => {
                 // Code that closes more than it has opened gets no indentation.
                 lines.pop()?;
             }
-            _ => {}
+            _ => line += token.text(code).matches('\n').count(),
         }
     }
 

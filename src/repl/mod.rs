@@ -9,11 +9,11 @@
 //! modules have these parts:
 //!
 //! * Running an entry: `runner` (code), `command` (commands such as `:load`), `target` (`:target`, and moves to another
-//!   cluster), and `transcript` (`:save`). `startup_file` checks a pipe against `~/.agencyshrc`.
+//!   cluster), and `transcript` with `saved_code` (`:save`). `startup_file` checks a pipe against `~/.agencyshrc`.
 //! * Languages: `languages` lists them. Each is a `PromptLanguage`, of which `rhai_language` is the one for Rhai.
 //! * Output: `show` (values and help), `value_help` (the methods of a value), and `pager`.
 //! * Input: `prompt`, `history`, `helper` (the callbacks of the line editor), `tokens` (highlighting), `indentation`,
-//!   and `pasted` (prompts in pasted text).
+//!   and `pasted` (the prompts and entries in pasted text).
 //! * Completion: `completion` (in code), `arguments` (after a command), and `lookup` (names in the cluster).
 //! * Debugging: `pause` opens the REPL in the session of a script, at a breakpoint or a failure.
 
@@ -31,6 +31,7 @@ pub(crate) mod pause;
 mod prompt;
 mod rhai_language;
 mod runner;
+mod saved_code;
 mod show;
 pub(crate) mod startup_file;
 mod target;
@@ -39,7 +40,7 @@ mod transcript;
 mod value_help;
 
 use std::cell::RefCell;
-use std::io::{BufRead, ErrorKind};
+use std::io::{BufRead, ErrorKind, IsTerminal};
 use std::ops::ControlFlow;
 use std::os::fd::AsFd;
 use std::path::PathBuf;
@@ -60,7 +61,7 @@ use rhai_language::Rhai;
 use runner::EntryRunner;
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
-use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
+use rustyline::{Behavior, ColorMode, CompletionType, Config, Editor, EventHandler};
 
 use crate::console::args::connection::TargetSummary;
 use crate::console::language::{PromptLanguage, PromptSession};
@@ -232,6 +233,10 @@ impl<'a> TerminalRepl<'a> {
     fn read_entry(&mut self) -> rustyline::Result<String> {
         self.prompt.request_status();
         self.prompt.has_left_target = self.runner.target_refusal.is_some();
+        // The reader of a pipe, such as `tee`, needs a moment to show the output that precedes the prompt.
+        if !std::io::stdout().is_terminal() {
+            has_input_within(POLL_INTERVAL);
+        }
 
         // A dumb terminal has already echoed a line that was typed ahead, so its output would follow a prompt directly.
         let prompt = if output::is_dumb_terminal() && has_typed_ahead() {
@@ -301,7 +306,13 @@ fn editor_config(options: &GlobalOptions) -> rustyline::Result<Config> {
     } else {
         ColorMode::Disabled
     };
+    let behavior = if std::io::stdout().is_terminal() {
+        Behavior::Stdio
+    } else {
+        Behavior::PreferTerm
+    };
     let config = Config::builder()
+        .behavior(behavior)
         .completion_type(CompletionType::List)
         .completion_show_all_if_ambiguous(true)
         .color_mode(color_mode)
@@ -329,7 +340,7 @@ fn new_editor(
 
 /// Reads an entry from a dumb terminal. The editor could do that too, but would not let Ctrl-C discard its lines.
 fn read_unedited(prompt: &str, helper: &LineHelper) -> rustyline::Result<String> {
-    output::write(prompt);
+    output::write_prompt(prompt);
 
     let mut entry = String::new();
     loop {
@@ -343,11 +354,11 @@ fn read_unedited(prompt: &str, helper: &LineHelper) -> rustyline::Result<String>
         }
 
         if !has_typed_ahead() {
-            output::write("...> ");
+            output::write_prompt("...> ");
         }
         while !has_input_within(POLL_INTERVAL) && !interrupt::is_pressed() {}
         if interrupt::is_pressed() {
-            output::write("\n");
+            output::write_prompt("\n");
             return Err(ReadlineError::Interrupted);
         }
     }
@@ -535,6 +546,8 @@ mod tests {
             let _ = ReplCommand::parse(&line);
             arguments::expected(&format!(":shards {line}"));
             pasted::without_prompts(&line);
+            Rhai.split(&line);
+            saved_code::with_printed_value(&saved_code::with_last_variable(&line).0, true);
             show::highlight_json(&line);
         }
     }

@@ -1,6 +1,43 @@
-//! Sessions that the user pastes together with their prompts.
+//! Pasted text, which may have prompts, and commands between its code.
 
-use super::runner;
+use super::command::ReplCommand;
+use super::{languages, runner};
+use crate::console::language::PromptSession;
+
+/// Splits text into its commands and the code between them, as typing it would. A shebang becomes a comment.
+pub(super) fn parts(session: &PromptSession, text: &str) -> Vec<String> {
+    let text = text.trim_start_matches('\u{feff}');
+    let text = text
+        .strip_prefix("#!")
+        .map_or(text.to_owned(), |rest| format!("//{rest}"));
+
+    let mut parts: Vec<String> = Vec::new();
+    let mut is_after_command = false;
+    for line in text.split_inclusive('\n') {
+        let is_command = ReplCommand::parse(line).is_some();
+        match parts.last_mut() {
+            Some(last) if !(is_command || is_after_command) || is_unfinished(session, last) => last.push_str(line),
+            _ => {
+                parts.push(line.to_owned());
+                is_after_command = is_command;
+            }
+        }
+    }
+    parts.retain(|part| !part.trim().is_empty());
+    parts
+}
+
+/// Returns whether code, or a command with code, continues on the next line.
+pub(super) fn has_incomplete_code(session: &PromptSession, part: &str) -> bool {
+    let code = ReplCommand::parse(part).map_or(Some(part), |command| command.code());
+    code.is_some_and(|code| languages::is_incomplete(session, code))
+}
+
+/// The arguments of a command continue as in a shell: inside quotes, and after a backslash.
+fn is_unfinished(session: &PromptSession, part: &str) -> bool {
+    let command = ReplCommand::parse(part).filter(|command| command.has_words());
+    command.is_some_and(|command| shlex::split(command.argument).is_none()) || has_incomplete_code(session, part)
+}
 
 /// Removes the prompts from a pasted session. Text counts as a session if it starts with a prompt.
 pub(super) fn without_prompts(text: &str) -> String {

@@ -25,7 +25,7 @@ struct EarlierPauses {
 
 /// Lets the hosts that are built from `options` pause, provided that there is a terminal.
 pub(crate) fn enable(mut options: GlobalOptions, failures: PausedFailures) -> Arc<GlobalOptions> {
-    if !output::is_interactive() {
+    if !output::is_interactive() || !std::io::IsTerminal::is_terminal(&std::io::stdout()) {
         if failures != PausedFailures::None {
             output::eprintln("note: --debug opens no REPL, because stdin or stdout is not a terminal");
         }

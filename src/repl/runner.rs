@@ -16,7 +16,7 @@ use rhai::Dynamic;
 use super::command::{self, ReplCommand};
 use super::languages::{self, LANGUAGES};
 use super::transcript::Transcript;
-use super::{completion, tokens};
+use super::{completion, pasted, tokens};
 use crate::console::args::connection::TargetSummary;
 use crate::console::language::{PromptLanguage, PromptSession, Refusal, TranslatedEntry};
 use crate::console::{ExitCode, GlobalOptions, Reporter, interrupt, output, run};
@@ -24,6 +24,9 @@ use crate::host::{HostError, RunResult, TargetProbe};
 
 /// Precedes each line when the translation of an entry is shown.
 pub(super) const TRANSLATION_PROMPT: &str = "rhai> ";
+
+/// The entry that shows the next rows of a cursor.
+const MORE: &str = "more";
 
 /// Runs entries in a session and prints the results. Its functions return `Break` when the REPL exits.
 pub(super) struct EntryRunner<'o> {
@@ -40,6 +43,10 @@ pub(super) struct EntryRunner<'o> {
     pub(super) has_moved: Cell<bool>,
     /// Set while pasted entries are waiting to run. A pager would block them.
     pub(super) has_more_entries: bool,
+    /// The same for the commands and the code that follow in a paste.
+    pub(super) has_more_parts: bool,
+    /// The number of rows that the last entry has shown of a cursor, if that has more.
+    pub(super) shown_rows: Option<usize>,
     /// The Rhai for an entry that has just been refused, which the next prompt suggests.
     pub(super) suggestion: Option<String>,
     pub(super) transcript: Transcript,
@@ -69,6 +76,8 @@ impl<'o> EntryRunner<'o> {
             target_refusal: None,
             has_moved: Cell::new(false),
             has_more_entries: false,
+            has_more_parts: false,
+            shown_rows: None,
             suggestion: None,
             transcript: Transcript::default(),
             has_continued: false,
@@ -91,15 +100,26 @@ impl<'o> EntryRunner<'o> {
         next
     }
 
-    /// Runs code or a command.
+    /// Runs the code and the commands in a text, until one fails.
     pub(super) fn run(&mut self, text: &str) -> ControlFlow<()> {
         // Ctrl-C at the prompt arrives as a signal if the terminal is not in raw mode.
         interrupt::reset();
-        interrupt::set_deadline(self.options.deadline);
 
-        if text.trim().is_empty() {
-            return ControlFlow::Continue(());
+        let parts = pasted::parts(&self.session.borrow(), text);
+        for (index, part) in parts.iter().enumerate() {
+            self.has_more_parts = index + 1 < parts.len();
+            self.run_part(part)?;
+            if self.code != ExitCode::OK || interrupt::is_pressed() {
+                break;
+            }
         }
+        self.has_more_parts = false;
+        ControlFlow::Continue(())
+    }
+
+    /// Runs code or a command.
+    fn run_part(&mut self, text: &str) -> ControlFlow<()> {
+        interrupt::set_deadline(self.options.deadline);
 
         let shadowed = self.session.borrow().shadowed_constants().len();
         let selection = self.session.borrow().selection_number();
@@ -130,6 +150,10 @@ impl<'o> EntryRunner<'o> {
         if self.is_meant_to_continue(text) {
             return self.reject_with_suggestion(text, ":continue");
         }
+        let shown_rows = self.shown_rows.take();
+        if text.trim().trim_end_matches([';', '(', ')']) == MORE && self.session.borrow().variable(MORE).is_none() {
+            return self.show_more(shown_rows);
+        }
         let help = completion::topic_of_help_call(&self.session.borrow(), text).map(|topic| format!("help {topic}"));
         if let Some(command) = ReplCommand::parse(help.as_deref().unwrap_or(text)) {
             return self.run_command(command);
@@ -139,6 +163,16 @@ impl<'o> EntryRunner<'o> {
             return self.reject_with_suggestion(text, &code);
         }
         self.run_code(text, Self::show)
+    }
+
+    /// Runs `more`, which passes over the rows that a cursor has shown, and shows it again.
+    fn show_more(&mut self, shown_rows: Option<usize>) -> ControlFlow<()> {
+        let Some(count) = shown_rows else {
+            self.fail("the last entry has left no rows of a cursor to show", None);
+            return ControlFlow::Continue(());
+        };
+        // This is the same in each language.
+        self.run_code(&format!("{}_last", "_last.next(); ".repeat(count)), Self::show)
     }
 
     fn reject_with_suggestion(&mut self, text: &str, suggestion: &str) -> ControlFlow<()> {
@@ -183,7 +217,7 @@ impl<'o> EntryRunner<'o> {
         let result = session.run_file(file, &text);
         drop(session);
         if result.is_ok() || compiles {
-            self.transcript.add_code(&text, result.is_ok());
+            self.transcript.add_entry(&text, None, &result);
         }
         self.finish(result, show)
     }
@@ -217,14 +251,17 @@ impl<'o> EntryRunner<'o> {
     pub(super) fn run_code(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         let session = self.session.borrow();
         let language = session.language;
-        let refusal = languages::others(&session).find_map(|other| other.refusal(&session, code));
+        let entries = language.split(code);
+        let refusal_of = |code: &str| languages::others(&session).find_map(|other| other.refusal(&session, code));
+        // Lines without semicolons look like JavaScript, but each may be an entry.
+        let refusal = refusal_of(code).filter(|_| entries.len() == 1 || refusal_of(&entries.join("\n;")).is_some());
         drop(session);
         if let Some(refusal) = refusal {
             self.refuse(refusal);
             return ControlFlow::Continue(());
         }
 
-        let mut entries = language.split(code).into_iter().peekable();
+        let mut entries = entries.into_iter().peekable();
         while let Some(entry) = entries.next()
             && !interrupt::is_pressed()
         {
@@ -272,7 +309,7 @@ impl<'o> EntryRunner<'o> {
                 return self.finish(result, show);
             }
             self.transcript
-                .add_entry(declaration.code, Some(declaration.source), true);
+                .add_entry(declaration.code, Some(declaration.source), &result);
         }
         self.run_entry(&entry.code, Some(source), show)
     }
@@ -296,13 +333,15 @@ impl<'o> EntryRunner<'o> {
             return ControlFlow::Continue(());
         }
 
+        self.shown_rows = None;
+        let name = self.session.borrow().next_input_name();
         let compiles = self.session.borrow().parse_error(code).is_none();
         let mut result = match source {
             Some(_) => self.session.borrow_mut().eval_translation(code),
             None => self.session.borrow_mut().eval(code),
         };
         if result.is_ok() || compiles {
-            self.transcript.add_entry(code, source, result.is_ok());
+            self.transcript.add_entry(code, source, &result);
         }
 
         if let Err(error) = &result
@@ -312,7 +351,10 @@ impl<'o> EntryRunner<'o> {
             output::write(&format!("{text}\n"));
         }
         if let Err(error) = &mut result {
-            suggest_missing_colon(error, code);
+            if source.is_some() {
+                self.session.borrow().language.adapt_error(error, &name);
+            }
+            suggest_missing_colon(error, source.unwrap_or(code));
         }
         self.finish(result, show)
     }
@@ -374,7 +416,8 @@ impl<'o> EntryRunner<'o> {
 /// Adds a hint if `code` starts with an unknown name that would be a command with a colon, such as `status`.
 fn suggest_missing_colon(failure: &mut HostError, code: &str) {
     let error = &mut failure.error;
-    let is_unknown_name = ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str());
+    let is_unknown_name = ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str())
+        || error.class.as_deref() == Some("ReferenceError");
     let is_at_start = error
         .location
         .as_ref()

@@ -1,12 +1,14 @@
 //! Shows values and help: in the pager if they are long, and in colours.
 
+use std::io::IsTerminal;
+
 use rhai::Dynamic;
 
 use super::languages::LANGUAGES;
 use super::runner::EntryRunner;
 use super::tokens::{Token, TokenKind, colorize};
 use super::{has_typed_ahead, pager, value_help};
-use crate::console::display::{self, ShownValue};
+use crate::console::display::{self, FurtherRows, ShownValue};
 use crate::console::{command_runner, output};
 use crate::parts::doc;
 
@@ -35,7 +37,11 @@ impl EntryRunner<'_> {
         let paint = |text: &str| self.paint(shown.is_data, text);
         let is_paged = self.may_page() && pager::page_if_long(&shown.text, paint);
         if !is_paged && !shown.text.is_empty() {
-            let (text, omitted) = pager::truncate(&shown.text);
+            let (text, omitted) = if self.prints_whole() {
+                (shown.text.clone(), None)
+            } else {
+                pager::truncate(&shown.text)
+            };
             output::write(&format!("{}\n", paint(&text)));
             if let Some(omitted) = omitted {
                 shown.notes.insert(0, format!("… {omitted}; `:page` shows all"));
@@ -61,7 +67,15 @@ impl EntryRunner<'_> {
         if let Err(error) = &shown {
             self.code = command_runner::report(&self.reporter, error);
         }
-        shown.ok()
+
+        let mut shown = shown.ok()?;
+        if let Some(FurtherRows { shown: count, reader }) = &shown.further_rows
+            && let Some(note) = shown.notes.last_mut()
+        {
+            self.shown_rows = Some(*count);
+            *note += &format!(": `more` shows the next ones, and `_last.{reader}()` returns these and the rest");
+        }
+        Some(shown)
     }
 
     fn paint(&self, is_data: bool, text: &str) -> String {
@@ -74,7 +88,12 @@ impl EntryRunner<'_> {
 
     /// Returns false if lines have been pasted or typed ahead, because a pager would read them as its own commands.
     fn may_page(&self) -> bool {
-        !self.has_more_entries && !has_typed_ahead()
+        !self.prints_whole() && !self.has_more_entries && !self.has_more_parts && !has_typed_ahead()
+    }
+
+    /// Returns whether long output is neither paged nor shortened.
+    fn prints_whole(&self) -> bool {
+        self.options.front_end.has_no_pager || !std::io::stdout().is_terminal()
     }
 
     /// Shows long output in the pager. Returns false if the caller has to print it.

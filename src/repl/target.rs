@@ -30,7 +30,7 @@ impl EntryRunner<'_> {
         }
         match self.connect(url) {
             Ok(()) => {
-                self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));
+                self.transcript.add_target(&format!(":target {}", mask_endpoint(url)));
                 self.show_target();
                 self.target_refusal = None;
                 self.note_left_behind();

@@ -82,6 +82,15 @@ fn first_balanced<'a>(tokens: impl Iterator<Item = &'a Token>) -> Option<&'a Tok
     None
 }
 
+/// Returns the number of brackets and interpolations that are open after a token, given the number before it.
+pub(super) fn depth_after(depth: usize, token: Token, code: &str) -> usize {
+    let text = token.text(code);
+    let is_string = token.kind == TokenKind::String;
+    let closes = token.kind == TokenKind::Close || (is_string && text.starts_with('}'));
+    let opens = token.kind == TokenKind::Open || (is_string && text.ends_with("${"));
+    depth.saturating_sub(usize::from(closes)) + usize::from(opens)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

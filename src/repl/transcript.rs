@@ -1,90 +1,280 @@
 //! Records a session, and turns it into a script for `:save`.
 //!
-//! A session may define a function again, but a script may not. So functions are cut out of the entries. The script has
-//! the last definition of each, followed by the remaining statements in their order.
+//! The script has the functions, followed by a *step* for each entry. A step prints the value that the prompt has
+//! shown. A session may define a function again, but a script may not, so the earlier steps get a copy of the earlier
+//! definition under another name. At an *obstacle*, which no script can repeat, it throws instead of going astray.
 
-use std::ops::Range;
+use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
+use agencysh_client::truncated;
 use agencysh_logging::secrets::{mask, mask_source};
-use agencysh_natives::escape_control_characters;
+use agencysh_natives::{escape_control_characters, to_json};
 use agencysh_os::atomic_file;
-use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
+use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
+use rhai::Dynamic;
 
 use super::command::expand_path;
 use super::runner::EntryRunner;
+use super::saved_code::{self, SavedFunction};
+use crate::console::ExitCode;
+use crate::console::language::SavedEntry;
 use crate::console::output::{self, option_hints};
+use crate::console::prompt_commands::CommandOutcome;
+use crate::host::RunResult;
 use crate::parts::commands::TRANSLATED_LANGUAGE;
 
-const FAILURE_WARNING: &str = "entries that failed are not saved, so the script lacks any effects that they had";
+/// The length at which a message cuts off an entry.
+const MAX_LABEL_CHARS: usize = 60;
 
-/// The signature of a function: the code up to the parameters, such as `fn int.twice`, and their number.
-type FunctionKey = (String, usize);
+/// A command of the program that has run at the prompt.
+pub(super) struct SavedCommand {
+    pub(super) text: String,
+    /// Statements that do the same.
+    pub(super) code: Option<String>,
+    pub(super) only_reads: bool,
+    /// The statement that has passed its value on to the language of the session.
+    pub(super) hand_over: Option<String>,
+}
+
+#[derive(Default)]
+struct Step {
+    /// How messages name its entry.
+    label: String,
+    statements: String,
+    /// The entry as it was typed, if it has been translated.
+    source: Option<String>,
+    /// Whether the last statement has a value.
+    has_value: bool,
+    is_value_used: bool,
+    /// The statements that a use of its value has added.
+    additions: String,
+    /// Whether a script has the same effects without it.
+    only_reads: bool,
+}
+
+/// Where `_last` comes from.
+struct LastValue {
+    step: usize,
+    /// Set if the statements of that step do not yield it.
+    constant: Option<Dynamic>,
+    hand_over: Option<String>,
+}
 
 /// The entries of a session.
 #[derive(Default)]
 pub(super) struct Transcript {
-    /// The last definition of each function, since a script can have only one.
-    functions: Vec<(FunctionKey, String)>,
-    statements: String,
-    /// The entries that have been translated, as they were typed.
-    sources: Vec<String>,
-    entry_count: usize,
+    functions: Vec<SavedFunction>,
+    steps: Vec<Step>,
+    last_value: Option<LastValue>,
+    /// The number of times that functions have been replaced.
+    replacements: usize,
+    /// The labels of the entries that have failed while they ran.
+    failed: Vec<String>,
     /// The ways in which the script differs from the session.
     warnings: Vec<String>,
 }
 
 impl Transcript {
-    /// Records code that has run. If it failed, the session keeps its functions, so these are still recorded.
-    pub(super) fn add_code(&mut self, code: &str, has_succeeded: bool) {
+    /// Records code that has run, which may be the translation of a `source`. Its functions remain even if it failed.
+    pub(super) fn add_entry(&mut self, code: &str, source: Option<&str>, result: &RunResult) {
+        let label = label_of(source.unwrap_or(code));
         // `#!` is valid only in the first line of a script.
         let code = code
             .strip_prefix("#!")
-            .map_or_else(|| code.to_owned(), |rest| format!("//{rest}"));
-        let index = ScriptIndex::new(code);
+            .map_or(code.to_owned(), |rest| format!("//{rest}"));
+        let (functions, statements) = saved_code::take_functions(&code);
+        self.add_functions(functions, &label);
+        let Ok(outcome) = result else {
+            return self.failed.push(label);
+        };
 
-        let mut statements = String::new();
-        let mut copied = 0;
-        for function in index.functions() {
-            let signature = signature(&index, function);
-            let range = extent(&index, function);
-            self.functions.retain(|(known, _)| *known != signature);
-            self.functions
-                .push((signature, format!("{}\n", index.text[range.clone()].trim_end())));
-            statements += index.text.get(copied..range.start).unwrap_or_default();
-            copied = range.end;
+        let (statements, uses_last) = saved_code::with_last_variable(&statements);
+        if uses_last || source.is_some_and(|source| source.contains(LAST_VALUE_VARIABLE)) {
+            self.use_last_value(source.is_some());
         }
-        statements += &index.text[copied..];
+        if saved_code::may_return(&statements) {
+            self.push_obstacle(label.clone(), "its `return` would end the whole script");
+        }
 
-        if has_succeeded {
-            self.statements += &terminated(statements.trim().trim_start_matches([';', ' ', '\n']));
-            self.entry_count += 1;
-        } else if !self.warnings.iter().any(|warning| warning == FAILURE_WARNING) {
-            self.warnings.push(FAILURE_WARNING.to_owned());
+        let has_value = !outcome.value.is_unit();
+        if has_value {
+            self.set_last_value(None, None);
+        }
+        self.steps.push(Step {
+            label,
+            statements,
+            source: source.map(str::to_owned),
+            has_value,
+            ..Step::default()
+        });
+    }
+
+    /// Records statements that the REPL has run on its own.
+    pub(super) fn add_statements(&mut self, code: &str) {
+        self.steps.push(Step {
+            label: label_of(code),
+            statements: format!("{code}\n"),
+            ..Step::default()
+        });
+    }
+
+    pub(super) fn add_command(&mut self, command: SavedCommand, outcome: &CommandOutcome) {
+        let has_value = !outcome.value.is_unit();
+        let code = command.code.filter(|_| outcome.code == ExitCode::OK);
+        let label = label_of(&command.text);
+        if code.is_none() && !command.only_reads {
+            match outcome.code {
+                ExitCode::OK => self.push_obstacle(label.clone(), "scripts cannot run this command"),
+                ExitCode::USAGE => {}
+                _ => self.failed.push(label.clone()),
+            }
+        }
+        if code.is_none() && !has_value {
+            return;
+        }
+
+        let yields_value = has_value && command.only_reads && code.is_some();
+        if has_value {
+            self.set_last_value((!yields_value).then(|| outcome.value.clone()), command.hand_over);
+        }
+        let comment = format!("// {}\n", one_line(&command.text));
+        self.steps.push(Step {
+            label,
+            statements: code.unwrap_or(comment),
+            has_value: yields_value,
+            only_reads: command.only_reads,
+            ..Step::default()
+        });
+    }
+
+    /// Records a command that has switched the target.
+    pub(super) fn add_target(&mut self, command: &str) {
+        let label = label_of(command);
+        if self.steps.is_empty() {
+            self.warnings = vec![format!("{label} is not saved, so run the script with that --endpoint")];
+        } else {
+            self.push_obstacle(label, "a script has only one target");
         }
     }
 
-    /// As [`Self::add_code`], for `code` that may be the translation of a `source`.
-    pub(super) fn add_entry(&mut self, code: &str, source: Option<&str>, has_succeeded: bool) {
-        self.add_code(code, has_succeeded);
-        if has_succeeded {
-            self.sources.extend(source.map(str::to_owned));
+    fn push_obstacle(&mut self, label: String, reason: &str) {
+        let problem = format!("{label} cannot be saved: {reason}");
+        self.warnings.push(format!("{problem}, so the script stops there"));
+        self.steps.push(Step {
+            label,
+            statements: format!("throw {};\n", saved_code::quoted(&problem)),
+            ..Step::default()
+        });
+    }
+
+    /// Notes that the next step provides `_last`.
+    fn set_last_value(&mut self, constant: Option<Dynamic>, hand_over: Option<String>) {
+        self.last_value = Some(LastValue {
+            step: self.steps.len(),
+            constant,
+            hand_over,
+        });
+    }
+
+    /// Makes the step that provides `_last` store it.
+    fn use_last_value(&mut self, is_translated: bool) {
+        let Some(last) = self.last_value.take() else {
+            if !is_translated && !self.steps.iter().any(|step| step.is_value_used) {
+                self.add_statements(&format!("let {LAST_VALUE_VARIABLE} = ();"));
+            }
+            return;
+        };
+
+        let step = &mut self.steps[last.step];
+        step.is_value_used = true;
+        step.only_reads = false;
+        if let Some(value) = last.constant {
+            let literal = saved_code::literal(&to_json(&value).unwrap_or_default());
+            step.additions = format!("let {LAST_VALUE_VARIABLE} = {literal};\n");
+            let warning = format!("{} is saved as the value that it had in this session", step.label);
+            self.warnings.push(warning);
+        }
+        step.additions.extend(last.hand_over.map(|code| code + "\n"));
+    }
+
+    fn add_functions(&mut self, functions: Vec<SavedFunction>, label: &str) {
+        let is_replaced = |old: &&SavedFunction| {
+            let mut new = functions.iter();
+            new.any(|new| new.signature == old.signature && new.text != old.text)
+        };
+        let replaced = self.functions.iter().filter(is_replaced);
+        self.keep_definitions(replaced.map(|old| old.name.clone()).collect(), label);
+
+        for function in functions {
+            self.functions.retain(|old| old.signature != function.signature);
+            self.functions.push(function);
         }
     }
 
-    /// Records a command on which later entries may depend.
-    pub(super) fn add_command(&mut self, command: &str) {
-        let command = escape_control_characters(&mask(command)).replace('\n', " ");
-        self.warnings.push(format!(
-            "scripts cannot run commands, so `{command}` is saved as a comment"
-        ));
-        self.add_code(&format!("// {command}"), true);
+    /// Gives the steps so far their own copies of the functions that are about to be replaced, and of their callers.
+    fn keep_definitions(&mut self, mut names: BTreeSet<String>, label: &str) {
+        if names.is_empty() {
+            return;
+        }
+        while let Some(caller) = self
+            .functions
+            .iter()
+            .find(|function| !names.contains(&function.name) && saved_code::calls(&function.text, &names))
+        {
+            names.insert(caller.name.clone());
+        }
+
+        let codes = self.steps.iter().map(|step| &step.statements);
+        let mut codes = codes.chain(self.functions.iter().map(|function| &function.text));
+        if codes.any(|code| saved_code::keeps_function(code, &names)) {
+            // Even the steps before it would get the new definition.
+            self.push_obstacle(label.to_owned(), "it replaces a function that has been passed on");
+            self.steps.rotate_right(1);
+            self.last_value.iter_mut().for_each(|last| last.step += 1);
+        }
+        if !self
+            .steps
+            .iter()
+            .any(|step| saved_code::calls(&step.statements, &names))
+        {
+            return;
+        }
+
+        self.replacements += 1;
+        let new_name = |name: String| (name.clone(), format!("{name}_v{}", self.replacements));
+        let new_names: HashMap<String, String> = names.into_iter().map(new_name).collect();
+        let renamed = |code: &str| saved_code::with_renamed_functions(code, &new_names);
+        for step in &mut self.steps {
+            step.statements = renamed(&step.statements);
+        }
+        let copies = self.functions.iter().filter(|old| new_names.contains_key(&old.name));
+        let copies: Vec<_> = copies
+            .flat_map(|old| saved_code::take_functions(&renamed(&old.text)).0)
+            .collect();
+        self.functions.extend(copies);
     }
 
-    /// Returns the text of the script.
-    fn script(&self) -> String {
-        let functions = self.functions.iter().map(|(_, definition)| definition.as_str());
-        functions.chain([self.statements.as_str()]).collect()
+    /// Returns the parts of the script in Rhai, each with the label of its entry.
+    fn parts(&self) -> impl Iterator<Item = (&str, String)> {
+        let functions = self
+            .functions
+            .iter()
+            .map(|function| (&*function.name, function.text.clone()));
+        functions.chain(self.steps.iter().map(|step| {
+            let statements = if step.has_value {
+                saved_code::with_printed_value(&step.statements, step.is_value_used)
+            } else {
+                step.statements.clone()
+            };
+            (&*step.label, statements + step.additions.as_str())
+        }))
+    }
+
+    /// The label of the entry that has a line of the script in Rhai.
+    fn label_at(&self, line: usize) -> Option<&str> {
+        let mut lines = self.parts().flat_map(|(label, code)| vec![label; code.lines().count()]);
+        lines.nth(line.checked_sub(1)?)
     }
 }
 
@@ -101,20 +291,39 @@ impl EntryRunner<'_> {
     /// Writes the entries so far as a script, and notes what it lacks. Fails if the file exists.
     fn write_transcript(&self, path: &Path) -> std::io::Result<()> {
         let session = self.session.borrow();
-        let Transcript {
-            sources,
-            entry_count,
-            warnings,
-            ..
-        } = &self.transcript;
-        let has_others = sources.len() != *entry_count;
-        let script = TRANSLATED_LANGUAGE.script(session.host(), path, sources, has_others)?;
-        let script = script.unwrap_or_else(|| self.transcript.script());
+        let transcript = &self.transcript;
+        let steps = &transcript.steps;
+
+        let translated = steps.iter().filter_map(|step| {
+            Some(SavedEntry {
+                source: step.source.clone()?,
+                has_value: step.has_value,
+                is_value_used: step.is_value_used,
+            })
+        });
+        let translated: Vec<SavedEntry> = translated.collect();
+        let is_other = |step: &Step| step.source.is_none() && (!step.only_reads || translated.is_empty());
+        let script = TRANSLATED_LANGUAGE.script(session.host(), path, &translated, steps.iter().any(is_other))?;
+        let is_as_run = script.is_none();
+        let script = script.unwrap_or_else(|| transcript.parts().map(|(_, code)| code).collect());
         atomic_file::create(path, &script, atomic_file::OWNER_ONLY)?;
 
-        output::eprintln(&format!("saved {entry_count} entries to '{}'", path.display()));
-        for warning in warnings {
-            output::note(warning);
+        output::eprintln(&format!("saved {} entries to '{}'", steps.len(), path.display()));
+        if is_as_run && let Some(error) = session.parse_error_of_script(&script) {
+            let label = error.position().line().and_then(|line| transcript.label_at(line));
+            let entry = label.unwrap_or("an entry");
+            output::note(&format!(
+                "the script does not run, because of {entry}: {}",
+                error.err_type()
+            ));
+        }
+        transcript.warnings.iter().for_each(|warning| output::note(warning));
+        if !transcript.failed.is_empty() {
+            output::note("entries that failed are not saved, so the script lacks any effects that they had:");
+            transcript
+                .failed
+                .iter()
+                .for_each(|label| output::note(&format!("  {label}")));
         }
         if session.host().is_paused() {
             output::note("the variables, functions and imports of the paused script are not saved");
@@ -126,40 +335,11 @@ impl EntryRunner<'_> {
     }
 }
 
-/// Returns code in a form after which more code can follow.
-///
-/// A missing `;` is inserted before any trailing comment: `f() // note` becomes `f(); // note`.
-fn terminated(code: &str) -> String {
-    let index = ScriptIndex::new(code.to_owned());
-    match index.code.last() {
-        Some(last) if last.text(code) != ";" => format!("{};{}\n", &code[..last.end], &code[last.end..]),
-        _ => code.lines().flat_map(|line| [line, "\n"]).collect(),
-    }
+/// Returns how messages name an entry.
+fn label_of(entry: &str) -> String {
+    format!("`{}`", truncated(&one_line(&mask_source(entry)), MAX_LABEL_CHARS))
 }
 
-/// Returns the key under which a definition replaces an earlier one. Whitespace and `private` do not count.
-fn signature(index: &ScriptIndex, function: &Declaration) -> FunctionKey {
-    let head = &index.text[function.full_range.start..function.range.end];
-    let count = match &function.kind {
-        DeclarationKind::Function { parameters, .. } => parameters.len(),
-        _ => 0,
-    };
-    (head.trim_start_matches("private").split_whitespace().collect(), count)
-}
-
-/// Returns the bytes of a function, with its doc comment and its line break.
-fn extent(index: &ScriptIndex, function: &Declaration) -> Range<usize> {
-    let Range { start, end } = function.full_range;
-    // The doc comment lies between the end of the previous token, or the start of the text, and the function.
-    let previous = index.token_at(start).checked_sub(1).map_or(0, |at| index.code[at].end);
-    let doc_comment = index.comments.iter().find(|comment| {
-        (previous..start).contains(&comment.start) && function.comment.starts_with(comment.text(&index.text))
-    });
-
-    let start = doc_comment.map_or(start, |comment| comment.start);
-    let mut end = end.min(index.text.len());
-    if index.text[end..].starts_with('\n') {
-        end += 1;
-    }
-    start..end
+fn one_line(text: &str) -> String {
+    escape_control_characters(&mask(text).split_whitespace().collect::<Vec<_>>().join(" "))
 }

@@ -85,6 +85,8 @@ pub(crate) struct FrontEndSettings {
     pub(crate) env_options: serde_json::Map<String, serde_json::Value>,
     /// Whether `print` writes a line for each element even if the output is not a terminal.
     pub(crate) prints_pretty: bool,
+    /// Whether the prompt prints a long value whole, instead of paging or shortening it.
+    pub(crate) has_no_pager: bool,
     pub(crate) connection: ConnectionDefaults,
     /// Makes any further changes to the settings of each host.
     #[debug(skip)]

@@ -33,6 +33,16 @@ pub(crate) struct ShownValue {
     pub(crate) is_data: bool,
     /// Lines that follow the text, such as the number of rows.
     pub(crate) notes: Vec<String>,
+    /// Set for a cursor that has further rows.
+    pub(crate) further_rows: Option<FurtherRows>,
+}
+
+/// How to get at the rows of a cursor that are not shown.
+pub(crate) struct FurtherRows {
+    /// The number of those that precede them.
+    pub(crate) shown: usize,
+    /// The name of the method that returns all rows.
+    pub(crate) reader: String,
 }
 
 impl ShownValue {
@@ -48,6 +58,7 @@ impl ShownValue {
             text,
             is_data: false,
             notes: Vec::new(),
+            further_rows: None,
         }
     }
 }
@@ -112,7 +123,7 @@ pub(crate) fn print_handles(
     mut outcome: ScriptOutcome,
 ) -> RunResult {
     if kind_of(session, &outcome.value).is_some() || kind_of_elements(session, &outcome.value).is_some() {
-        session.set_last_value(&outcome);
+        session.set_last_value(&outcome.value);
         let shown = last_value(session, &[language])?;
         shown.text.lines().for_each(|line| output::write(&format!("{line}\n")));
         shown.notes.iter().for_each(|note| output::note(note));
@@ -178,20 +189,19 @@ fn cursor_text(cursor: CursorRows) -> ShownValue {
     let rows = cursor.rows.into_iter().take(MAX_CURSOR_ROWS);
     let lines: Vec<String> = rows.map(|row| row_text(&natives::from_json(row))).collect();
 
-    let count = if lines.len() == at_hand && !cursor.has_more {
+    let (shown, reader) = (lines.len(), cursor.reader);
+    let is_whole = shown == at_hand && !cursor.has_more;
+    let count = if is_whole {
         format!("({})", words::count(at_hand, "row"))
     } else {
         let more = if cursor.has_more { "more than " } else { "" };
-        let shown = lines.len();
-        let reader = cursor.reader;
-        format!(
-            "({shown} of {more}{at_hand} rows; `_.{reader}()` returns all of them, `let rows = _` keeps the cursor)"
-        )
+        format!("({shown} of {more}{at_hand} rows)")
     };
 
     let warnings = cursor.warnings.iter().map(|warning| format!("warning: {warning}"));
     ShownValue {
         notes: warnings.chain([count]).collect(),
+        further_rows: (!is_whole).then_some(FurtherRows { shown, reader }),
         ..ShownValue::data(lines.join("\n"))
     }
 }

@@ -7,13 +7,14 @@ use std::path::Path;
 
 use agencysh_natives::system::command_line::CommandLine;
 use agencysh_runtime::library::{self, Library, rhai_modules};
-use clap::{ArgMatches, Command};
+use clap::{ArgMatches, Command, ValueEnum};
 use rhai::{CallFnOptions, Dynamic, Engine, Map, Scope};
 
 use crate::console::args::shared_options::{CHANGES_AGENCY, READS_AGENCY};
 use crate::console::command_runner::{report, report_usage, run_in_host};
-use crate::console::{CommandResult, ExitCode, GlobalOptions, Reporter, help, interrupt};
-use crate::host::{Host, HostError};
+use crate::console::prompt_commands::{CommandOutcome, format_of, with_format_options};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt};
+use crate::host::{Host, HostError, ReplSession};
 
 /// The scripts of the commands, and the modules that they share.
 pub(crate) static LIBRARY: Library = Library {
@@ -89,17 +90,46 @@ pub(crate) fn run(options: &GlobalOptions, name: &str, matches: &ArgMatches) -> 
 pub(crate) fn repl_command(name: &str) -> Command {
     let usage = format!(":{name}");
     let command = Command::new(name.to_owned()).bin_name(&usage).no_binary_name(true);
-    declaration(name).add_to(command, &usage)
+    with_format_options(declaration(name).add_to(command, &usage))
 }
 
 /// Runs a command of the REPL; `words` are its arguments.
-pub(crate) fn run_words(host: &Host, reporter: &Reporter, name: &str, words: Vec<String>) -> ExitCode {
+pub(crate) fn run_words(
+    options: &GlobalOptions,
+    session: &mut ReplSession,
+    name: &str,
+    words: Vec<String>,
+) -> CommandOutcome {
     match help::add_repl_page(repl_command(name)).try_get_matches_from(words) {
         Ok(matches) => {
-            call(host, name, declaration(name).values(&matches)).unwrap_or_else(|error| report(reporter, &error))
+            let format = format_of(&matches, options.format);
+            let result = call_at_prompt(session, name, declaration(name).values(&matches), format);
+            result.unwrap_or_else(|error| report(&options.reporter(), &error).into())
         }
-        Err(error) => report_usage(&error),
+        Err(error) => report_usage(&error).into(),
     }
+}
+
+fn call_at_prompt(
+    session: &mut ReplSession,
+    name: &str,
+    arguments: Map,
+    format: OutputFormat,
+) -> Result<CommandOutcome, HostError> {
+    // The block keeps the import out of the session.
+    let in_output = |call: &str| format!("{{ import \"<stdlib>/output\" as output; output::{call} }}");
+    let format = format.to_possible_value().unwrap_or_default();
+    session.eval_aside(&in_output(&format!("begin_at_prompt({:?})", format.get_name())))?;
+
+    let code = call(session.host(), name, arguments)?;
+    // After Ctrl-C or the deadline, no more code runs.
+    let value = session
+        .eval_aside(&in_output("kept_value()"))
+        .map(|outcome| outcome.value);
+    Ok(CommandOutcome {
+        code,
+        value: value.unwrap_or_default(),
+    })
 }
 
 /// Calls the function `main` of a command's script.

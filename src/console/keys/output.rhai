@@ -3,6 +3,35 @@
 //!     import "<stdlib>/output" as output;
 //!     output::show(rows, term::table(rows, ["id", "status"]));
 
+// At the prompt, each command has a format of its own, and its value is kept.
+const PROMPT_FORMAT = cell::create(());
+const KEPT = cell::create(());
+
+/// Prepares for a command at the prompt.
+///
+/// `output::begin_at_prompt(format: string) -> ()`
+fn begin_at_prompt(format) {
+    global::PROMPT_FORMAT.set(format);
+    global::KEPT.set(());
+}
+
+/// Returns the format that the command prints in.
+///
+/// `output::format() -> string | ()`
+fn format() { global::PROMPT_FORMAT.get() ?? env::options()?.format }
+
+/// Makes a value that of the command, if it runs at the prompt.
+///
+/// `output::keep(value: any) -> ()`
+fn keep(value) {
+    if global::PROMPT_FORMAT.get() != () { global::KEPT.set(value); }
+}
+
+/// Returns the value of the last command at the prompt.
+///
+/// `output::kept_value() -> any`
+fn kept_value() { global::KEPT.get() }
+
 /// Prints `value` as JSON or YAML if `--format` requests that, otherwise `text`.
 ///
 /// `output::show(value: any, text: string | array) -> ()`
@@ -20,7 +49,8 @@ fn show(value, text) {
         text = text.map(|line| term::escape(line)).join("\n");
     }
 
-    switch env::options()?.format {
+    keep(value);
+    switch format() {
         "json" => print(term::escape(json::stringify(value, 2), true)),
         "yaml" => term::write(json::to_yaml(value)),
         _ => if text != "" { print(term::escape(text, true)); }

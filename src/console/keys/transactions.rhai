@@ -3,6 +3,7 @@
 //!     import "<stdlib>/transactions" as transactions;
 //!     transactions::send(agency::current(), [[#{ "Target/Note": 1 }]], #{ undo: "undo.json" });
 
+import "<stdlib>/output" as output;
 import "<stdlib>/paths" as paths;
 
 const MAX_CONFLICTS = 100;
@@ -164,7 +165,8 @@ private fn show(preview) {
     let escaped = lines.map(|line| term::escape(line));
 
     let shown = ["applied", "failed", "rejected", "changes", "lost"].map(|key| [key, preview[key]]).to_map();
-    switch env::options()?.format {
+    output::keep(shown);
+    switch output::format() {
         "json" => print(json::stringify(shown, 2)),
         "yaml" => print(json::to_yaml(shown)),
         _ => print(if lines.is_empty() { "nothing would change" } else { escaped.join("\n") })

@@ -347,9 +347,18 @@ pub(crate) fn is_dumb_terminal() -> bool {
     std::env::var_os("TERM").is_some_and(|terminal| ["dumb", "cons25", "emacs"].iter().any(|name| terminal == *name))
 }
 
-/// Returns whether stdin and stdout are terminals.
+/// Returns whether somebody types the input, and can see a prompt.
 pub(crate) fn is_interactive() -> bool {
-    io::stdin().is_terminal() && io::stdout().is_terminal()
+    io::stdin().is_terminal() && (io::stdout().is_terminal() || io::stderr().is_terminal())
+}
+
+/// Writes a prompt to the terminal, even if stdout is redirected.
+pub(crate) fn write_prompt(text: &str) {
+    if io::stdout().is_terminal() {
+        write(text);
+    } else {
+        write_stderr(text);
+    }
 }
 
 /// Returns whether to colour the output to `stream`.

@@ -4,7 +4,7 @@
 //! this file and `inspect` and `admin` use each other.
 
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::Role;
@@ -12,11 +12,13 @@ use agencysh_dump::source::{Moment, Source};
 use agencysh_model::{Advice, AdvicePart, AdviceTarget, Refusal};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::{self as natives, NativeContext, NativeError, NativeResult, escape_control_characters};
+use agencysh_os::lock;
 use clap::{Command, FromArgMatches, Subcommand};
 use serde_json::Value as Json;
 
 use super::admin::AdminCommand;
 use super::inspect::InspectCommand;
+use crate::console::prompt_commands::{CommandOutcome, format_of, with_format_options};
 use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, command_runner, help, interrupt, output};
 use crate::host::{Host, HostError};
 
@@ -43,10 +45,16 @@ impl AgencyCommand {
             .collect()
     }
 
-    fn execute(&self, host: &Host, format: OutputFormat) -> Result<ExitCode, HostError> {
-        host.run_native(|run| match self {
-            Self::Inspect(command) => command.execute(&CommandContext::new(run, format)),
-            Self::Admin(command) => command.execute(&CommandContext::new(run, format)),
+    fn execute(&self, host: &Host, format: OutputFormat, kept: Option<&KeptValue>) -> Result<ExitCode, HostError> {
+        host.run_native(|run| {
+            let context = CommandContext {
+                kept,
+                ..CommandContext::new(run, format)
+            };
+            match self {
+                Self::Inspect(command) => command.execute(&context),
+                Self::Admin(command) => command.execute(&context),
+            }
         })
     }
 }
@@ -54,23 +62,30 @@ impl AgencyCommand {
 /// Runs a command of the command line; `name` is its first word.
 pub(crate) fn run(options: &GlobalOptions, name: &str, command: &AgencyCommand) -> CommandResult {
     command_runner::run_in_host(options, name, |host| {
-        interrupt::run_script(options, host, || command.execute(host, options.format))
+        interrupt::run_script(options, host, || command.execute(host, options.format, None))
     })
 }
 
 /// Runs a command of the REPL; `words` start with its name.
-pub(crate) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>) -> ExitCode {
-    let root = AgencyCommand::all().mut_subcommands(help::add_repl_page);
+pub(crate) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>) -> CommandOutcome {
+    let root = AgencyCommand::all().mut_subcommands(|command| help::add_repl_page(with_format_options(command)));
     let matches = root.try_get_matches_from(words);
+    let (command, matches) = match matches.and_then(|matches| Ok((AgencyCommand::from_arg_matches(&matches)?, matches)))
+    {
+        Ok(parsed) => parsed,
+        Err(error) => return command_runner::report_usage(&error).into(),
+    };
 
-    match matches.and_then(|matches| AgencyCommand::from_arg_matches(&matches)) {
-        Ok(command) => {
-            let result = command.execute(host, options.format);
-            result.unwrap_or_else(|error| command_runner::report(&options.reporter(), &error))
-        }
-        Err(error) => command_runner::report_usage(&error),
-    }
+    let format = matches.subcommand().map(|(_, own)| format_of(own, options.format));
+    let kept = KeptValue::default();
+    let result = command.execute(host, format.unwrap_or(options.format), Some(&kept));
+    let value = natives::from_json(lock(&kept).take());
+    let code = result.unwrap_or_else(|error| command_runner::report(&options.reporter(), &error));
+    CommandOutcome { code, value }
 }
+
+/// The latest result of a command at the prompt.
+type KeptValue = Mutex<Json>;
 
 /// The agency, the output and the permissions of a command.
 pub(crate) struct CommandContext<'a> {
@@ -78,12 +93,33 @@ pub(crate) struct CommandContext<'a> {
     pub(crate) format: OutputFormat,
     /// The target of advice, once the command has opened a dump.
     dump: OnceLock<AdviceTarget>,
+    kept: Option<&'a KeptValue>,
+    /// Whether its result is only kept, and not printed.
+    is_silent: bool,
 }
 
 impl<'a> CommandContext<'a> {
     pub(crate) fn new(run: &'a Arc<NativeContext>, format: OutputFormat) -> Self {
-        let dump = OnceLock::new();
-        Self { run, format, dump }
+        Self {
+            run,
+            format,
+            dump: OnceLock::new(),
+            kept: None,
+            is_silent: false,
+        }
+    }
+
+    /// Calls `report` for its machine-readable result, if the command prints text and that result is needed as well.
+    pub(crate) fn keep_result(&self, report: impl FnOnce(&Self) -> NativeResult<()>) -> NativeResult<()> {
+        if self.kept.is_none() || !self.is_text() {
+            return Ok(());
+        }
+        report(&Self {
+            dump: self.dump.clone(),
+            kept: self.kept,
+            is_silent: true,
+            ..Self::new(self.run, OutputFormat::Json)
+        })
     }
 
     /// Opens a dump, or else the running cluster.
@@ -167,9 +203,13 @@ impl<'a> CommandContext<'a> {
         }
     }
 
-    /// Prints the machine-readable result, if the format asks for it.
+    /// Prints the machine-readable result, if the format asks for it. At the prompt, it is also kept.
     pub(crate) fn emit(&self, value: Json) -> NativeResult<()> {
+        if let Some(kept) = self.kept {
+            lock(kept).clone_from(&value);
+        }
         match self.format {
+            _ if self.is_silent => {}
             OutputFormat::Json => self.run.write(&format!("{}\n", output::json_text(&value))),
             OutputFormat::Yaml => self.run.write(&natives::to_yaml(&natives::from_json(value))?),
             OutputFormat::Text | OutputFormat::Table => {}

@@ -218,99 +218,6 @@ fn an_entry_with_a_secret_can_be_recalled_but_is_not_stored() {
     assert!(history.contains("6 * 7") && !history.contains("hunter2"), "{history}");
 }
 
-/// Saves a session in another directory than its own. Returns the messages of `:save`, and what the script prints.
-fn save_and_run(entries: &[&str]) -> (String, String) {
-    let home = Folder::new();
-    let elsewhere = Folder::new();
-    home.file(".agencyshrc", "let initial = 7;");
-    home.file("one.rhai", "/// The number.\nfn n() { 1 }");
-    home.file("two.rhai", "fn n() { 2 }");
-    let directory = home.path().to_owned();
-    let mut repl = Repl::at_home(home, |command| {
-        command.current_dir(directory);
-    });
-    for entry in entries {
-        repl.run(entry);
-    }
-    let path = elsewhere.path_of("saved.rhai");
-    let messages = repl.run(&format!(":save {path}"));
-    let _home = repl.leave();
-
-    let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"));
-    let output = program.args(["run", &path]).output().unwrap();
-    assert!(
-        output.status.success(),
-        "{output:?}\n{}",
-        std::fs::read_to_string(path).unwrap()
-    );
-    (
-        messages,
-        String::from_utf8(output.stdout).unwrap().trim().replace('\n', " "),
-    )
-}
-
-#[test]
-fn a_saved_script_prints_what_its_session_did() {
-    for (session, expected) in [
-        ("fn f() { 1 }\nfn f(a) { a }\nfn f() { 2 }\nprint(f() + f(1))", "3"),
-        (
-            "let a = 1; f(0); fn f(x) { 6 / x }\nlet b = 3 // three\nprint(f(b))",
-            "2",
-        ),
-        (":load one.rhai\n:load two.rhai\nprint(n() + initial)", "9"),
-        (
-            ":language javascript\nfunction f() { return 1 }\nfunction f() { return 2 }\nx = f()\nprint(x)",
-            "2",
-        ),
-    ] {
-        assert_eq!(
-            save_and_run(&session.lines().collect::<Vec<_>>()).1,
-            expected,
-            "{session}"
-        );
-    }
-}
-
-#[test]
-fn save_warns_about_commands_and_secrets() {
-    let (messages, printed) = save_and_run(&[
-        "let password = \"4\"; agency::set(\"password\", password)",
-        ":set b 1",
-        ":get b",
-        "print(agency::get(\"password\"))",
-    ]);
-    assert_eq!(printed, "4");
-    assert!(messages.contains("`:set b 1` is saved as a comment"), "{messages}");
-    assert!(
-        messages.contains("a secret") && !messages.contains(":get"),
-        "{messages}"
-    );
-}
-
-#[test]
-fn save_warns_about_a_failed_statement_and_a_secret_from_the_command_line() {
-    let folder = Folder::new();
-    folder.file("key", "hunter22");
-    let mut repl = Repl::start_with(&["--jwt-secret-file", &folder.path_of("key")]);
-    for (entry, warning) in [
-        ("let a = `hunter22`;", "contains a secret"),
-        ("if true { a = 2; throw 1 }", "entries that failed"),
-    ] {
-        let scripts = Folder::new();
-        assert!(
-            !repl
-                .run(&format!(":save {}", scripts.path_of("before")))
-                .contains(warning)
-        );
-        repl.run(entry);
-        assert!(
-            repl.run(&format!(":save {}", scripts.path_of("after")))
-                .contains(warning)
-        );
-    }
-    repl.leave();
-}
-
 #[test]
 fn entries_can_be_saved_and_loaded() {
     let folder = Folder::new();
@@ -640,4 +547,88 @@ fn aliases_follow_an_edited_module_also_after_an_error_in_it() {
     assert_contains(&repl.run("mode()"), "error");
     settings("4005");
     assert_contains(&repl.run("mode()"), "4005");
+}
+
+#[test]
+fn a_command_has_the_value_that_it_prints_as_json() {
+    let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    for command in [
+        ":servers",
+        ":shards",
+        ":jobs",
+        ":doctor",
+        ":events",
+        ":size",
+        ":ls Plan",
+        ":get Plan/DBServers",
+    ] {
+        repl.run("let printed = (); `none`");
+        let shown = repl.run(&format!("{command} --json"));
+        assert!(shown.contains(['[', '{']), "{shown}");
+        repl.run("printed = _; `none`");
+        repl.run(command);
+        assert_contains(&repl.run("if _ == printed && _ != `none` { 1000 + 1 }"), "1001");
+    }
+    assert_contains(&repl.run(":status --json -o yaml"), "headline: ");
+    repl.leave();
+}
+
+#[test]
+fn more_shows_the_next_rows_and_the_javascript_prompt_quotes_no_rhai() {
+    let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    let query = "\"FOR n IN 1001..1045 RETURN n\"";
+    for (language, cursor) in [("rhai", "db::cursor"), ("js", "db._query")] {
+        repl.run(&format!(":language {language}"));
+        assert_contains(&repl.run(&format!("{cursor}({query})")), "`more`");
+        let shown = repl.run("more");
+        assert!(
+            shown.contains("1021") && shown.contains("1040") && !shown.contains("1020"),
+            "{shown}"
+        );
+        assert_contains(&repl.run("more"), "(5 rows)");
+        assert_contains(&repl.run("more"), "no rows of a cursor");
+    }
+    for (entry, error) in [
+        ("db._create(Orders)", "ReferenceError: Orders is not defined"),
+        ("ORDERS", "ReferenceError: ORDERS is not defined"),
+        ("status", "`:status`"),
+        ("new Proxy({}, {})", "no translation"),
+    ] {
+        let shown = repl.run(entry);
+        assert!(shown.contains(error) && !shown.contains("js::"), "{shown}");
+    }
+    repl.leave();
+}
+
+#[test]
+fn a_slow_request_is_shown_with_its_server() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", silent.local_addr().unwrap());
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.enter(&format!("http::get(\"{url}/\")"));
+    repl.expect(&format!("for a response from {url}"));
+    repl.press_control('c');
+    repl.expect(READY);
+    repl.leave();
+}
+
+#[test]
+fn without_a_pager_or_a_terminal_for_stdout_values_are_whole() {
+    let mut repl = Repl::start_with(&["--endpoint", "none", "--console.pager", "false"]);
+    assert_contains(&repl.run("(5000..6000).map(|n| n)"), "5999");
+    repl.leave();
+
+    let folder = Folder::new();
+    let mut command = std::process::Command::new("sh");
+    let line = "exec \"$0\" --endpoint none > record";
+    command.args(["-c", line, env!("CARGO_BIN_EXE_agencysh")]);
+    command
+        .current_dir(folder.path())
+        .env("HOME", folder.path())
+        .env("TERM", "dumb");
+    let mut terminal = crate::terminal::Terminal::spawn(command);
+    terminal.expect("agencysh(rhai)> ");
+    terminal.send(b"(5000..6000).map(|n| n)\rexit\r");
+    assert_eq!(terminal.wait().1, Some(0));
+    assert_contains(&std::fs::read_to_string(folder.path_of("record")).unwrap(), "5999");
 }

@@ -5,6 +5,7 @@ mod commands;
 mod debugging;
 mod editing;
 mod pasting;
+mod saving;
 mod targets;
 
 use std::process::Command;

@@ -92,3 +92,40 @@ fn ctrl_c_discards_an_incomplete_entry_on_a_dumb_terminal() {
     repl.enter("exit(3)");
     assert_eq!(repl.ended().0, 3);
 }
+
+fn paste(repl: &mut Repl, text: &str) -> String {
+    repl.enter(&format!("\u{1b}[200~{text}\u{1b}[201~"));
+    repl.expect(HAS_READ);
+    repl.expect(READY)
+}
+
+#[test]
+fn a_bracketed_paste_mixes_commands_and_code_until_one_fails() {
+    for language in ["rhai", "javascript"] {
+        let mut repl = Repl::start_with(&["--simulated=1"]);
+        repl.run(&format!(":language {language}"));
+        let text = "#!/usr/bin/env it's\n:set S/a '[1,\n2000]'\n:get S/a\n_last[1]\n  + 1\nlet n = _last\n\
+                    :time [\nn + 1]\nlet text = `\n:set S/b 1\n`\nno_such_name\n:set S/c 1";
+        let shown = paste(&mut repl, text);
+        for part in ["2001", "2002", "took", "no_such_name"] {
+            assert_contains(&shown, part);
+        }
+        let keys = repl.run(":get S --json");
+        assert!(!keys.contains("\"b\"") && !keys.contains("\"c\""), "{keys}");
+        repl.leave();
+    }
+}
+
+#[test]
+fn a_long_paste_is_not_drawn_again_for_each_character() {
+    let mut repl = Repl::at_home(Folder::new(), |command| {
+        command.env_remove("NO_COLOR").args(["--endpoint", "none"]);
+    });
+    let lines = "  max(1000, 2000), \"some text\",\r".repeat(25);
+    let line = "max(1000, 2000), ".repeat(45);
+    for list in [lines, line] {
+        let drawn = repl.run(&format!("[{list}].len()"));
+        assert!(drawn.len() < 100_000, "{}", drawn.len());
+    }
+    repl.leave();
+}

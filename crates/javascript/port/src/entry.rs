@@ -199,6 +199,21 @@ pub fn split_entries(text: &str) -> Vec<&str> {
     entries
 }
 
+/// Lets an entry print its value, and store it as `_last` if it `is_kept`. `None` unless it ends with an expression.
+pub fn with_printed_value(entry: &str, is_kept: bool) -> Option<String> {
+    let program = as_written(entry);
+    let last = last_executed(&program.body)?;
+    let StmtKind::Expr(_) = &last.kind else { return None };
+
+    let (before, after) = (&entry[..last.span.start], &entry[last.span.end..]);
+    let value = entry[last.span.start..last.span.end].trim_end_matches(';');
+    Some(if is_kept {
+        format!("{before}{LAST_VALUE_VARIABLE} = ({value});\nprint({LAST_VALUE_VARIABLE});{after}")
+    } else {
+        format!("{before}print({value});{after}")
+    })
+}
+
 /// Joins the entries of a session to one program. `None` if that would mean something else, as it does if a function
 /// is declared twice: in a program, the last declaration holds from the start.
 pub fn join_entries(entries: &[String]) -> Option<String> {

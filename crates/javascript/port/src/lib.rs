@@ -51,7 +51,7 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_js::loader::lookup::{Lookup, SourceFiles};
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use agencysh_runtime::script::paths::Search;
-pub use entry::{global_entry, is_valid, join_entries, split_entries};
+pub use entry::{global_entry, is_valid, join_entries, split_entries, with_printed_value};
 pub use parser::has_open_end;
 use serde::{Deserialize, Serialize};
 

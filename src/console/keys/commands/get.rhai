@@ -49,7 +49,8 @@ fn main(args) {
     if paths.len == 1 && missing.is_empty() {
         let value = values[paths[0]];
         // A program that reads a single string from a pipe needs it verbatim.
-        let is_exact = type_of(value) == "string" && !term::is_tty() && env::options().format in ["text", "table"];
+        let is_exact = type_of(value) == "string" && !term::is_tty() && output::format() in ["text", "table"];
+        output::keep(value);
         if is_exact && value != "" { print(value); } else { output::show(value, output::plain(value)); }
     } else if !values.is_empty() {
         let present = values.keys();

@@ -1,5 +1,7 @@
 //! agencysh watch: follows changes of a value.
 
+import "<stdlib>/output" as output;
+
 fn command() {
     #{
         about: "Print a value in the agency now and after each change, or run a program with it",
@@ -58,7 +60,7 @@ fn main(args) {
 
 /// Prints a value, and returns the exit code 0.
 fn print_line(value) {
-    switch env::options().format {
+    switch output::format() {
         "yaml" => term::write("---\n" + json::to_yaml(value)),
         _ => print(term::escape(json::stringify(value)))
     }

@@ -7,7 +7,9 @@ use std::path::Path;
 
 use agencysh_js::member_name;
 use agencysh_js::output::inspection::built_in_methods;
-use agencysh_port::{SessionNames, global_entry, has_open_end, is_valid, join_entries, split_entries};
+use agencysh_port::{
+    SessionNames, global_entry, has_open_end, is_valid, join_entries, split_entries, with_printed_value,
+};
 use agencysh_runtime::library::{Library, rhai_modules};
 use agencysh_runtime::reference::NativeDoc;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
@@ -19,7 +21,7 @@ use rhai::Dynamic;
 use self::recognition::EntryLanguage;
 use super::translator::PortedEntry;
 use crate::console::language::{
-    Declaration, ObjectKind, PromptLanguage, PromptSession, Refusal, TranslatedEntry, Vocabulary,
+    Declaration, ObjectKind, PromptLanguage, PromptSession, Refusal, SavedEntry, TranslatedEntry, Vocabulary,
 };
 use crate::console::output;
 use crate::host::{Host, HostError, ReplSession};
@@ -33,6 +35,9 @@ pub(crate) static LIBRARY: Library = Library {
     internal: &[DISPLAY_MODULE],
     ..Library::EMPTY
 };
+
+/// The classes that say more about an error than its kind does.
+const NAMED_CLASSES: [&str; 4] = ["RangeError", "ReferenceError", "SyntaxError", "TypeError"];
 
 const AGENCY_MANAGER: &str = "agencyMgr";
 const AGENCY_MANAGER_MODULE: &str = "arangosh/agency_mgr";
@@ -182,9 +187,18 @@ impl PromptLanguage for JavaScript {
         Ok(Some(TranslatedEntry { declaration, code }))
     }
 
+    fn adapt_error(&self, failure: &mut HostError, name: &str) {
+        let error = &mut failure.error;
+        error.location.take_if(|location| location.source == name);
+        error.hint.take_if(|hint| hint.contains("::"));
+        if let Some(class) = error.class.as_deref().filter(|class| NAMED_CLASSES.contains(class)) {
+            error.message = format!("{class}: {}", error.message);
+        }
+    }
+
     /// A file `*.js` gets the entries as they were typed, and any other their port.
-    fn script(&self, host: &Host, file: &Path, entries: &[String], has_others: bool) -> io::Result<Option<String>> {
-        let program = if has_others { None } else { join_entries(entries) };
+    fn script(&self, host: &Host, file: &Path, entries: &[SavedEntry], has_others: bool) -> io::Result<Option<String>> {
+        let program = if has_others { None } else { program_of(entries) };
         if is_javascript(file) {
             let problem = "the entries do not form one program in JavaScript; save them under a name with .rhai";
             return program.map(Some).ok_or_else(|| io::Error::other(problem));
@@ -264,6 +278,20 @@ impl PromptLanguage for JavaScript {
         let has_object = is_object(value) || value.as_array_ref().is_ok_and(|list| list.iter().any(is_object));
         if has_object { Some(DISPLAY_MODULE) } else { None }
     }
+}
+
+/// Joins entries to a program that prints their values; `None` if none has their meaning.
+fn program_of(entries: &[SavedEntry]) -> Option<String> {
+    let declaration = entries.iter().any(|entry| entry.source.contains(LAST_VALUE_VARIABLE));
+    let mut sources = Vec::from_iter(declaration.then(|| format!("var {LAST_VALUE_VARIABLE};")));
+    for entry in entries {
+        sources.push(if entry.has_value {
+            with_printed_value(&entry.source, entry.is_value_used)?
+        } else {
+            entry.source.clone()
+        });
+    }
+    join_entries(&sources)
 }
 
 /// Translates the next input of a session as `port` would write it.

@@ -101,6 +101,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &DoctorArgs) -> NativeResu
             "` says which"
         ]);
     }
+    context.keep_result(|context| context.emit(json!(findings)))?;
     if context.is_text() {
         show(context, &findings);
     } else {

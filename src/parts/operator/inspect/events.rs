@@ -132,6 +132,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResu
     }
 
     let events = history.recorder.selected_events(&filter);
+    context.keep_result(|context| context.emit(json!(events)))?;
     if !context.is_text() {
         context.emit(json!(events))?;
     } else if events.is_empty() {

@@ -85,10 +85,13 @@ fn list(
     jobs.retain(|job| is_wanted(&args.state, &job.state) && is_wanted(&args.kind, &job.kind));
 
     let matching = jobs.len();
-    let default_limit = if context.is_text() { DEFAULT_LIMIT } else { usize::MAX };
-    truncate_each_state(&mut jobs, args.limit.unwrap_or(default_limit));
+    if let Some(limit) = args.limit {
+        truncate_each_state(&mut jobs, limit);
+    }
+    context.keep_result(|context| context.emit(json!(jobs)))?;
 
     if context.is_text() {
+        truncate_each_state(&mut jobs, args.limit.unwrap_or(DEFAULT_LIMIT));
         show_list(context, &jobs, matching)?;
     } else {
         context.emit(json!(jobs))?;

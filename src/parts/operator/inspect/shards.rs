@@ -150,6 +150,8 @@ fn show(
     mut overview: Overview,
     comparisons: &BTreeMap<String, Comparison>,
 ) -> NativeResult<()> {
+    context.keep_result(|context| show(context, args, snapshot, overview.clone(), comparisons))?;
+
     let selected = overview.collections.len();
     if context.is_text() && args.hides_healthy_system_collections() {
         overview

@@ -185,6 +185,7 @@ fn show(context: &CommandContext<'_>, snapshot: &Snapshot, overview: &Overview) 
     if !context.is_text() {
         return context.emit(report(snapshot, overview));
     }
+    context.keep_result(|context| show(context, snapshot, overview))?;
     context.say(&overview.headline);
 
     let harmful = overview.problems.iter().filter(|problem| problem.is_harmful());

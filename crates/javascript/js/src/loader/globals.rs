@@ -53,6 +53,19 @@ const LOWER_CASE_NAMES: &[&str] = &[
     "unescape",
 ];
 
+/// Facts from ECMAScript and arangosh: their other globals, apart from those that we have and from [`PREFIXES`].
+#[rustfmt::skip]
+const CAPITALIZED_NAMES: &[&str] = &[
+    "AggregateError", "ArrayBuffer", "Atomics", "BigInt", "BigInt64Array", "BigUint64Array", "Buffer", "DataView",
+    "EvalError", "FinalizationRegistry", "Float32Array", "Float64Array", "Function", "Int16Array", "Int32Array",
+    "Int8Array", "Intl", "Iterator", "Promise", "Proxy", "Reflect", "SharedArrayBuffer", "Symbol", "URIError",
+    "Uint16Array", "Uint32Array", "Uint8Array", "Uint8ClampedArray", "WeakMap", "WeakRef", "WeakSet", "WebAssembly",
+    "ARGUMENTS", "COLORS", "ENDPOINTS", "ENV", "HOME", "VERSION",
+];
+
+/// How the names in a family of arangosh's globals begin.
+const PREFIXES: [&str; 6] = ["Arango", "__", "assert", "print", "start_", "stop_"];
+
 /// The global object of a run.
 #[derive(Default)]
 struct Globals(OnceLock<JsObject>);
@@ -109,12 +122,12 @@ pub fn constant(name: &str) -> Option<ShellModule> {
 
 /// Returns whether arangosh may define this global. If it does, a `catch` must not hide that we lack it.
 ///
-/// This is a guess from the name. Anything that does not begin in lower case counts, such as `Proxy` or `SYS_READ`.
+/// Its native code adds names such as `SYS_READ`, so all of that form count.
 pub fn may_be_predefined(name: &str) -> bool {
-    !name.starts_with(char::is_lowercase)
-        || ["assert", "print", "start_", "stop_"]
-            .iter()
-            .any(|start| name.starts_with(start))
+    let is_native = name.starts_with(char::is_uppercase) && name.contains('_') && !name.contains(char::is_lowercase);
+    is_native
+        || PREFIXES.iter().any(|start| name.starts_with(start))
+        || CAPITALIZED_NAMES.contains(&name)
         || LOWER_CASE_NAMES.contains(&name)
         || specs::GLOBALS.contains(&name)
 }
@@ -228,8 +241,8 @@ pub mod natives {
     ///
     /// `js::global_variable(name: string) -> any`
     ///
-    /// Errors: `ReferenceError` if there is none of this name; `port.unsupported` instead if the name looks like one of
-    /// JavaScript or arangosh, as all capitalized names do.
+    /// Errors: `ReferenceError` if there is none of this name; `port.unsupported` instead if it is one of JavaScript or
+    /// arangosh, or has the form of `SYS_READ`.
     /// arangosh equivalent: a name that the file does not declare.
     ///
     /// ```rhai

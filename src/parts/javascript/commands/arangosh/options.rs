@@ -44,6 +44,7 @@ const CHECK_CONFIGURATION: &str = "check-configuration";
 const AUTHENTICATION: &str = "server.authentication";
 const COMPRESS_THRESHOLD: &str = "compress-request-threshold";
 const COMPRESS_TRANSFER: &str = "compress-transfer";
+const PAGER: &str = "console.pager";
 const PRETTY_PRINT: &str = "console.pretty-print";
 const STARTUP_DIRECTORY: &str = "javascript.startup-directory";
 const MODULE_DIRECTORY: &str = "javascript.module-directory";
@@ -118,7 +119,7 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     (COMPRESS_THRESHOLD, Value(None)),
     ("console.prompt", Value(Some("--prompt="))),
     ("log", List(Some("--log-level="))),
-    ("console.pager", IGNORED_FLAG),
+    (PAGER, Flag(None, None)),
     ("console.pager-command", IGNORED_VALUE),
     ("default-language-check", IGNORED_FLAG),
     ("honor-nsswitch", IGNORED_FLAG),
@@ -214,6 +215,7 @@ impl ArangoshOptions {
             javascript_files: self.javascript_files(),
             env_options,
             prints_pretty: self.flag(PRETTY_PRINT).unwrap_or(is_arangosh),
+            has_no_pager: !self.flag(PAGER).unwrap_or(!is_arangosh),
             connection: ConnectionDefaults {
                 asks_for_root: is_arangosh && self.flag(AUTHENTICATION) != Some(false),
                 omits_expiry: is_arangosh,

@@ -1,0 +1,133 @@
+//! The script of `:save`.
+
+use crate::repl::Repl;
+use crate::support::{Folder, agencysh_in, assert_contains};
+
+/// Saves a session in another directory than its own. Returns the messages of `:save`, and what the script prints.
+fn save_and_run(entries: &[&str]) -> (String, String) {
+    let home = Folder::new();
+    let elsewhere = Folder::new();
+    home.file(".agencyshrc", "let initial = 7;");
+    home.file("one.rhai", "/// The number.\nfn n() { 1 }");
+    home.file("two.rhai", "fn n() { 2 }");
+    let directory = home.path().to_owned();
+    let mut repl = Repl::at_home(home, |command| {
+        command.current_dir(directory);
+    });
+    for entry in entries {
+        repl.run(entry);
+    }
+    let path = elsewhere.path_of("saved.rhai");
+    let messages = repl.run(&format!(":save {path}"));
+    let _home = repl.leave();
+
+    let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"));
+    let output = program.args(["run", &path]).output().unwrap();
+    assert!(
+        output.status.success(),
+        "{output:?}\n{}",
+        std::fs::read_to_string(path).unwrap()
+    );
+    (
+        messages,
+        String::from_utf8(output.stdout).unwrap().trim().replace('\n', " "),
+    )
+}
+
+#[test]
+fn a_saved_script_prints_what_its_session_did() {
+    for (session, expected) in [
+        ("fn f() { 1 }\nfn f(a) { a }\nfn f() { 2 }\nprint(f() + f(1))", "3"),
+        (
+            "let a = 1; f(0); fn f(x) { 6 / x }\nlet b = 3 // three\nprint(f(b))",
+            "2",
+        ),
+        (":load one.rhai\n:load two.rhai\nprint(n() + initial)", "9"),
+        (
+            ":language javascript\nfunction f() { return 1 }\nfunction f() { return 2 }\nx = f()\nprint(x)",
+            "2",
+        ),
+    ] {
+        assert_eq!(
+            save_and_run(&session.lines().collect::<Vec<_>>()).1,
+            expected,
+            "{session}"
+        );
+    }
+}
+
+#[test]
+fn a_saved_script_has_the_last_values_the_commands_and_the_replaced_functions() {
+    for (session, expected) in [
+        ("20 + 1\nlet n = _ * 2\nswitch n { 1 => 0, _ => _ + n } // why", "21 63"),
+        ("let n = 2; if n > 1 { `a${n; 3}` } else { 0 };\n_.len()", "a3 2"),
+        (
+            "fn f() { 1 } fn g() { f() + 1 }\ng()\nfn f() { 5 }\ng()\nfn f() { 7 }\ng()",
+            "2 6 8",
+        ),
+        (
+            ":set S/a '{\"b\": -1}'\n:set S/c x\\\\y\n:get S/a/b --json\n_ - 1\n:get S/c",
+            "-1 -2 x\\y",
+        ),
+        (":set S/a 1\n:set S/b 2\n:rm S/a\n:status\n:ls S\n_[0].name", "b"),
+        (
+            ":language js\n20 + 1\nvar n = 1; _last * 2 // why\n_last / 4",
+            "21 42 10.5",
+        ),
+        (":language js\n:set a 4\n:get a\n_last / 8", "4 0.5"),
+    ] {
+        let (messages, printed) = save_and_run(&session.lines().collect::<Vec<_>>());
+        assert_eq!(printed, expected, "{session}\n{messages}");
+    }
+}
+
+#[test]
+fn save_names_the_entry_that_a_script_cannot_repeat() {
+    for (session, culprit) in [
+        (":set a 1\n:cas a 1 2", "`:cas a 1 2` cannot be saved"),
+        ("if true { return 1; }", "`if true { return 1; }` cannot be saved"),
+        (
+            "fn f() { 1 }\nlet g = || f();\nfn f() { 2 }",
+            "`fn f() { 2 }` cannot be saved",
+        ),
+        (
+            "let a = 1; throw 2\nlet b = a;",
+            "does not run, because of `let b = a;`",
+        ),
+    ] {
+        let folder = Folder::new();
+        let mut repl = Repl::start_with(&["--simulated=1"]);
+        session.lines().for_each(|entry| drop(repl.run(entry)));
+        assert_contains(&repl.run(&format!(":save {}", folder.path_of("a.rhai"))), culprit);
+        repl.leave();
+        assert_ne!(
+            agencysh_in(&folder, &["--simulated=1", "a.rhai"]).code,
+            Some(0),
+            "{session}"
+        );
+    }
+}
+
+#[test]
+fn save_warns_about_a_failed_statement_and_a_secret_from_the_command_line() {
+    let folder = Folder::new();
+    folder.file("key", "hunter22");
+    let mut repl = Repl::start_with(&["--jwt-secret-file", &folder.path_of("key")]);
+    for (entry, warning) in [
+        ("let a = `hunter22`;", "contains a secret"),
+        ("if true { a = 2; throw 1 }", "entries that failed"),
+    ] {
+        let scripts = Folder::new();
+        assert!(
+            !repl
+                .run(&format!(":save {}", scripts.path_of("before")))
+                .contains(warning)
+        );
+        repl.run(entry);
+        assert!(
+            repl.run(&format!(":save {}", scripts.path_of("after")))
+                .contains(warning)
+        );
+    }
+    repl.leave();
+}
