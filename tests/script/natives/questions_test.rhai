@@ -42,3 +42,18 @@ fn test_a_metric_follows_its_server() {
     let error = assert::throws(|| cluster::find("dbserver1").metric("out_of_sync"), "argument.invalid");
     assert("did you mean 'arangodb_shards_out_of_sync'?" in error.message);
 }
+
+fn test_a_failure_masks_the_value_of_a_secret_path() {
+    let tree = json::tree(`{"password": "hunter2"}`);
+    let found = tree.select("*");
+    for expected in [[], [#{ path: found[0].path, value: 1 }]] {
+        let error = assert::throws(|| assert::equal(found, expected), "assert.equal");
+        assert("hunter2" !in error.message);
+    }
+    let error = assert::throws(|| wait::poll(|| tree.select("*")[0].value == "", #{ timeout: 1 }));
+    assert("hunter2" !in error.message);
+}
+
+fn test_a_key_named_arango_is_not_always_the_root() {
+    assert::equal(paths(json::tree(`{"arango": {"x": 1}, "shop": {"x": 2}}`).select("*/x")), ["arango/x", "shop/x"]);
+}

@@ -193,15 +193,27 @@ pub fn mask_source(code: &str) -> String {
     mask(&mask_forms(&SOURCE_FORMS, code, &|_secret| MASK.to_owned()))
 }
 
+/// The member in which a *row*, such as `{"path": "app/password", "value": "…"}`, has the value that it names.
+pub const ROW_VALUE: &str = "value";
+
+/// Returns whether a member, with its text if it is a string, makes the [`ROW_VALUE`] of its map a secret.
+pub fn names_secret_row(key: &str, text: Option<&str>) -> bool {
+    ["name", "path"].contains(&key) && text.is_some_and(is_secret_name)
+}
+
 /// Replaces the secrets in a value that has this name. An array may be a command line.
 pub fn mask_json(name: &str, value: &mut Value, replacement: &str) {
     match value {
         Value::Null => {}
         _ if is_secret_name(name) => *value = replacement.into(),
         Value::String(text) => *text = mask_argument(text, replacement),
-        Value::Object(members) => members
-            .iter_mut()
-            .for_each(|(name, member)| mask_json(name, member, replacement)),
+        Value::Object(members) => {
+            let is_secret_row = members.iter().any(|(key, text)| names_secret_row(key, text.as_str()));
+            for (name, member) in members {
+                let is_secret = is_secret_row && name == ROW_VALUE;
+                mask_json(if is_secret { "secret" } else { name }, member, replacement);
+            }
+        }
         Value::Array(elements) => {
             let mut follows_secret_option = false;
             for element in elements {

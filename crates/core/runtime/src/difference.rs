@@ -180,12 +180,14 @@ impl DifferenceFinder<'_> {
         actual: &BTreeMap<ImmutableString, Dynamic>,
         expected: &BTreeMap<ImmutableString, Dynamic>,
     ) {
+        let mut members = actual.iter().chain(expected);
+        let is_secret_row = members.any(|(key, member)| crate::printing::makes_row_secret(key, member));
         for key in actual.keys().chain(expected.keys()).collect::<BTreeSet<_>>() {
             self.compare_at(
                 PathSegment::Key(key.clone()),
                 actual.get(key),
                 expected.get(key),
-                is_secret_name(key),
+                is_secret_name(key) || (is_secret_row && key == agencysh_logging::secrets::ROW_VALUE),
             );
         }
     }

@@ -8,7 +8,7 @@ use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
 
 use agencysh_control::RunControl;
-use agencysh_logging::secrets::{MASK, is_secret_name, is_secret_option, mask_argument};
+use agencysh_logging::secrets::{MASK, ROW_VALUE, is_secret_name, is_secret_option, mask_argument, names_secret_row};
 
 use super::LargeInteger;
 use super::error::{format_error, is_error_map};
@@ -222,6 +222,7 @@ impl<'d> ValuePrinter<'d> {
 
         let is_empty = items.len() == 0;
         let mut follows_option = false;
+        let mut is_secret_row = false;
         for (index, (key, item)) in items.enumerate() {
             if !self.has_time(index) {
                 out.push_str("...");
@@ -236,7 +237,8 @@ impl<'d> ValuePrinter<'d> {
                 out.push_str(" : ");
             }
             // A member is a secret because of its key; an element because of the command-line option before it.
-            let is_secret = key.map_or(follows_option, is_secret_name);
+            let is_secret = key.map_or(follows_option, is_secret_name) || (is_secret_row && key == Some(ROW_VALUE));
+            is_secret_row |= self.masks_secrets && key.is_some_and(|key| makes_row_secret(key, item.borrow()));
             follows_option = self.masks_secrets && precedes_secret(item.borrow());
             if self.masks_secrets && is_secret && !item.borrow().is_unit() {
                 out.push_str(&quoted(MASK));
@@ -268,6 +270,12 @@ impl<'d> ValuePrinter<'d> {
 pub(crate) fn precedes_secret(element: &Dynamic) -> bool {
     let text = element.read_lock::<ImmutableString>();
     text.is_some_and(|text| is_secret_option(&text))
+}
+
+/// Returns whether a member says that the value of its map is a secret.
+pub(crate) fn makes_row_secret(key: &str, member: &Dynamic) -> bool {
+    let text = member.read_lock::<ImmutableString>();
+    names_secret_row(key, text.as_deref().map(ImmutableString::as_str))
 }
 
 fn quoted(text: &str) -> String {

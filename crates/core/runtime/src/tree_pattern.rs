@@ -1,9 +1,11 @@
 //! Finds the values of a tree by a path with wildcards.
 
+use agencysh_logging::secrets::is_secret_name;
 use agencysh_store::{Value, segments};
 
 use crate::check_room;
 use crate::prelude::*;
+use crate::rewrite::SecretReads;
 use crate::tree::to_tree;
 
 const ONE_KEY: &str = "*";
@@ -58,7 +60,11 @@ impl<'a> TreePattern<'a> {
 
     /// As [`Self::select_in_agency`], for any tree. A relative path begins at its top, unless it is an agency's.
     pub(crate) fn select(&self, run: &Run, tree: &Value) -> Result<Array> {
-        if tree.get(AGENCY_ROOT).is_some() && self.keys.first() != Some(&AGENCY_ROOT) {
+        // A database may have that name, too.
+        let is_alone = tree.as_object().is_some_and(|members| members.len() == 1);
+        let root = tree.get(AGENCY_ROOT);
+        let is_agency = root.is_some_and(|root| is_alone || root.get("Plan").is_some());
+        if is_agency && self.keys.first() != Some(&AGENCY_ROOT) {
             self.select_in_agency(run, tree)
         } else {
             self.select_below(run, tree)
@@ -124,6 +130,9 @@ impl Search<'_> {
                 None if self.pattern.is_absolute => "/",
                 _ => &self.path,
             };
+            if is_secret_name(path) {
+                SecretReads::note(self.run);
+            }
             let found = map_of([("path", path.into()), ("value", to_tree(node))]);
             self.matches.push(found.into());
         }

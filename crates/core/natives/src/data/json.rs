@@ -139,7 +139,7 @@ pub(crate) mod natives {
     /// time. `type_of` reports it as a map or an array, and it is read like one: members, indexes, `in`, `for` (over
     /// the keys of a map), `==`, printing, and all methods that change nothing. `to_map()` and `to_array()`
     /// return a mutable copy. `select(pattern)` of a map finds paths as `agency::select` does: from its top, or below
-    /// its key `arango` if it has one.
+    /// `arango` in the whole tree of an agency.
     /// Errors: `json.malformed` (number 37) with line and column; `tree.read_only` for a change of the tree.
     ///
     /// ```rhai
