@@ -512,6 +512,9 @@ impl EntryRunner<'_> {
             self.run_words(name, words.clone())
         };
 
+        // `:can-restart` is meant to guard what follows it.
+        self.has_only_findings = is_report && outcome.code == ExitCode::FINDINGS && name != "can-restart";
+
         // Each language has a variable of its own for the last value.
         let mut session = self.session.borrow_mut();
         let hand_over = (!session.is_in(&Rhai)).then(|| session.language.assignment(&session, "_last", "_last"));

@@ -11,6 +11,7 @@
 //! * Running an entry: `runner` (code), `command` (commands such as `:load`), `target` (`:target`, and moves to another
 //!   cluster), and `transcript` with `saved_code` (`:save`). `startup_file` checks a pipe against `~/.agencyshrc`.
 //! * Languages: `languages` lists them. Each is a `PromptLanguage`, of which `rhai_language` is the one for Rhai.
+//!   `rhai_entries` splits its pastes.
 //! * Output: `show` (values and help), `value_help` (the methods of a value), and `pager`.
 //! * Input: `prompt`, `history`, `helper` (the callbacks of the line editor), `tokens` (highlighting), `indentation`,
 //!   and `pasted` (the prompts and entries in pasted text).
@@ -29,6 +30,7 @@ mod pager;
 mod pasted;
 pub(crate) mod pause;
 mod prompt;
+mod rhai_entries;
 mod rhai_language;
 mod runner;
 mod saved_code;
@@ -204,7 +206,7 @@ impl<'a> TerminalRepl<'a> {
                     }
                     if interrupt::is_pressed() {
                         self.discard_read_ahead();
-                    } else if self.runner.code != ExitCode::OK && !entry.trim().is_empty() {
+                    } else if self.runner.has_failed() && !entry.trim().is_empty() {
                         self.discard_waiting_input();
                     }
                 }
@@ -488,6 +490,9 @@ fn read_piped_entry(input: impl BufRead, session: &RefCell<PromptSession>) -> Co
         let stays_unclosed =
             completeness == Completeness::Unclosed && session.borrow().language.is_self_contained(&line);
         let is_continued = line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//");
+        if ReplCommand::parse(&entry).is_some_and(|command| command.code().is_none()) {
+            break;
+        }
         if stays_unclosed || is_continued {
             continue;
         }

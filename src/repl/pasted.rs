@@ -9,7 +9,7 @@ pub(super) fn parts(session: &PromptSession, text: &str) -> Vec<String> {
     let text = text.trim_start_matches('\u{feff}');
     let text = text
         .strip_prefix("#!")
-        .map_or(text.to_owned(), |rest| format!("//{rest}"));
+        .map_or(text.to_owned(), |rest| format!("//#!{rest}"));
 
     let mut parts: Vec<String> = Vec::new();
     let mut is_after_command = false;
@@ -35,8 +35,12 @@ pub(super) fn has_incomplete_code(session: &PromptSession, part: &str) -> bool {
 
 /// The arguments of a command continue as in a shell: inside quotes, and after a backslash.
 fn is_unfinished(session: &PromptSession, part: &str) -> bool {
-    let command = ReplCommand::parse(part).filter(|command| command.has_words());
-    command.is_some_and(|command| shlex::split(command.argument).is_none()) || has_incomplete_code(session, part)
+    match ReplCommand::parse(part) {
+        Some(command) if command.has_words() => shlex::split(command.argument).is_none(),
+        // An earlier error would hide that from the parser.
+        None if session.language.has_open_end(part) => true,
+        _ => has_incomplete_code(session, part),
+    }
 }
 
 /// Removes the prompts from a pasted session. Text counts as a session if it starts with a prompt.

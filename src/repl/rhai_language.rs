@@ -7,7 +7,8 @@ use agencysh_syntax::cursor::CursorContext;
 use rhai::Dynamic;
 
 use super::completion::infer;
-use super::tokens::{KEYWORDS, Token, TokenKind, depth_after, tokenize};
+use super::rhai_entries;
+use super::tokens::{KEYWORDS, tokenize};
 use crate::console::language::{PromptLanguage, PromptSession, Vocabulary};
 use crate::host::ReplSession;
 use crate::parts::CATALOGUE;
@@ -48,28 +49,13 @@ impl PromptLanguage for Rhai {
         TRANSLATED_LANGUAGE.is_incomplete(session, text)
     }
 
-    /// A script may call a function above its definition, and a `return` must skip the remaining lines. So the code
-    /// stays together up to its last function, and from a `return` on.
-    fn split<'a>(&self, code: &'a str) -> Vec<&'a str> {
-        let mut tokens = tokenize(code);
-        tokens.retain(|token| !token.is_trivia());
-        let last_function = tokens.iter().rposition(|token| token.text(code) == "fn").unwrap_or(0);
+    fn has_open_end(&self, lines: &str) -> bool {
+        let last = tokenize(lines).pop().filter(|last| !last.is_closed);
+        last.is_some_and(|last| last.text(lines).starts_with(['/', '`', '}']))
+    }
 
-        let mut entries = Vec::new();
-        let (mut start, mut depth) = (0, 0_usize);
-        for (index, pair) in tokens.windows(2).enumerate() {
-            let (token, next) = (pair[0], pair[1]);
-            depth = depth_after(depth, token, code);
-            if token.text(code) == "return" && (index > last_function || depth == 0) {
-                break;
-            }
-            if depth == 0 && index >= last_function && is_end_of_entry(code, token, next) {
-                entries.push(code[start..next.start].trim_end());
-                start = next.start;
-            }
-        }
-        entries.push(&code[start..]);
-        entries
+    fn split<'a>(&self, code: &'a str) -> Vec<&'a str> {
+        rhai_entries::split(code)
     }
 
     fn is_source_file(&self, file: &Path) -> bool {
@@ -149,19 +135,6 @@ impl PromptLanguage for Rhai {
             .filter(|(name, _)| name.eq_ignore_ascii_case(type_name));
         of_type.flat_map(|(_, names)| names).map(String::as_str).collect()
     }
-}
-
-/// Returns whether a line ends between two tokens, and nothing suggests that the statement goes on.
-fn is_end_of_entry(code: &str, token: Token, next: Token) -> bool {
-    if !code[token.end..next.start].contains('\n') {
-        return false;
-    }
-    let (text, next_text) = (token.text(code), next.text(code));
-    let needs_more = token.kind == TokenKind::Operator || ["as", "else", "in"].contains(&text);
-    let continues = (next.kind == TokenKind::Operator && next_text != "!")
-        || ["as", "catch", "else", "in", "until", "{"].contains(&next_text)
-        || (text == "}" && next_text == "while");
-    text == ";" || !(needs_more || continues)
 }
 
 /// The beginning of a call of a function.

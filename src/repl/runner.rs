@@ -54,6 +54,8 @@ pub(super) struct EntryRunner<'o> {
     pub(super) has_continued: bool,
     /// Exit code of the last entry.
     pub(super) code: ExitCode,
+    /// Set if that code only says that a report has found problems in the cluster.
+    pub(super) has_only_findings: bool,
     /// Duration of the last entry.
     pub(super) last_duration: Duration,
 }
@@ -82,6 +84,7 @@ impl<'o> EntryRunner<'o> {
             transcript: Transcript::default(),
             has_continued: false,
             code: ExitCode::OK,
+            has_only_findings: false,
             last_duration: Duration::ZERO,
         }
     }
@@ -109,7 +112,10 @@ impl<'o> EntryRunner<'o> {
         for (index, part) in parts.iter().enumerate() {
             self.has_more_parts = index + 1 < parts.len();
             self.run_part(part)?;
-            if self.code != ExitCode::OK || interrupt::is_pressed() {
+            if self.has_failed() || interrupt::is_pressed() {
+                if self.has_more_parts {
+                    output::note("note: the rest of the paste is discarded");
+                }
                 break;
             }
         }
@@ -117,9 +123,15 @@ impl<'o> EntryRunner<'o> {
         ControlFlow::Continue(())
     }
 
+    /// Returns whether the last entry has failed, so that those after it must not run.
+    pub(super) fn has_failed(&self) -> bool {
+        self.code != ExitCode::OK && !self.has_only_findings
+    }
+
     /// Runs code or a command.
     fn run_part(&mut self, text: &str) -> ControlFlow<()> {
         interrupt::set_deadline(self.options.deadline);
+        self.has_only_findings = false;
 
         let shadowed = self.session.borrow().shadowed_constants().len();
         let selection = self.session.borrow().selection_number();
@@ -151,7 +163,7 @@ impl<'o> EntryRunner<'o> {
             return self.reject_with_suggestion(text, ":continue");
         }
         let shown_rows = self.shown_rows.take();
-        if text.trim().trim_end_matches([';', '(', ')']) == MORE && self.session.borrow().variable(MORE).is_none() {
+        if text.trim().trim_end_matches([';', '(', ')']) == MORE && !self.has_own(MORE) {
             return self.show_more(shown_rows);
         }
         let help = completion::topic_of_help_call(&self.session.borrow(), text).map(|topic| format!("help {topic}"));
@@ -163,6 +175,11 @@ impl<'o> EntryRunner<'o> {
             return self.reject_with_suggestion(text, &code);
         }
         self.run_code(text, Self::show)
+    }
+
+    fn has_own(&self, name: &str) -> bool {
+        let session = self.session.borrow();
+        session.variable(name).is_some() || session.function_names().iter().any(|function| function == name)
     }
 
     /// Runs `more`, which passes over the rows that a cursor has shown, and shows it again.

@@ -12,6 +12,13 @@ use super::tokens::{Token, TokenKind, depth_after, tokenize};
 /// The words with which a statement begins that may not be an expression.
 const STATEMENT_WORDS: [&str; 8] = ["do", "for", "if", "loop", "switch", "try", "while", "{"];
 
+/// The common functions that do not keep the closure which they get.
+#[rustfmt::skip]
+const CALLING_AT_ONCE: [&str; 13] = [
+    "all", "count_by", "filter", "find", "for_each", "group_by", "map", "order", "order_by", "poll", "reduce", "some",
+    "sort",
+];
+
 /// The definition of a function.
 #[derive(Clone)]
 pub(super) struct SavedFunction {
@@ -87,23 +94,24 @@ pub(super) fn calls(code: &str, names: &BTreeSet<String>) -> bool {
     pairs.any(|pair| pair[1].text(code) == "(" && names.contains(pair[0].text(code)))
 }
 
-/// Returns whether code passes one of these functions on, or keeps a closure that calls one.
+/// Returns whether code uses one of these functions in a way that a new name cannot follow: it passes the function on,
+/// keeps a closure that may call it, or calls a method of that name.
 pub(super) fn keeps_function(code: &str, names: &BTreeSet<String>) -> bool {
     let texts: Vec<&str> = code_tokens(code).iter().map(|token| token.text(code)).collect();
-    let is_passed = |near: &[&str]| match near {
+    let is_kept = |near: &[&str]| match near {
         ["Fn", "(", name] => names.contains(name.trim_matches('"')),
-        ["(" | "," | "=", name, ")" | "," | ";"] => names.contains(*name),
-        ["=" | ":", "|" | "||", _] => calls(code, names),
+        ["(" | "," | "=" | "[" | ":", name, ")" | "," | ";" | "]" | "}"] | ["." | "?.", name, "("] => {
+            names.contains(*name)
+        }
         _ => false,
     };
-    texts.windows(3).any(is_passed)
-}
-
-/// Returns whether statements may return, other than from a closure. That ends an entry, but all of a script.
-pub(super) fn may_return(statements: &str) -> bool {
-    let tokens = code_tokens(statements).into_iter().map(|token| token.text(statements));
-    let mut outside_closures = tokens.take_while(|text| !matches!(*text, "|" | "||"));
-    outside_closures.any(|text| text == "return")
+    let is_kept_closure = |near: &[&str]| match near {
+        [function, "(", "|" | "||"] => !CALLING_AT_ONCE.contains(function),
+        [_, "=" | ":" | "[" | "," | "{" | ";" | "return", "|" | "||"] => true,
+        _ => false,
+    };
+    let has_kept_closure = matches!(texts.first(), Some(&"|" | &"||")) || texts.windows(3).any(is_kept_closure);
+    texts.windows(3).any(is_kept) || (has_kept_closure && calls(code, names))
 }
 
 /// Lets statements print the value of the last one, and store it as the last value if it `is_kept`.
@@ -138,7 +146,8 @@ pub(super) fn with_printed_value(statements: &str, is_kept: bool) -> String {
 /// Returns the code for the plain forms of `:get`, `:set` and `:rm`.
 pub(super) fn of_command(name: &str, words: &[String]) -> Option<String> {
     let mut words: Vec<&str> = words.iter().map(String::as_str).collect();
-    words.retain(|word| !["--json", "--force", "-f"].contains(word));
+    let is_forced = words.extract_if(.., |word| ["--force", "-f"].contains(word)).count() > 0;
+    words.retain(|word| *word != "--json");
     if words
         .iter()
         .any(|word| word.starts_with('-') && word.parse::<f64>().is_err())
@@ -146,20 +155,28 @@ pub(super) fn of_command(name: &str, words: &[String]) -> Option<String> {
         return None;
     }
 
-    match (name, &words[..]) {
-        ("get", [path]) if !agencysh_natives::is_dump_name(path) => Some(format!("agency::get({});\n", quoted(path))),
-        ("set", [path, text]) => {
-            let value = serde_json::from_str(text).unwrap_or_else(|_| Value::from(*text));
-            Some(format!("agency::set({}, {});\n", quoted(path), literal(&value)))
+    let (operations, call) = match (name, &words[..]) {
+        ("get", [path]) if !agencysh_natives::is_dump_name(path) => {
+            return Some(format!("agency::get({});\n", quoted(path)));
         }
-        ("rm", paths) => Some(
-            paths
+        ("set", [path, text]) => {
+            let path = quoted(path);
+            let value = literal(&serde_json::from_str(text).unwrap_or_else(|_| Value::from(*text)));
+            let operation = format!("{path}: #{{ op: \"set\", \"new\": {value} }}");
+            (operation, format!("agency::set({path}, {value})"))
+        }
+        ("rm", paths) => {
+            let operations = paths
                 .iter()
-                .map(|path| format!("agency::remove({});\n", quoted(path)))
-                .collect(),
-        ),
-        _ => None,
-    }
+                .map(|path| format!("{}: #{{ op: \"delete\" }}", quoted(path)));
+            let operations = operations.collect::<Vec<_>>().join(", ");
+            (operations.clone(), format!("agency::write([[#{{ {operations} }}]])"))
+        }
+        _ => return None,
+    };
+
+    let guard = format!("assert(agency::preview([[#{{ {operations} }}]]).lost.is_empty(), \"data would be lost\");\n");
+    Some(format!("{}{call};\n", if is_forced { "" } else { &guard }))
 }
 
 /// Returns an expression for a value.

@@ -24,7 +24,9 @@ impl EntryRunner<'_> {
         if url.starts_with('-') || expand_path(url).is_file() {
             self.fail(
                 "`:target` needs a URL, and takes no file or option",
-                Some("for a topology file, start another session with --topology"),
+                Some(
+                    "commands take a dump, as in `:status FILE`; for a topology file, start a session with --topology",
+                ),
             );
             return;
         }

@@ -8,13 +8,14 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
 use agencysh_client::truncated;
-use agencysh_logging::secrets::{mask, mask_source};
+use agencysh_logging::secrets::{MASK, is_secret_name, mask, mask_json, mask_source};
 use agencysh_natives::{escape_control_characters, to_json};
 use agencysh_os::atomic_file;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use rhai::Dynamic;
 
 use super::command::expand_path;
+use super::rhai_entries;
 use super::runner::EntryRunner;
 use super::saved_code::{self, SavedFunction};
 use crate::console::ExitCode;
@@ -49,8 +50,8 @@ struct Step {
     is_value_used: bool,
     /// The statements that a use of its value has added.
     additions: String,
-    /// Whether a script has the same effects without it.
-    only_reads: bool,
+    /// Whether the script has only a comment for it.
+    is_comment: bool,
 }
 
 /// Where `_last` comes from.
@@ -82,7 +83,7 @@ impl Transcript {
         // `#!` is valid only in the first line of a script.
         let code = code
             .strip_prefix("#!")
-            .map_or(code.to_owned(), |rest| format!("//{rest}"));
+            .map_or(code.to_owned(), |rest| format!("//#!{rest}"));
         let (functions, statements) = saved_code::take_functions(&code);
         self.add_functions(functions, &label);
         let Ok(outcome) = result else {
@@ -93,7 +94,7 @@ impl Transcript {
         if uses_last || source.is_some_and(|source| source.contains(LAST_VALUE_VARIABLE)) {
             self.use_last_value(source.is_some());
         }
-        if saved_code::may_return(&statements) {
+        if rhai_entries::may_return(&statements) {
             self.push_obstacle(label.clone(), "its `return` would end the whole script");
         }
 
@@ -141,9 +142,9 @@ impl Transcript {
         let comment = format!("// {}\n", one_line(&command.text));
         self.steps.push(Step {
             label,
+            is_comment: code.is_none(),
             statements: code.unwrap_or(comment),
             has_value: yields_value,
-            only_reads: command.only_reads,
             ..Step::default()
         });
     }
@@ -160,12 +161,19 @@ impl Transcript {
 
     fn push_obstacle(&mut self, label: String, reason: &str) {
         let problem = format!("{label} cannot be saved: {reason}");
-        self.warnings.push(format!("{problem}, so the script stops there"));
+        self.warnings.push(format!("{problem}, so the script throws"));
         self.steps.push(Step {
             label,
             statements: format!("throw {};\n", saved_code::quoted(&problem)),
             ..Step::default()
         });
+    }
+
+    /// A definition applies to the whole script, and so to the steps before it.
+    fn prepend_obstacle(&mut self, label: &str, reason: &str) {
+        self.push_obstacle(label.to_owned(), reason);
+        self.steps.rotate_right(1);
+        self.last_value.iter_mut().for_each(|last| last.step += 1);
     }
 
     /// Notes that the next step provides `_last`.
@@ -188,17 +196,41 @@ impl Transcript {
 
         let step = &mut self.steps[last.step];
         step.is_value_used = true;
-        step.only_reads = false;
+        step.is_comment = false;
         if let Some(value) = last.constant {
-            let literal = saved_code::literal(&to_json(&value).unwrap_or_default());
-            step.additions = format!("let {LAST_VALUE_VARIABLE} = {literal};\n");
-            let warning = format!("{} is saved as the value that it had in this session", step.label);
-            self.warnings.push(warning);
+            let json = to_json(&value).unwrap_or_default();
+            let mut masked = json.clone();
+            mask_json("", &mut masked, MASK);
+
+            let label = &step.label;
+            if masked != json || step.statements.split_whitespace().any(is_secret_name) {
+                let problem = format!("the value of {label} cannot be saved: it has a secret");
+                step.additions = format!(
+                    "let {LAST_VALUE_VARIABLE} = ();\nthrow {};\n",
+                    saved_code::quoted(&problem)
+                );
+                self.warnings.push(format!("{problem}, so the script throws"));
+            } else {
+                step.additions = format!("let {LAST_VALUE_VARIABLE} = {};\n", saved_code::literal(&json));
+                self.warnings
+                    .push(format!("{label} is saved as the value that it had in this session"));
+            }
         }
         step.additions.extend(last.hand_over.map(|code| code + "\n"));
     }
 
     fn add_functions(&mut self, functions: Vec<SavedFunction>, label: &str) {
+        let is_new = |new: &&SavedFunction| self.functions.iter().all(|old| old.name != new.name);
+        let new_names: BTreeSet<String> = functions.iter().filter(is_new).map(|new| new.name.clone()).collect();
+        if !new_names.is_empty()
+            && self
+                .steps
+                .iter()
+                .any(|step| saved_code::calls(&step.statements, &new_names))
+        {
+            self.prepend_obstacle(label, "it hides a function that has been called");
+        }
+
         let is_replaced = |old: &&SavedFunction| {
             let mut new = functions.iter();
             new.any(|new| new.signature == old.signature && new.text != old.text)
@@ -228,10 +260,7 @@ impl Transcript {
         let codes = self.steps.iter().map(|step| &step.statements);
         let mut codes = codes.chain(self.functions.iter().map(|function| &function.text));
         if codes.any(|code| saved_code::keeps_function(code, &names)) {
-            // Even the steps before it would get the new definition.
-            self.push_obstacle(label.to_owned(), "it replaces a function that has been passed on");
-            self.steps.rotate_right(1);
-            self.last_value.iter_mut().for_each(|last| last.step += 1);
+            self.prepend_obstacle(label, "it replaces a function that has been passed on");
         }
         if !self
             .steps
@@ -302,7 +331,7 @@ impl EntryRunner<'_> {
             })
         });
         let translated: Vec<SavedEntry> = translated.collect();
-        let is_other = |step: &Step| step.source.is_none() && (!step.only_reads || translated.is_empty());
+        let is_other = |step: &Step| step.source.is_none() && (!step.is_comment || translated.is_empty());
         let script = TRANSLATED_LANGUAGE.script(session.host(), path, &translated, steps.iter().any(is_other))?;
         let is_as_run = script.is_none();
         let script = script.unwrap_or_else(|| transcript.parts().map(|(_, code)| code).collect());
@@ -318,6 +347,9 @@ impl EntryRunner<'_> {
             ));
         }
         transcript.warnings.iter().for_each(|warning| output::note(warning));
+        if steps.iter().any(|step| step.is_comment) {
+            output::note("the script does not repeat the reports of commands such as `:status`");
+        }
         if !transcript.failed.is_empty() {
             output::note("entries that failed are not saved, so the script lacks any effects that they had:");
             transcript

@@ -129,3 +129,13 @@ fn a_long_paste_is_not_drawn_again_for_each_character() {
     }
     repl.leave();
 }
+
+#[test]
+fn a_paste_goes_on_after_findings_and_runs_no_command_in_a_comment() {
+    let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    repl.run("cluster::find(`dbserver1`).kill(); sleep(60); agency::set(`a`, 1000)");
+    let text = "#!/usr/bin/env agencysh\nlet a = agency::get(`a`)\nprint(a)\n/*\n:rm a\n*/\n\
+                :status\nagency::get(`a`) + 1";
+    assert_contains(&paste(&mut repl, text), "1001");
+    repl.leave();
+}

@@ -74,6 +74,10 @@ fn a_saved_script_has_the_last_values_the_commands_and_the_replaced_functions() 
             ":language js\n20 + 1\nvar n = 1; _last * 2 // why\n_last / 4",
             "21 42 10.5",
         ),
+        (
+            ":language js\n5\nfunction prev() { return _last }\na = 1, 6\nprev()",
+            "5 6 6",
+        ),
         (":language js\n:set a 4\n:get a\n_last / 8", "4 0.5"),
     ] {
         let (messages, printed) = save_and_run(&session.lines().collect::<Vec<_>>());
@@ -85,7 +89,13 @@ fn a_saved_script_has_the_last_values_the_commands_and_the_replaced_functions() 
 fn save_names_the_entry_that_a_script_cannot_repeat() {
     for (session, culprit) in [
         (":set a 1\n:cas a 1 2", "`:cas a 1 2` cannot be saved"),
-        ("if true { return 1; }", "`if true { return 1; }` cannot be saved"),
+        ("if false || true { return; }", "return; }` cannot be saved"),
+        ("max(1, 2)\nfn max(a, b) { 0 }", "it hides a function"),
+        ("fn f() { 1 }\nlet g = [|| f()];\nfn f() { 2 }", "cannot be saved"),
+        (
+            "agency::set(`S/password`, 1)\n:ls S\n_.len()",
+            "`:ls S` cannot be saved: it has a secret",
+        ),
         (
             "fn f() { 1 }\nlet g = || f();\nfn f() { 2 }",
             "`fn f() { 2 }` cannot be saved",
@@ -129,5 +139,18 @@ fn save_warns_about_a_failed_statement_and_a_secret_from_the_command_line() {
                 .contains(warning)
         );
     }
+    repl.leave();
+}
+
+#[test]
+fn a_saved_command_still_refuses_to_lose_data() {
+    let folder = Folder::new();
+    let file = folder.path_of("a.rhai");
+    let mut repl = Repl::start_with(&["--simulated=1"]);
+    for entry in [":set a 1", &format!(":save {file}"), "agency::set(`a`, #{ kept: 1 })"] {
+        repl.run(entry);
+    }
+    assert_contains(&repl.run(&format!(":load {file}")), "data would be lost");
+    assert_contains(&repl.run(":get a"), "kept");
     repl.leave();
 }

@@ -203,12 +203,14 @@ pub fn split_entries(text: &str) -> Vec<&str> {
 pub fn with_printed_value(entry: &str, is_kept: bool) -> Option<String> {
     let program = as_written(entry);
     let last = last_executed(&program.body)?;
-    let StmtKind::Expr(_) = &last.kind else { return None };
+    let StmtKind::Expr(expr) = &last.kind else { return None };
 
     let (before, after) = (&entry[..last.span.start], &entry[last.span.end..]);
     let value = entry[last.span.start..last.span.end].trim_end_matches(';');
     Some(if is_kept {
         format!("{before}{LAST_VALUE_VARIABLE} = ({value});\nprint({LAST_VALUE_VARIABLE});{after}")
+    } else if matches!(expr.kind, ExprKind::Sequence(_)) {
+        format!("{before}print(({value}));{after}")
     } else {
         format!("{before}print({value});{after}")
     })
@@ -229,20 +231,20 @@ pub fn join_entries(entries: &[String]) -> Option<String> {
     }
 
     let program = parser::parse(&text).ok()?;
-    if redeclares_function(&program) {
+    if redeclares_function(&program, &text) {
         None
     } else {
         Some(text)
     }
 }
 
-/// Returns whether two top-level function declarations have the same name.
-fn redeclares_function(program: &Program) -> bool {
+/// Returns whether the name of a top-level function has been declared, or tested with `typeof`, before its declaration.
+fn redeclares_function(program: &Program, text: &str) -> bool {
     let mut names = std::collections::HashSet::new();
     for stmt in &program.body {
         if let StmtKind::Function(function) = &stmt.kind
             && let Some(name) = &function.name
-            && !names.insert(&name.text)
+            && (!names.insert(&name.text) || text[..stmt.span.start].contains(&format!("typeof {}", name.text)))
         {
             return true;
         }

@@ -284,9 +284,15 @@ impl PromptLanguage for JavaScript {
 fn program_of(entries: &[SavedEntry]) -> Option<String> {
     let declaration = entries.iter().any(|entry| entry.source.contains(LAST_VALUE_VARIABLE));
     let mut sources = Vec::from_iter(declaration.then(|| format!("var {LAST_VALUE_VARIABLE};")));
+    // A function may use the last value at any later time.
+    let has_function = |source: &str| source.contains("function") || source.contains("=>");
+    let mut users = entries
+        .iter()
+        .filter(|entry| entry.source.contains(LAST_VALUE_VARIABLE));
+    let keeps_all = users.any(|entry| has_function(&entry.source));
     for entry in entries {
         sources.push(if entry.has_value {
-            with_printed_value(&entry.source, entry.is_value_used)?
+            with_printed_value(&entry.source, entry.is_value_used || keeps_all)?
         } else {
             entry.source.clone()
         });

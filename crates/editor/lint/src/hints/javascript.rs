@@ -119,7 +119,7 @@ const MEMBERS: &[(&str, &str)] = &[
     ),
     ("flatMap", "list.map(mapper).flat()"),
     ("forEach", "for x in list { … }"),
-    ("groupBy", "for x in list { groups[key] = (groups[key] ?? []) + [x]; }"),
+    ("groupBy", "list.group_by(|x| x.key)"),
     ("has", "contains"),
     ("hasOwnProperty", "contains"),
     ("includes", "contains"),

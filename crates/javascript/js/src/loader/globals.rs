@@ -60,11 +60,18 @@ const CAPITALIZED_NAMES: &[&str] = &[
     "EvalError", "FinalizationRegistry", "Float32Array", "Float64Array", "Function", "Int16Array", "Int32Array",
     "Int8Array", "Intl", "Iterator", "Promise", "Proxy", "Reflect", "SharedArrayBuffer", "Symbol", "URIError",
     "Uint16Array", "Uint32Array", "Uint8Array", "Uint8ClampedArray", "WeakMap", "WeakRef", "WeakSet", "WebAssembly",
-    "ARGUMENTS", "COLORS", "ENDPOINTS", "ENV", "HOME", "VERSION",
+    "APP_PATH", "ARGUMENTS", "AUTHENTICATION_ENABLED", "COLORS", "DEFINE_MODULE", "ENDPOINTS", "ENV",
+    "EXPORTS_SLOW_BUFFER", "GET_DEADLINE_STRING", "HOME", "MODULES_PATH", "PATH_SEPARATOR", "SCAFFOLDING_MODULES",
+    "STARTUP_PATH", "VERSION",
 ];
 
-/// How the names in a family of arangosh's globals begin.
-const PREFIXES: [&str; 6] = ["Arango", "__", "assert", "print", "start_", "stop_"];
+/// How the names in a family of arangosh's globals begin. The next letter is not in lower case.
+const PREFIXES: [&str; 9] = [
+    "ARANGO", "Arango", "FS_", "IS_", "SYS_", "TRI_", "assert", "print", "printf",
+];
+
+/// The same for those in which any letter follows.
+const WORD_PREFIXES: [&str; 3] = ["__", "start_", "stop_"];
 
 /// The global object of a run.
 #[derive(Default)]
@@ -121,12 +128,10 @@ pub fn constant(name: &str) -> Option<ShellModule> {
 }
 
 /// Returns whether arangosh may define this global. If it does, a `catch` must not hide that we lack it.
-///
-/// Its native code adds names such as `SYS_READ`, so all of that form count.
 pub fn may_be_predefined(name: &str) -> bool {
-    let is_native = name.starts_with(char::is_uppercase) && name.contains('_') && !name.contains(char::is_lowercase);
-    is_native
-        || PREFIXES.iter().any(|start| name.starts_with(start))
+    let mut endings = PREFIXES.iter().filter_map(|start| name.strip_prefix(start));
+    endings.any(|ending| !ending.starts_with(char::is_lowercase))
+        || WORD_PREFIXES.iter().any(|start| name.starts_with(start))
         || CAPITALIZED_NAMES.contains(&name)
         || LOWER_CASE_NAMES.contains(&name)
         || specs::GLOBALS.contains(&name)
@@ -242,7 +247,7 @@ pub mod natives {
     /// `js::global_variable(name: string) -> any`
     ///
     /// Errors: `ReferenceError` if there is none of this name; `port.unsupported` instead if it is one of JavaScript or
-    /// arangosh, or has the form of `SYS_READ`.
+    /// arangosh, or of a family such as `SYS_READ`.
     /// arangosh equivalent: a name that the file does not declare.
     ///
     /// ```rhai

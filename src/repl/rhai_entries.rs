@@ -1,0 +1,123 @@
+//! Finds the entries in pasted Rhai. Only the parser knows whether a statement goes on in the next line.
+
+use rhai::{AST, ASTFlags, ASTNode, Engine, OptimizationLevel, ParseError, ParseErrorType, Stmt};
+
+use super::tokens::{depth_after, tokenize};
+
+/// Deeper code stays whole.
+const MAX_DEPTH: usize = 64;
+
+/// Parses code without regard to the names that it uses.
+fn parse(code: &str) -> Result<AST, ParseError> {
+    let mut engine = Engine::new_raw();
+    engine
+        .set_max_expr_depths(MAX_DEPTH, MAX_DEPTH)
+        .set_optimization_level(OptimizationLevel::None);
+    engine.compile(code)
+}
+
+/// Returns whether code has a `return` outside of its functions and closures.
+pub(super) fn may_return(code: &str) -> bool {
+    let Ok(mut ast) = parse(code) else {
+        return tokenize(code).iter().any(|token| token.text(code) == "return");
+    };
+    // `throw` is the same kind of statement.
+    let is_return = |node: &ASTNode<'_>| match node {
+        ASTNode::Stmt(Stmt::Return(_, flags, _)) => !flags.contains(ASTFlags::BREAK),
+        _ => false,
+    };
+    !ast.clear_functions()
+        .walk(&mut |path| !path.last().is_some_and(is_return))
+}
+
+/// Splits code after each line that ends a statement with a semicolon, or that would have needed one.
+///
+/// A script may call a function above its definition, and its `return` must skip the remaining lines. So code that is
+/// valid as a script, and has either, stays whole.
+pub(super) fn split(code: &str) -> Vec<&str> {
+    let mut tokens = tokenize(code);
+    tokens.retain(|token| !token.is_trivia());
+
+    // The parser has no `_` as a value.
+    let mut parsed = code.to_owned();
+    for pair in tokens
+        .windows(2)
+        .map(|pair| (pair[0], pair[1].text(code)))
+        .chain(tokens.last().map(|last| (*last, "")))
+    {
+        if pair.0.text(code) == "_" && pair.1 != "=>" {
+            parsed.replace_range(pair.0.start..pair.0.end, "x");
+        }
+    }
+
+    let mut starts = starts_without_semicolon(&parsed);
+    if starts.is_empty() && (tokens.iter().any(|token| token.text(code) == "fn") || may_return(&parsed)) {
+        return vec![code];
+    }
+
+    let mut depth = 0;
+    for pair in tokens.windows(2) {
+        depth = depth_after(depth, pair[0], code);
+        if depth == 0 && pair[0].text(code) == ";" && code[pair[0].end..pair[1].start].contains('\n') {
+            starts.push(pair[1].start);
+        }
+    }
+    starts.extend([0, code.len()]);
+    starts.sort_unstable();
+    starts
+        .windows(2)
+        .map(|pair| code[pair[0]..pair[1]].trim_end())
+        .collect()
+}
+
+/// The offsets of the statements that begin a line, although the one before has no semicolon.
+fn starts_without_semicolon(code: &str) -> Vec<usize> {
+    let mut starts = Vec::new();
+    let mut start = 0;
+    while let Err(ParseError(problem, position)) = parse(&code[start..])
+        && matches!(&*problem, ParseErrorType::MissingToken(token, _) if token == ";")
+        && let Some((line @ 2.., column)) = position.line().zip(position.position())
+    {
+        let before: usize = code[start..].split_inclusive('\n').take(line - 1).map(str::len).sum();
+        let rest = &code[start + before..];
+        let indentation = rest.len() - rest.trim_start().len();
+        // Inside a block, the semicolon is really missing.
+        if column != indentation + 1 || parse(&code[start..start + before]).is_err() {
+            break;
+        }
+        start += before + indentation;
+        starts.push(start);
+    }
+    starts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_entry_ends_where_its_statement_does() {
+        for entries in [
+            &[
+                "20 + 1",
+                "_ * 2",
+                "let a = m[`a`]\n  [`b`];",
+                "f\n(a)\n.g() // why",
+                "throw\n1",
+            ][..],
+            &[
+                "let a = 1",
+                "fn h() { return 1 }\nh()",
+                "[1].map(|x| { return x })",
+                "if a {\n1\n}\nelse { 2 }",
+            ],
+            &["f();\nfn f() {}\nf();"],
+            &["if a || b { return; }\nf();\ng();"],
+            &["let a = || { return 1; };", "a.call()\n/* open\n"],
+            &["if a {\nf()\ng()\n}"],
+        ] {
+            let entries: Vec<&str> = entries.iter().map(|entry| entry.trim_end()).collect();
+            assert_eq!(split(&entries.join("\n")), entries);
+        }
+    }
+}
