@@ -42,6 +42,7 @@ const BENCHMARKS: [(&str, Benchmark); 14] = [
     ("dump", programs::dump),
     ("requests", programs::requests),
     ("tasks", programs::tasks),
+    ("questions", programs::questions),
     ("throughput", agency::throughput),
     ("failover", agency::failover),
     ("simulation", programs::simulation),

@@ -239,6 +239,38 @@ pub(super) fn tasks(bench: &Bench) -> Result<Vec<Row>> {
     Ok(rows)
 }
 
+/// The script takes the time itself. A ratio of 10 is linear.
+pub(super) fn questions(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    let shards = "on 100,000 shards";
+    let inputs = [
+        ("select", shards),
+        ("group_by", shards),
+        ("count_by", shards),
+        ("search_logs", "in 100 MB"),
+    ];
+    let rows = inputs.into_iter().map(|(question, input)| {
+        let seconds_of = |size: &str| -> Result<f64> {
+            let run = cmd!(
+                sh,
+                "{program} run --processes=1,0,0 xtask/benches/questions.rhai {question} {size}"
+            );
+            Ok(run.read()?.parse()?)
+        };
+        let task = format!("`{question}` {input}");
+        let tenth = Some(|| seconds_of("10000"));
+        Row::compare(
+            &task,
+            Unit::Seconds,
+            bench.size.rounds,
+            || seconds_of("100000"),
+            "a tenth",
+            tenth,
+        )
+    });
+    rows.collect()
+}
+
 pub(super) fn simulation(bench: &Bench) -> Result<Vec<Row>> {
     let Bench { sh, program, .. } = bench;
     let test = "scripts/scenarios/shard_failover_test.rhai";
