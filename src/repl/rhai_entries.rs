@@ -76,16 +76,14 @@ fn starts_without_semicolon(code: &str) -> Vec<usize> {
     let mut start = 0;
     while let Err(ParseError(problem, position)) = parse(&code[start..])
         && matches!(&*problem, ParseErrorType::MissingToken(token, _) if token == ";")
-        && let Some((line @ 2.., column)) = position.line().zip(position.position())
+        && let Some(line) = position.line()
     {
-        let before: usize = code[start..].split_inclusive('\n').take(line - 1).map(str::len).sum();
-        let rest = &code[start + before..];
-        let indentation = rest.len() - rest.trim_start().len();
-        // Inside a block, the semicolon is really missing.
-        if column != indentation + 1 || parse(&code[start..start + before]).is_err() {
+        // The error is where the semicolon belongs. Within a line or a block, it is really missing.
+        let length: usize = code[start..].split_inclusive('\n').take(line).map(str::len).sum();
+        if parse(&code[start..start + length]).is_err() {
             break;
         }
-        start += before + indentation;
+        start = code.len() - code[start + length..].trim_start().len();
         starts.push(start);
     }
     starts

@@ -132,12 +132,12 @@ fn cursors_show_their_rows_without_moving() {
             ),
             (
                 "db._query(\"FOR n IN 1..99 RETURN n\")",
-                "\n20\n(20 of 99 rows; `_.toArray()` returns all",
+                "\n20\n(20 of 99 rows): `more` shows the next ones, and `_last.toArray()`",
             ),
             ("_.toArray().length", "99\n"),
             (
                 "db::cursor(\"FOR n IN 1..9 RETURN n\", #{}, #{ batch_size: 2 })",
-                "(2 of more than 2 rows; `_.rest()`",
+                "(2 of more than 2 rows): `more` shows the next ones, and `_last.rest()`",
             ),
             (
                 "db._query(\"RETURN 1 / 0\")",

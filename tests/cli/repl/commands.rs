@@ -453,7 +453,7 @@ fn the_servers_start_on_first_use() {
 
     assert!(repl.run("cluster::lea\t).role").contains("\"agent\""));
     assert_contains(&repl.run("cluster::shards(\"_users\")[0]"), " of _system/_users]");
-    assert_contains(&repl.run("agency::se\t\"x\", 41); agency::get(\"x\") + 1001"), "1042");
+    assert_contains(&repl.run("agency::set\t\"x\", 41); agency::get(\"x\") + 1001"), "1042");
     repl.leave();
 }
 
@@ -489,7 +489,13 @@ fn the_javascript_prompt_has_the_objects_of_arangosh_and_so_has_its_saved_script
     for file in ["saved.js", "saved.rhai"] {
         repl.run(&format!(":save {}", folder.path().join(file).display()));
         let output = crate::support::agencysh_in(&folder, &["--simulated=1,1,1", file]);
-        assert_eq!(output.stdout, "4711\n", "{}", output.stderr);
+        assert!(
+            output.stdout.ends_with("\n4711\n"),
+            "{}{}",
+            output.stdout,
+            output.stderr
+        );
+        assert_contains(&output.stdout, "_system");
     }
     repl.leave();
 }

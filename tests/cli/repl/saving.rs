@@ -45,7 +45,7 @@ fn a_saved_script_prints_what_its_session_did() {
         (":load one.rhai\n:load two.rhai\nprint(n() + initial)", "9"),
         (
             ":language javascript\nfunction f() { return 1 }\nfunction f() { return 2 }\nx = f()\nprint(x)",
-            "2",
+            "2 2",
         ),
     ] {
         assert_eq!(

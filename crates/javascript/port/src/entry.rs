@@ -199,11 +199,14 @@ pub fn split_entries(text: &str) -> Vec<&str> {
     entries
 }
 
-/// Lets an entry print its value, and store it as `_last` if it `is_kept`. `None` unless it ends with an expression.
+/// Lets an entry print its value, and store it as `_last` if it `is_kept`. That needs a final expression; without one,
+/// the value is not printed, and `None` says that it cannot be kept.
 pub fn with_printed_value(entry: &str, is_kept: bool) -> Option<String> {
     let program = as_written(entry);
     let last = last_executed(&program.body)?;
-    let StmtKind::Expr(expr) = &last.kind else { return None };
+    let StmtKind::Expr(expr) = &last.kind else {
+        return (!is_kept).then(|| entry.to_owned());
+    };
 
     let (before, after) = (&entry[..last.span.start], &entry[last.span.end..]);
     let value = entry[last.span.start..last.span.end].trim_end_matches(';');

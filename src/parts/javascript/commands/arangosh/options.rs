@@ -481,6 +481,7 @@ mod tests {
                     CHECK_CONFIGURATION,
                     COMPRESS_THRESHOLD,
                     COMPRESS_TRANSFER,
+                    PAGER,
                     PRETTY_PRINT,
                     STARTUP_DIRECTORY,
                 ]
