@@ -67,7 +67,7 @@ fn each_view_shows_a_dump_at_any_time_and_names_are_text() {
         ),
         (
             "tree?q=dbserver0001",
-            vec!["1 found", "/arango/Supervision/Health/PRMR-1/ShortName"],
+            vec!["6 found", "/arango/Supervision/Health/PRMR-1/ShortName"],
         ),
         (
             "changes?from=1",
@@ -382,6 +382,7 @@ fn the_tree_keeps_its_integers_and_its_place_and_finds_what_it_shows() {
 
     for address in [format!("http://{}/", page.address), format!("file://{file}")] {
         browser.open(&format!("{address}#tree"));
+        browser.wait_for("Supervision");
         for key in ["Ids", "Plan"] {
             click(&mut browser, &format!("[data-key='/arango/{key}']"));
         }

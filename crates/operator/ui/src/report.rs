@@ -3,7 +3,9 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use agencysh_doctor::{CollectionHealth, DatedFinding, Event, Impact, JobSummary, Overview, ServerHealth, overview};
+use agencysh_doctor::{
+    CollectionHealth, DatedFinding, Event, Impact, JobSummary, Overview, ReplicaState, ServerHealth, overview,
+};
 use agencysh_model::{AdvicePart, AdviceTarget, Agents, Gap, Snapshot, Tree};
 use serde::Serialize;
 
@@ -258,33 +260,58 @@ fn problem_rows<'a>(overview: &'a Overview, target: &AdviceTarget, limit: usize)
         .collect();
     let known: HashSet<&str> = names.values().copied().collect();
     let server_ids: HashSet<&str> = overview.servers.iter().map(|server| &*server.id).collect();
+    let mut lagging = lagging_servers(overview);
 
-    let rows = overview.problems.iter().take(limit).map(|problem| {
-        // Names with spaces can only be found in the paths, and names in the cause only as separate words.
-        let finding = &problem.finding;
-        let by_path = finding
-            .paths
-            .iter()
-            .filter_map(|path| names.get(&entry_below(path, "Collections")?).copied())
-            .filter(|name| finding.explanation.contains(name));
-        let words = finding.explanation.split([' ', ',', ';', ':', '(', ')']);
-        let collections = by_path
-            .chain(words.filter_map(|word| known.get(word).copied()))
-            .collect();
+    let rows = overview
+        .problems
+        .iter()
+        .take(limit)
+        .enumerate()
+        .map(|(position, problem)| {
+            // Names with spaces can only be found in the paths, and names in the cause only as separate words.
+            let finding = &problem.finding;
+            let by_path = finding
+                .paths
+                .iter()
+                .filter_map(|path| names.get(&entry_below(path, "Collections")?).copied())
+                .filter(|name| finding.explanation.contains(name));
+            let words = finding.explanation.split([' ', ',', ';', ':', '(', ')']);
+            let collections = by_path
+                .chain(words.filter_map(|word| known.get(word).copied()))
+                .collect();
 
-        let servers = finding.possible_servers().filter(|id| server_ids.contains(id));
+            let servers = finding.possible_servers().filter(|id| server_ids.contains(id));
 
-        let mut problem = problem.clone();
-        problem.finding.paths.truncate(MAX_PATHS);
-        ProblemRow {
-            problem,
-            path_count: finding.paths.len(),
-            advice: finding.next_step.parts_for(target),
-            collections,
-            servers: servers.collect(),
-        }
-    });
+            let mut problem = problem.clone();
+            problem.finding.paths.truncate(MAX_PATHS);
+            ProblemRow {
+                problem,
+                path_count: finding.paths.len(),
+                advice: finding.next_step.parts_for(target),
+                collections,
+                servers: servers.chain(lagging.remove(&position).unwrap_or_default()).collect(),
+            }
+        });
     rows.collect()
+}
+
+/// By the position of a problem, the ids of the servers that cannot stand in for its shards. No text has to name them.
+fn lagging_servers(overview: &Overview) -> HashMap<usize, BTreeSet<&str>> {
+    let servers = overview.servers.iter();
+    let ids: HashMap<&str, &str> = servers.map(|server| (&*server.name, &*server.id)).collect();
+
+    let mut lagging: HashMap<usize, BTreeSet<&str>> = HashMap::new();
+    for shard in overview.collections.iter().flat_map(|collection| &collection.shards) {
+        if let Some(problem) = shard.problem {
+            let replicas = shard
+                .replicas
+                .iter()
+                .filter(|replica| replica.state != ReplicaState::InSync);
+            let servers = replicas.filter_map(|replica| ids.get(&*replica.server).copied());
+            lagging.entry(problem).or_default().extend(servers);
+        }
+    }
+    lagging
 }
 
 /// The full name of the collection that `distributeShardsLike` refers to, if there is one.
