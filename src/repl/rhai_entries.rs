@@ -40,28 +40,38 @@ pub(super) fn split(code: &str) -> Vec<&str> {
 
     // The parser has no `_` as a value.
     let mut parsed = code.to_owned();
-    for pair in tokens
-        .windows(2)
-        .map(|pair| (pair[0], pair[1].text(code)))
-        .chain(tokens.last().map(|last| (*last, "")))
-    {
-        if pair.0.text(code) == "_" && pair.1 != "=>" {
-            parsed.replace_range(pair.0.start..pair.0.end, "x");
+    for (index, token) in tokens.iter().enumerate() {
+        if token.text(code) == "_" && tokens.get(index + 1).is_none_or(|next| next.text(code) != "=>") {
+            parsed.replace_range(token.start..token.end, "x");
         }
     }
 
-    let mut starts = starts_without_semicolon(&parsed);
+    let (mut after_semicolons, mut at_brackets, mut depth) = (Vec::new(), Vec::new(), 0);
+    for pair in tokens.windows(2) {
+        depth = depth_after(depth, pair[0], code);
+        let between = &code[pair[0].end..pair[1].start];
+        match (pair[0].text(code), pair[1].text(code)) {
+            _ if depth > 0 => {}
+            (";", _) if between.contains('\n') => after_semicolons.push(pair[1].start),
+            (last, "[" | "(") if last != "}" && between.ends_with('\n') => at_brackets.push(pair[1].start),
+            _ => {}
+        }
+    }
+
+    // The parser would take a bracket for an index or a call, even at the very start of a line.
+    let mut starts = Vec::new();
+    for end in at_brackets {
+        add_starts_without_semicolon(&parsed[..end], &mut starts);
+        if parse(&parsed[starts.last().copied().unwrap_or(0)..end]).is_ok() {
+            starts.push(end);
+        }
+    }
+    add_starts_without_semicolon(&parsed, &mut starts);
     if starts.is_empty() && (tokens.iter().any(|token| token.text(code) == "fn") || may_return(&parsed)) {
         return vec![code];
     }
 
-    let mut depth = 0;
-    for pair in tokens.windows(2) {
-        depth = depth_after(depth, pair[0], code);
-        if depth == 0 && pair[0].text(code) == ";" && code[pair[0].end..pair[1].start].contains('\n') {
-            starts.push(pair[1].start);
-        }
-    }
+    starts.extend(after_semicolons);
     starts.extend([0, code.len()]);
     starts.sort_unstable();
     starts
@@ -70,23 +80,21 @@ pub(super) fn split(code: &str) -> Vec<&str> {
         .collect()
 }
 
-/// The offsets of the statements that begin a line, although the one before has no semicolon.
-fn starts_without_semicolon(code: &str) -> Vec<usize> {
-    let mut starts = Vec::new();
-    let mut start = 0;
+/// Adds the offsets of the further statements that begin a line, although the one before has no semicolon.
+fn add_starts_without_semicolon(code: &str, starts: &mut Vec<usize>) {
+    let mut start = starts.last().copied().unwrap_or(0);
     while let Err(ParseError(problem, position)) = parse(&code[start..])
         && matches!(&*problem, ParseErrorType::MissingToken(token, _) if token == ";")
         && let Some(line) = position.line()
     {
         // The error is where the semicolon belongs. Within a line or a block, it is really missing.
         let length: usize = code[start..].split_inclusive('\n').take(line).map(str::len).sum();
-        if parse(&code[start..start + length]).is_err() {
+        if length == 0 || parse(&code[start..start + length]).is_err() {
             break;
         }
         start = code.len() - code[start + length..].trim_start().len();
         starts.push(start);
     }
-    starts
 }
 
 #[cfg(test)]
@@ -100,7 +108,7 @@ mod tests {
                 "20 + 1",
                 "_ * 2",
                 "let a = m[`a`]\n  [`b`];",
-                "f\n(a)\n.g() // why",
+                "f\n (a)\n.g() // why",
                 "throw\n1",
             ][..],
             &[

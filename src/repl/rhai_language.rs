@@ -8,7 +8,7 @@ use rhai::Dynamic;
 
 use super::completion::infer;
 use super::rhai_entries;
-use super::tokens::{KEYWORDS, tokenize};
+use super::tokens::{KEYWORDS, TokenKind, tokenize};
 use crate::console::language::{PromptLanguage, PromptSession, Vocabulary};
 use crate::host::ReplSession;
 use crate::parts::CATALOGUE;
@@ -50,8 +50,9 @@ impl PromptLanguage for Rhai {
     }
 
     fn has_open_end(&self, lines: &str) -> bool {
-        let last = tokenize(lines).pop().filter(|last| !last.is_closed);
-        last.is_some_and(|last| last.text(lines).starts_with(['/', '`', '}']))
+        // A comment or a string that is still open swallows the next line.
+        let last = tokenize(&format!("{lines}\nnext")).pop();
+        last.is_some_and(|last| last.kind != TokenKind::Word)
     }
 
     fn split<'a>(&self, code: &'a str) -> Vec<&'a str> {
