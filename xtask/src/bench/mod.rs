@@ -31,7 +31,7 @@ use crate::workspace::{self, Python};
 type Benchmark = fn(&Bench) -> Result<Vec<Row>>;
 
 /// In the order of the table.
-const BENCHMARKS: [(&str, Benchmark); 14] = [
+const BENCHMARKS: [(&str, Benchmark); 15] = [
     ("startup", programs::startup),
     ("scripts", programs::scripts),
     ("overhead", programs::overhead),
