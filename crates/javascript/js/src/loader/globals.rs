@@ -53,13 +53,19 @@ const LOWER_CASE_NAMES: &[&str] = &[
     "unescape",
 ];
 
-/// Facts from ECMAScript and arangosh: their other globals, apart from those that we have and from [`PREFIXES`].
+/// The global names of JavaScript that have no translation.
+#[rustfmt::skip]
+pub const MISSING_GLOBALS: &[&str] = &[
+    "AggregateError", "ArrayBuffer", "Atomics", "BigInt", "BigInt64Array", "BigUint64Array", "DataView",
+    "FinalizationRegistry", "Float32Array", "Float64Array", "Int16Array", "Int32Array", "Int8Array", "Intl", "Promise",
+    "Proxy", "Reflect", "SharedArrayBuffer", "Symbol", "Uint16Array", "Uint32Array", "Uint8Array", "Uint8ClampedArray",
+    "WeakMap", "WeakRef", "WeakSet", "WebAssembly",
+];
+
+/// The remaining globals of JavaScript and arangosh, apart from the families of [`PREFIXES`].
 #[rustfmt::skip]
 const CAPITALIZED_NAMES: &[&str] = &[
-    "AggregateError", "ArrayBuffer", "Atomics", "BigInt", "BigInt64Array", "BigUint64Array", "Buffer", "DataView",
-    "EvalError", "FinalizationRegistry", "Float32Array", "Float64Array", "Function", "Int16Array", "Int32Array",
-    "Int8Array", "Intl", "Iterator", "Promise", "Proxy", "Reflect", "SharedArrayBuffer", "Symbol", "URIError",
-    "Uint16Array", "Uint32Array", "Uint8Array", "Uint8ClampedArray", "WeakMap", "WeakRef", "WeakSet", "WebAssembly",
+    "Buffer", "EvalError", "Function", "Iterator", "URIError",
     "APP_PATH", "ARGUMENTS", "AUTHENTICATION_ENABLED", "COLORS", "DEFINE_MODULE", "ENDPOINTS", "ENV",
     "EXPORTS_SLOW_BUFFER", "GET_DEADLINE_STRING", "HOME", "MODULES_PATH", "PATH_SEPARATOR", "SCAFFOLDING_MODULES",
     "STARTUP_PATH", "VERSION",
@@ -132,6 +138,7 @@ pub fn may_be_predefined(name: &str) -> bool {
     let mut endings = PREFIXES.iter().filter_map(|start| name.strip_prefix(start));
     endings.any(|ending| !ending.starts_with(char::is_lowercase))
         || WORD_PREFIXES.iter().any(|start| name.starts_with(start))
+        || MISSING_GLOBALS.contains(&name)
         || CAPITALIZED_NAMES.contains(&name)
         || LOWER_CASE_NAMES.contains(&name)
         || specs::GLOBALS.contains(&name)

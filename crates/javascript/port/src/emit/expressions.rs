@@ -7,7 +7,7 @@
 //! module decides where it is safe, and where `js::property` is needed.
 
 use agencysh_js::builtin;
-use agencysh_js::loader::globals::may_be_predefined;
+use agencysh_js::loader::globals::{MISSING_GLOBALS, may_be_predefined};
 use agencysh_js::loader::specs;
 use agencysh_js::loader::translation::Form;
 
@@ -64,37 +64,6 @@ const RHAI_PROPERTIES: &[&str] = &[
 
 /// Maximum number of characters of the source in a report.
 const MAX_EXCERPT_CHARS: usize = 60;
-
-/// The global names of JavaScript that have no translation.
-const MISSING_GLOBALS: &[&str] = &[
-    "AggregateError",
-    "ArrayBuffer",
-    "Atomics",
-    "BigInt",
-    "BigInt64Array",
-    "BigUint64Array",
-    "DataView",
-    "FinalizationRegistry",
-    "Float32Array",
-    "Float64Array",
-    "Int16Array",
-    "Int32Array",
-    "Int8Array",
-    "Intl",
-    "Promise",
-    "Proxy",
-    "Reflect",
-    "SharedArrayBuffer",
-    "Symbol",
-    "Uint16Array",
-    "Uint32Array",
-    "Uint8Array",
-    "Uint8ClampedArray",
-    "WeakMap",
-    "WeakRef",
-    "WeakSet",
-    "WebAssembly",
-];
 
 impl<'a> Emitter<'a> {
     /// Translates an expression as a value. Array and object literals become `js` objects: shared, not copied.
