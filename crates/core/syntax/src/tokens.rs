@@ -62,6 +62,31 @@ impl Token {
     pub fn closes_interpolation(&self, source: &str) -> bool {
         self.kind == TokenKind::String && self.text(source).starts_with('}')
     }
+
+    /// Returns the number of brackets and interpolations that are open after it, given the number before it.
+    pub fn depth_after(&self, depth: usize, source: &str) -> usize {
+        let closes = self.kind == TokenKind::Close || self.closes_interpolation(source);
+        let opens = self.kind == TokenKind::Open || self.opens_interpolation(source);
+        depth.saturating_sub(usize::from(closes)) + usize::from(opens)
+    }
+}
+
+/// Returns the literal for a string, in double quotes.
+pub fn string_literal(text: &str) -> String {
+    let mut token = String::from('"');
+    for letter in text.chars() {
+        match letter {
+            '"' => token.push_str("\\\""),
+            '\\' => token.push_str("\\\\"),
+            '\n' => token.push_str("\\n"),
+            '\t' => token.push_str("\\t"),
+            '\r' => token.push_str("\\r"),
+            _ if letter.is_control() => token.push_str(&format!("\\u{:04x}", u32::from(letter))),
+            _ => token.push(letter),
+        }
+    }
+
+    token + "\""
 }
 
 /// Keywords of Rhai.

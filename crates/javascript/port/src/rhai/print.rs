@@ -6,7 +6,9 @@
 //! A probe runs the same methods as the real printer, and stops by returning `ProbeStop` through them. That is the only
 //! reason why they return a `Result`.
 
-use super::text::{comment, is_verbatim, quoted, raw};
+use agencysh_syntax::tokens::string_literal;
+
+use super::text::{comment, is_verbatim, raw};
 use super::{Block, Expr, Item, Items, Link, Stmt, StmtKind};
 use crate::Line;
 use crate::names::is_member_name;
@@ -178,7 +180,7 @@ impl ScriptPrinter {
         match kind {
             StmtKind::Blank => Ok(()),
             StmtKind::Comment(text) => self.write(&comment(text)),
-            StmtKind::Import { path, alias } => self.write(&format!("import {} as {alias};", quoted(path))),
+            StmtKind::Import { path, alias } => self.write(&format!("import {} as {alias};", string_literal(path))),
             StmtKind::Export { local, name } => self.write(&format!("export {local} as {name};")),
             StmtKind::Declare { keywords, name, value } => {
                 self.expr_with_semicolon(&format!("{keywords} {name} = "), value)
@@ -330,7 +332,7 @@ impl ScriptPrinter {
             Expr::Unit => self.write("()"),
             Expr::Bool(value) => self.write(&value.to_string()),
             Expr::Number(text) | Expr::Name(text) => self.write(text),
-            Expr::Str(text) => self.write(&quoted(text)),
+            Expr::Str(text) => self.write(&string_literal(text)),
             Expr::RawStr(text) => self.write(&raw(text)),
             Expr::Template(parts) => self.template(parts),
             Expr::Array(items) => self.items("[", items, "]"),
@@ -638,7 +640,11 @@ impl ScriptPrinter {
 
     fn item(&mut self, item: &Item) -> PrintResult {
         if let Some(key) = &item.key {
-            let key = if is_member_name(key) { key.clone() } else { quoted(key) };
+            let key = if is_member_name(key) {
+                key.clone()
+            } else {
+                string_literal(key)
+            };
             self.write(&format!("{key}: "))?;
         }
         self.expr(&item.value, OPEN)

@@ -1,28 +1,13 @@
 //! Escapes arbitrary text for use in Rhai's strings and comments.
 
-pub(super) fn quoted(text: &str) -> String {
-    let mut token = String::from('"');
-    for letter in text.chars() {
-        match letter {
-            '"' => token.push_str("\\\""),
-            '\\' => token.push_str("\\\\"),
-            '\n' => token.push_str("\\n"),
-            '\t' => token.push_str("\\t"),
-            '\r' => token.push_str("\\r"),
-            _ if letter.is_control() => token.push_str(&format!("\\u{:04x}", u32::from(letter))),
-            _ => token.push(letter),
-        }
-    }
-
-    token + "\""
-}
+use agencysh_syntax::tokens::string_literal;
 
 /// A raw string, where that saves backslashes and is possible.
 pub(super) fn raw(text: &str) -> String {
     if text.contains('\\') && !text.contains('"') && !text.contains(char::is_control) {
         return format!("#\"{text}\"#");
     }
-    quoted(text)
+    string_literal(text)
 }
 
 /// Returns whether a string can be written between backticks without escaping, even if `${` follows it.
