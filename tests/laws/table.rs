@@ -405,9 +405,7 @@ fn servers() -> Vec<Operation> {
         row("cluster::find", &[r#""DBServer0002""#]),
         row("cluster::search_logs", &[r#""FATAL""#]).local(),
         row("server::health", &[]),
-        row("server::metric", &[r#""arangodb_shards_out_of_sync""#])
-            .local()
-            .exempt(Once, RAW),
+        row("server::metric", &[r#""arangodb_shards_out_of_sync""#]).local(),
         row("server::reboot_id", &[]),
         row("server::request", &[r#""GET""#, r#""/_api/version""#])
             .local()

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 pub struct MetricSample<'a> {
     /// The name of its metric.
     pub name: &'a str,
-    /// What tells it from the other values of that metric.
+    /// These distinguish it from the other values of that metric.
     pub labels: BTreeMap<&'a str, String>,
     /// It may be infinite, or not a number.
     pub value: f64,

@@ -237,6 +237,11 @@ impl HttpError {
         )
     }
 
+    /// Returns whether the connection has ended before the whole response arrived.
+    pub fn is_connection_lost(&self) -> bool {
+        matches!(self, Self::Closed { .. } | Self::Truncated { .. } | Self::Broken { .. })
+    }
+
     /// Returns whether the server may have received the request, and so may have executed it.
     pub fn may_have_arrived(&self) -> bool {
         match self {

@@ -200,7 +200,10 @@ pub(super) fn recorded(
     let _wait = control.services().begin_request(|| {
         let (endpoint, target) = Endpoint::split_url(&request.url).ok()?;
         // A long poll is expected to take its time.
-        (!recorded_path(target).ends_with("/_api/agency/poll")).then(|| endpoint.url().to_string())
+        if recorded_path(target).ends_with("/_api/agency/poll") {
+            return None;
+        }
+        Some(endpoint.url().to_string())
     });
     // An observer may send requests itself, so the lock is not held.
     let observers_of = |run: &RunControl| lock(&run.services().extension::<RequestObservers>().0).clone();

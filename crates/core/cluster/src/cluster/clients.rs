@@ -10,6 +10,9 @@ use serde_json::Value;
 use super::Cluster;
 use crate::{ClusterError, Result, Role, Server};
 
+/// How often a read is sent to a server that keeps losing the connection.
+const MAX_READ_ATTEMPTS: usize = 3;
+
 impl Cluster {
     /// Client of its agency; always the same one.
     ///
@@ -95,6 +98,22 @@ impl Cluster {
                 .body(body.to_string());
         }
         self.send(server, request)
+    }
+
+    /// As [`Self::request`], for a `GET` without side effects, which is sent again if the connection is lost.
+    ///
+    /// # Errors
+    /// There is no such server, or no response. A server that refuses connections is not waited for.
+    pub fn read(&self, server: &str, path: &str, timeout: Duration) -> Result<Response> {
+        self.control.with_timeout(timeout, || {
+            for _ in 1..MAX_READ_ATTEMPTS {
+                match self.request(server, "GET", path, None, timeout) {
+                    Err(ClusterError::Request { source, .. }) if source.is_connection_lost() => {}
+                    result => return result,
+                }
+            }
+            self.request(server, "GET", path, None, timeout)
+        })
     }
 
     /// As [`Self::request`], with any headers and body. The `url` of the request is a path on the server.

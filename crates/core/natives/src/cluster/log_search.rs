@@ -56,13 +56,16 @@ fn no_log(problem: impl ToString) -> NativeError {
 fn time_in(line: &str) -> Option<&str> {
     let line = line.strip_prefix(JSON_START).unwrap_or(line);
     let word = line[..line.floor_char_boundary(TIME_BYTES)].split([' ', '"']).next()?;
-    (word.starts_with(|first: char| first.is_ascii_digit()) && word.contains(':')).then_some(word)
+    let may_be_time = word.starts_with(|first: char| first.is_ascii_digit()) && word.contains(':');
+    if may_be_time { Some(word) } else { None }
 }
 
 /// Returns the matching lines. Those that continue a message have its time.
 fn search_lines(run: &Run, mut file: impl BufRead, pattern: &Regex) -> Result<Vec<LogLine>> {
     let mut found = Vec::new();
-    let (mut bytes, mut time, mut unchecked) = (Vec::new(), String::new(), 0);
+    let mut bytes = Vec::new();
+    let mut time = String::new();
+    let mut unchecked = 0;
     loop {
         bytes.clear();
         let mut limited = (&mut file).take(MAX_LINE_BYTES);
@@ -81,8 +84,10 @@ fn search_lines(run: &Run, mut file: impl BufRead, pattern: &Regex) -> Result<Ve
             word.clone_into(&mut time);
         }
         if pattern.is_match(line) {
-            let (time, text) = (parse_timestamp(&time), line.to_owned());
-            found.push(LogLine { time, text });
+            found.push(LogLine {
+                time: parse_timestamp(&time),
+                text: line.to_owned(),
+            });
         }
     }
 }
@@ -99,7 +104,7 @@ fn search_entries(cluster: &Cluster, server: &Server, pattern: &Regex) -> Result
         return Err(no_log(format!("it is {}", server.state)));
     }
     let path = "/_admin/log/entries?upto=debug";
-    let response = cluster.request(&server.name, "GET", path, None, REQUEST_TIMEOUT);
+    let response = cluster.read(&server.name, path, REQUEST_TIMEOUT);
     let response = response.map_err(cluster_error)?;
     if response.status != 200 {
         return Err(no_log(format!("status {}", response.status)));
@@ -152,7 +157,8 @@ pub mod natives {
         let pattern = cached_regex(run, pattern)?;
         let results = options.within_timeout(&run.control, || search_all(run, cluster, &pattern))?;
 
-        let (mut found, mut unasked) = (Vec::new(), Array::new());
+        let mut found = Vec::new();
+        let mut unasked = Array::new();
         for (server, result) in results {
             let server = ImmutableString::from(server);
             match result {

@@ -93,7 +93,7 @@ pub mod natives {
     ///
     /// `labels` has as many as it takes to choose one value, such as `#{ le: "+Inf" }`.
     /// Option `sum: boolean = false`: adds up the values if several have these labels.
-    /// Option `timeout: seconds = 30`: for the request.
+    /// Option `timeout: seconds = 30`: for the request, which is repeated if the connection is lost.
     /// Errors: `argument.invalid` (10) for an unknown name, with similar ones, and unless the labels choose one value,
     /// with those that there are; `cluster.no_metrics` (4) if the server refuses; those of `server.request`.
     /// arangosh equivalent: `instance.getMetric(name)`, which adds up.
@@ -112,9 +112,7 @@ pub mod natives {
         let options = misplaced.unwrap_or(options);
 
         let timeout = options.duration("timeout")?.unwrap_or_default();
-        let response = server
-            .cluster()
-            .request(server.name(), "GET", METRICS_PATH, None, timeout);
+        let response = server.cluster().read(server.name(), METRICS_PATH, timeout);
         let response = response.map_err(cluster_error)?;
         if response.status != 200 {
             let message = format!("{} refuses its metrics: status {}", server.name(), response.status);
