@@ -194,6 +194,7 @@ fn help_explains_a_value_and_its_methods() {
         ("help(leader.suspend)", "server.suspend("),
         ("help cluster::leader().resume", "server.resume("),
         ("help m", "has the type map"),
+        ("help m.select", "map.select("),
         ("help m.list.push", "array.push("),
         ("help m.list[0]", "to_fixed"),
         ("help list.push", "JavaScript's built-in method"),

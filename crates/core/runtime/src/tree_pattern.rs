@@ -24,6 +24,8 @@ const NODES_BETWEEN_CHECKS: usize = 4096;
 pub struct TreePattern<'a> {
     is_absolute: bool,
     keys: Vec<&'a str>,
+    /// Tells from its path whether a match is a secret, which a failure must not show.
+    is_secret: fn(&str) -> bool,
 }
 
 impl<'a> TreePattern<'a> {
@@ -36,7 +38,17 @@ impl<'a> TreePattern<'a> {
             bail!("a wildcard stands for whole keys, so '{key}' would match nothing; use * and filter the result");
         }
         let is_absolute = text.starts_with('/');
-        Ok(Self { is_absolute, keys })
+        Ok(Self {
+            is_absolute,
+            keys,
+            is_secret: is_secret_name,
+        })
+    }
+
+    /// Replaces the test for secrets, which by default looks only at the last key of a path.
+    #[must_use]
+    pub fn with_secrets(self, is_secret: fn(&str) -> bool) -> Self {
+        Self { is_secret, ..self }
     }
 
     /// The path above the first wildcard.
@@ -96,7 +108,8 @@ impl<'a> TreePattern<'a> {
     fn after(&self, positions: &[usize], key: &str) -> Vec<usize> {
         self.with_skips(positions.iter().filter_map(|&at| match *self.keys.get(at)? {
             ANY_KEYS => Some(at),
-            wanted => (wanted == ONE_KEY || wanted == key).then_some(at + 1),
+            wanted if wanted == ONE_KEY || wanted == key => Some(at + 1),
+            _ => None,
         }))
     }
 }
@@ -130,7 +143,7 @@ impl Search<'_> {
                 None if self.pattern.is_absolute => "/",
                 _ => &self.path,
             };
-            if is_secret_name(path) {
+            if (self.pattern.is_secret)(path) {
                 SecretReads::note(self.run);
             }
             let found = map_of([("path", path.into()), ("value", to_tree(node))]);

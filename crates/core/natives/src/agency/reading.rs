@@ -151,7 +151,7 @@ pub mod natives {
     ///
     /// The pattern is a path as for `get`, in which `*` stands for one key, and `**` for any number, including none.
     /// Only the subtree above the first wildcard is read, and arrays are not entered. Each match is a map with `path`,
-    /// which is relative if the pattern is, and `value`, as from `agency::tree`. A `Tree` has this method, too.
+    /// which is relative if the pattern is, and `value`, as from `agency::tree`. Maps and trees have this method, too.
     /// Errors: as for `get`; `argument.invalid` (10) for a wildcard in a part of a key.
     ///
     /// ```rhai
@@ -160,17 +160,12 @@ pub mod natives {
     /// assert::equal(agency::tree("Shop").select("**/stock").map(|found| found.value), [7, 2]);
     /// ```
     fn select(run: &Run, agency: &mut AgencyClient, pattern: &str, options: CallOptions) -> Result<Array> {
-        let pattern = TreePattern::parse(pattern)?;
+        let pattern = TreePattern::parse(pattern)?.with_secrets(|path| is_secret_path(&absolute_path(path)));
         let subtree = pattern.subtree();
         let tree = within_timeout(agency, &options, |agency| {
             agency.read_value(&[&subtree]).during("select", subtree.as_str())
         })?;
-
-        let matches = pattern.select_in_agency(run, &tree)?;
-        for found in matches.iter().filter_map(|found| found.as_map_ref().ok()) {
-            note_if_secret(run, &found["path"].to_string());
-        }
-        Ok(matches)
+        pattern.select_in_agency(run, &tree)
     }
 
     /// Returns whether there is a value at a path; `()`, `#{}` and `[]` count as values.

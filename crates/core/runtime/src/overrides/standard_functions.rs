@@ -1,4 +1,4 @@
-//! Functions of arrays, strings and numbers that Rhai's standard package lacks.
+//! Functions of arrays, maps, strings and numbers that Rhai's standard package lacks.
 
 use std::any::TypeId;
 use std::collections::BTreeMap;
@@ -10,12 +10,14 @@ use super::bounded_functions::{SortOrder, add_reader, check_array, check_string,
 use super::callbacks::keys_of;
 use crate::argument::type_with_article;
 use crate::call;
+use crate::convert::to_json;
 use crate::data_handle::open_list;
 use crate::decimals::fixed;
 use crate::dispatch::add_function;
 use crate::handle::HandleType;
 use crate::prelude::*;
 use crate::tree::open_tree;
+use crate::tree_pattern::TreePattern;
 
 /// Maximum number of decimals; a float has no more.
 const MAX_DECIMALS: INT = 1100;
@@ -235,6 +237,22 @@ mod functions {
             .into_iter()
             .map(|(key, count)| (key.into(), count.into()))
             .collect())
+    }
+
+    /// Lists the paths in a map that match a pattern, with their read-only values, as `agency::select` does.
+    ///
+    /// `*` stands for one key, and `**` for any number. The map must have a form in JSON.
+    ///
+    /// # Example
+    ///
+    /// ```rhai
+    /// print(#{ a: #{ b: 1 } }.select("*/b")[0].path);     // prints "a/b"
+    /// ```
+    #[rhai_fn(return_raw)]
+    pub fn select(ctx: NativeCallContext, map: Map, pattern: &str) -> EngineResult<Array> {
+        call(&ctx, "select", |run| {
+            TreePattern::parse(pattern)?.select(run, &to_json(&map.into())?.into())
+        })
     }
 
     /// Builds a map from an array of pairs `[key, value]`, whose keys may be computed.
