@@ -7,6 +7,7 @@ use agencysh_model::words;
 use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
 use agencysh_runtime::handle::HandleType;
 use agencysh_runtime::library::{Library, rhai_modules};
+use agencysh_runtime::printing::type_label;
 use rhai::{Array, Dynamic};
 use serde::Deserialize;
 
@@ -31,6 +32,8 @@ pub(crate) struct ShownValue {
     pub(crate) text: String,
     /// Whether the text is JSON, which can be coloured.
     pub(crate) is_data: bool,
+    /// Whether the text has the rows or the state of a handle, which `print` does not show.
+    pub(crate) has_state: bool,
     /// Lines that follow the text, such as the number of rows.
     pub(crate) notes: Vec<String>,
     /// Set for a cursor that has further rows.
@@ -53,10 +56,18 @@ impl ShownValue {
         }
     }
 
+    fn state(text: String) -> Self {
+        Self {
+            has_state: true,
+            ..Self::plain(text)
+        }
+    }
+
     fn plain(text: String) -> Self {
         Self {
             text,
             is_data: false,
+            has_state: false,
             notes: Vec::new(),
             further_rows: None,
         }
@@ -102,12 +113,12 @@ pub(crate) fn last_value(
             return Ok(cursor_text(cursor));
         }
         if let Some(states) = call_display(session, module, "states", &kind, "[_]")? {
-            return Ok(ShownValue::plain(state_line(&value, &states)));
+            return Ok(ShownValue::state(state_line(&value, &states)));
         }
     } else if let Some(kind) = kind_of_elements(session, &value)
         && let Some(states) = call_display(session, module, "states", &kind, "_")?
     {
-        return Ok(ShownValue::plain(table(states)?));
+        return Ok(ShownValue::state(table(states)?));
     }
 
     if is_opaque(&value) {
@@ -135,9 +146,9 @@ pub(crate) fn print_handles(
 
 /// Returns whether the value prints as its type name only, such as a dump.
 pub(crate) fn is_opaque(value: &Dynamic) -> bool {
-    let is_data = value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
+    let is_data = value.is::<DataHandle>() || natives::of_tree(value).is_some();
     // Handles print with their names.
-    !is_data && value.to_string() == value.type_name() && natives::compact(value) == value.type_name()
+    value.is_variant() && !is_data && natives::compact(value) == type_label(value)
 }
 
 /// Returns the type of a handle, or the module that has its methods; `None` for data.
@@ -189,7 +200,7 @@ fn cursor_text(cursor: CursorRows) -> ShownValue {
     let rows = cursor.rows.into_iter().take(MAX_CURSOR_ROWS);
     let lines: Vec<String> = rows.map(|row| row_text(&natives::from_json(row))).collect();
 
-    let (shown, reader) = (lines.len(), cursor.reader);
+    let shown = lines.len();
     let is_whole = shown == at_hand && !cursor.has_more;
     let count = if is_whole {
         format!("({})", words::count(at_hand, "row"))
@@ -199,10 +210,17 @@ fn cursor_text(cursor: CursorRows) -> ShownValue {
     };
 
     let warnings = cursor.warnings.iter().map(|warning| format!("warning: {warning}"));
+    let reader = cursor.reader;
     ShownValue {
+        text: lines.join("\n"),
+        is_data: true,
+        has_state: true,
         notes: warnings.chain([count]).collect(),
-        further_rows: (!is_whole).then_some(FurtherRows { shown, reader }),
-        ..ShownValue::data(lines.join("\n"))
+        further_rows: if is_whole {
+            None
+        } else {
+            Some(FurtherRows { shown, reader })
+        },
     }
 }
 

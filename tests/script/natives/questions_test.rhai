@@ -20,6 +20,7 @@ fn test_a_whole_tree_is_selected_as_the_agency_is() {
         let matches = agency::select(pattern);
         assert(matches.len() > 1);
         assert::equal(tree.select(pattern), matches);
+        assert::equal(agency::get("/").select(pattern), matches);
         assert::equal(agency::get(matches[1].path), matches[1].value);
     }
     assert::equal(agency::select("Nothing/*"), []);
@@ -56,4 +57,10 @@ fn test_a_failure_masks_the_value_of_a_secret_path() {
 
 fn test_a_key_named_arango_is_not_always_the_root() {
     assert::equal(paths(json::tree(`{"arango": {"x": 1}, "shop": {"x": 2}}`).select("*/x")), ["arango/x", "shop/x"]);
+}
+
+fn test_a_dump_prints_as_its_type() {
+    let file = fs::join(fs::temp_dir(), "tree.json");
+    fs::write(file, `{"arango": {"Plan": {}}}`);
+    assert::equal(term::compact([dump::open(file), 0..2]), "[ [Dump], 0..2 ]");
 }

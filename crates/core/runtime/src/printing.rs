@@ -47,6 +47,12 @@ pub fn pretty(value: &Dynamic) -> String {
     .text(value)
 }
 
+/// Returns the text for a value of which only the Rust type is known, such as `[Dump]`.
+pub fn type_label(value: &Dynamic) -> String {
+    let path = value.type_name().split('<').next().unwrap_or_default();
+    format!("[{}]", path.rsplit("::").next().unwrap_or_default())
+}
+
 /// Formats a value, giving up if the run's deadline passes.
 ///
 /// # Errors
@@ -158,6 +164,8 @@ impl<'d> ValuePrinter<'d> {
             out.push_str(&format!("[{}]", escape_control_characters(&label)));
         } else if let Some(handle) = DataHandle::of(value) {
             self.write_handle(handle, depth, out);
+        } else if value.is_variant() && value.to_string() == value.type_name() {
+            out.push_str(&type_label(value));
         } else {
             out.push_str(&value.to_string());
         }
