@@ -5,6 +5,7 @@
 
 #[doc(no_inline)]
 pub use {
+    agencysh_client::unsupported::sufficient_backend,
     agencysh_client::{AgencyClient, ClientError, ConnectionSettings, Transaction, json_excerpt},
     agencysh_cluster::{BackendKind, Cluster, Crash, ServerWatch},
     agencysh_control::{

@@ -66,5 +66,6 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_function(wrap_pyfunction!(test_run::lacks_port, module)?)?;
     module.add_function(wrap_pyfunction!(test_run::refusal_of_found_file, module)?)?;
     module.add_function(wrap_pyfunction!(test_run::random_seed, module)?)?;
+    module.add_function(wrap_pyfunction!(test_run::sufficient_backend, module)?)?;
     module.add_function(wrap_pyfunction!(program::command_line, module)?)
 }

@@ -148,6 +148,12 @@ pub(crate) fn lacks_port(path: PathBuf) -> bool {
     agencysh::unstable::classify_file(language, &path).is_err_and(|error| error.kind() == "script.missing_port")
 }
 
+/// Returns the backend with which the emulator has all of these features, if there is one.
+#[pyfunction]
+pub(crate) fn sufficient_backend(features: Vec<String>) -> Option<String> {
+    agencysh::unstable::sufficient_backend(features.iter().map(String::as_str)).map(str::to_owned)
+}
+
 /// Returns a seed for a run that has none.
 #[pyfunction]
 pub(crate) fn random_seed() -> u64 {

@@ -73,7 +73,12 @@ pub fn check_test_run(run: &TestRun) -> Result<(), HostError> {
     } else if run.is_clean() {
         "no test has passed".to_owned()
     } else {
-        "some tests need what the emulator does not support; use a real server".to_owned()
+        let results = run.files.iter().flat_map(|file| file.results());
+        let features = results.flat_map(|result| &result.unsupported).map(String::as_str);
+        match agencysh_client::unsupported::sufficient_backend(features) {
+            Some(backend) => format!("some tests need the backend `{backend}`"),
+            None => "some tests need what the emulator does not support; use a real server".to_owned(),
+        }
     };
 
     let mut error = HostError::new("test.run_failed", message);

@@ -28,6 +28,13 @@ IS_ALLOWED = pytest.StashKey[bool]()
 # The attribute of a report with the text for the summary; xdist passes it on.
 _TEXT = "agencysh_unsupported"
 
+# The advice for each backend that would suffice.
+_REMEDIES: dict[Optional[str], str] = {
+    "embedded": "--agencysh-embedded=3",
+    "processes": "--agencysh-processes",
+    None: "a real server with --agencysh-processes --agencysh-arangod PROGRAM",
+}
+
 
 @dataclass
 class _Record:
@@ -130,10 +137,10 @@ def apply_to(item: pytest.Item, report: pytest.TestReport) -> None:
 
 
 def _change_outcome(item: pytest.Item, report: pytest.TestReport, features: list[str]) -> None:
-    message = (
-        f"{_CATEGORY}: the emulator does not support {', '.join(features)}; "
-        "use a real server with --agencysh-processes --agencysh-arangod PROGRAM"
-    )
+    from agencysh._agencysh import sufficient_backend
+
+    remedy = _REMEDIES[sufficient_backend(features)]
+    message = f"{_CATEGORY}: the emulator does not support {', '.join(features)}; use {remedy}"
     text = f"{message}\n\n{report.longreprtext}" if report.failed else message
     setattr(report, _TEXT, text)
     # an expected failure has not been tested either

@@ -49,3 +49,12 @@ def test_a_run_in_which_nothing_has_passed_does_not_succeed(suite):
 
     assert (result.ret, result.parseoutcomes()) == (1, {"unsupported": 1})
     result.stdout.fnmatch_lines(["no test has passed*"])
+
+
+def test_the_advice_names_a_backend_if_that_is_enough(suite):
+    suite.script('fn test_script() { cluster::leader().restart(["--log.level=debug"]); }')
+
+    result = suite.run("--agencysh-simulated")
+
+    result.stdout.fnmatch_lines(["*without the backend `processes`; use --agencysh-processes"])
+    assert suite.run("--agencysh-processes").ret == 0
