@@ -15,6 +15,7 @@ pub(crate) const TESTS: &[Test] = tests! {
     each_view_shows_a_dump_at_any_time_and_names_are_text: [CHROMIUM];
     the_worst_comes_first_and_names_lead_to_their_pages: [CHROMIUM];
     the_overview_follows_the_slider_in_a_file_too: [CHROMIUM];
+    a_file_shows_no_other_diagnosis_for_a_moment_that_it_lacks: [CHROMIUM];
     shards_are_not_called_healthy_in_a_part_of_a_tree_or_in_a_broken_collection: [CHROMIUM];
     no_view_is_wider_than_a_phone: [CHROMIUM];
     the_tree_keeps_its_integers_and_its_place_and_finds_what_it_shows: [CHROMIUM];
@@ -421,4 +422,31 @@ fn each_server_of_a_problem_lists_it() {
         browser.open(&format!("http://{}/#server?name={id}", page.address));
         browser.wait_until("document.querySelector('.problems .unavailable')");
     }
+}
+
+fn a_file_shows_no_other_diagnosis_for_a_moment_that_it_lacks() {
+    // A long name that does not compress soon fills the file.
+    let numbers = std::iter::successors(Some(1_u64), |n| Some(n * 48_271 % 2_147_483_647));
+    let name: String = numbers.take(30_000).map(|n| n.to_string()).collect();
+    let server = json!({
+        "/arango/Plan/DBServers/PRMR-1": "none",
+        "/arango/Supervision/Health/PRMR-1": { "Status": "GOOD", "ShortName": "DBServer0001", "Endpoint": name },
+    });
+    let requests = std::iter::once(server).chain((2..=40).map(|n| json!({ "/arango/Plan/Version": n })));
+    let log = requests
+        .zip(1_u64..)
+        .map(|(request, index)| json!({ "_key": index, "epoch_millis": index * 1000, "request": request }));
+
+    let folder = Folder::new();
+    let dump = folder.file("log.json", json!({ "log": log.collect::<Vec<_>>() }).to_string());
+    let file = folder.path_of("page.html");
+    assert_eq!(agencysh(&["ui", &dump, "--html", &file]).code, Some(0));
+
+    let mut browser = Browser::start();
+    browser.open(&format!("file://{file}#servers?at=10"));
+    browser.wait_for("no room for the diagnosis after entry 10");
+    browser.wait_until("!document.querySelector('table, .notice-past')");
+    click(&mut browser, "main p:last-child a");
+    browser.wait_for("Back to the latest");
+    browser.wait_for("DBServer0001");
 }

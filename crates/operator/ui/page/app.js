@@ -11,7 +11,7 @@ import { millis, plain } from "./text.js";
 import { route } from "./route.js";
 import { POLL_INTERVAL_MILLIS, openFeed } from "./data.js";
 import { ageOf, stalenessOf } from "./freshness.js";
-import { notices, pageHeader, viewLinks } from "./frame.js";
+import { missingMomentView, notices, pageHeader, viewLinks } from "./frame.js";
 import { timeline } from "./timeline.js";
 import { eventsView } from "./events.js";
 import { jobsView } from "./jobs.js";
@@ -56,16 +56,17 @@ function stateOf(feed) {
     const details = needs === "details" ? feed.report("details", index) : null;
     const shown = details?.report ? details : feed.report("overview", index);
     const { report } = shown;
+    const isMissing = !isLatest && model.moments?.includes(index) === false;
     const history = needs === "history" ? feed.loadHistory() : null;
     const tree = history && model.tree ? treeAt(model, position) : undefined;
-    const now = isLatest || !history ? millis(report.time) : entries[position - 1]?.time;
+    const now = !isLatest && (history || isMissing) ? entries[position - 1]?.time : millis(report.time);
 
     // the tree follows the log, and the other views the diagnosis
     const readAt = history ? connection?.freshness?.answered_at : report.read_at;
     const isPresent = model.live && (history ? isLatest : report.is_latest);
 
     return {
-        model, view, needs, params, entries, position, from, isLatest, index, report, tree, now,
+        model, view, needs, params, entries, position, from, isLatest, index, report, tree, now, isMissing,
         isReady: history ? tree !== undefined : !details || details.report !== undefined,
         isLoading: Boolean(shown.isLoading),
         error: (history ?? details)?.error ?? shown.error,
@@ -85,6 +86,14 @@ function treeAt({ tree, entries }, position) {
     return lastMoment.tree;
 }
 
+const loadingView = () => ({ node: element("p", { class: "loading" }, "Loading…") });
+
+/** The function that creates the view of a state. The diagnosis of another moment must not stand in for its own. */
+function creatorOf({ view, needs, isReady, isMissing }) {
+    if (isMissing && (needs === "overview" || needs === "details")) return missingMomentView;
+    return isReady ? VIEWS[view].create : loadingView;
+}
+
 /** Builds the page in `root`. Returns the function that shows a state; with `onlyFrame`, it leaves the view. */
 function createPage(root, source) {
     const main = element("main", { id: "main", tabindex: -1 });
@@ -98,8 +107,8 @@ function createPage(root, source) {
     const links = viewLinks(VIEWS);
     const footer = timeline();
 
-    const openView = memoized((name, _subject, isReady) => {
-        const view = isReady ? VIEWS[name].create() : { node: element("p", { class: "loading" }, "Loading…") };
+    const openView = memoized((create, _subject) => {
+        const view = create();
         const hadFocus = main.contains(document.activeElement);
         main.replaceChildren(view.node);
         main.scrollTop = 0;
@@ -118,7 +127,7 @@ function createPage(root, source) {
         setChildren(root, skip, header.node, banners.node, links.node, main, state.entries.length > 0 && footer.node);
 
         // last, because lists measure the space that the frame leaves
-        openView(state.view, state.params.name, state.isReady).update?.(state);
+        openView(creatorOf(state), state.params.name).update?.(state);
     };
 }
 

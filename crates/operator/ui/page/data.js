@@ -96,7 +96,10 @@ function withUpdate(model, { entries, events, events_version, history_gap }) {
     return withEntries({ ...model, events: events ?? model.events, events_version, history_gap }, entries);
 }
 
-/** A file has reports only at `moments`. Picks the last up to `index`, or else the first, or else the latest state. */
+/**
+ * A file has reports only at `moments`. Picks the last up to `index`, or else the first, or else the latest state.
+ * The report of another moment only provides the names of servers and collections.
+ */
 function nearestInFile({ moments }, index) {
     return index === undefined ? undefined : moments.findLast(moment => moment <= index) ?? moments[0];
 }

@@ -73,17 +73,34 @@ function gapText(gap) {
     return plain(`Cannot read ${gap.what}: ${gap.reason}. Next: ${gap.next_step}`, 1000);
 }
 
-function momentNotice({ model, report, needs, view, params, index, isLoading }) {
+function momentNotice({ report, needs, view, params, index, isMissing }) {
     if (report.is_latest && index === undefined || needs === "history" || needs === "timeline") return null;
+    if (isMissing) return null;
 
     const when = report.time === null ? "" : ` of ${time(millis(report.time))} UTC,`;
     const shown = report.is_latest ? "the latest state" : `the state${when} after entry ${report.index}`;
-    const isSubstitute = model.moments && !isLoading && (report.is_latest || report.index !== index);
 
     return element("p", { class: "notice-past" },
         `This is ${shown}. `,
-        isSubstitute && "This file has no room for the state at the selected entry. ",
         element("a", { href: link(view, { ...params, at: null }) }, "Back to the latest"));
+}
+
+/** Takes the place of a view at a moment for which a file has no diagnosis, and links to the nearest that have one. */
+export function missingMomentView() {
+    const node = element("div", { class: "loading" });
+
+    function update({ model: { moments }, view, params, index }) {
+        const linkTo = (at, text) => element("p", {}, element("a", { href: link(view, { ...params, at }) }, text));
+        const earlier = moments.findLast(moment => moment < index);
+        const later = moments.find(moment => moment > index) ?? null;
+        setChildren(node,
+            element("p", {}, `This file has no room for the diagnosis after entry ${index}. `,
+                "Tree and Changes have every moment, and so has the page that agencysh ui serves for the dump."),
+            earlier !== undefined && linkTo(earlier, `Earlier: entry ${earlier}`),
+            linkTo(later, later === null ? "Later: the latest state" : `Later: entry ${later}`));
+    }
+
+    return { node, update };
 }
 
 /** Links to the views that have a `label`. */
@@ -92,8 +109,8 @@ export function viewLinks(views) {
     const links = new Map(names.map(name => [name, element("a")]));
     const node = element("nav", { class: "views", "aria-label": "Views" });
 
-    function update({ view, report: { impact, counts } }) {
-        const badge = (number, level, noun) => number > 0
+    function update({ view, isMissing, report: { impact, counts } }) {
+        const badge = (number, level, noun) => number > 0 && !isMissing
             && element("b", { class: `badge ${level}`, title: count(number, noun) }, number);
         const badges = {
             overview: badge(counts.problems, IMPACTS[impact]?.level, "problem"),
