@@ -63,7 +63,7 @@ pub(crate) trait PromptLanguage: Sync {
     fn adapt_error(&self, _error: &mut HostError, _name: &str) {}
 
     /// Returns the script that `:save` writes to `file`, if it is not the Rhai that has run. `entries` are those that
-    /// this language has translated, and `has_others` tells whether the session has had any other.
+    /// this language has translated, and `other` is the label of the first one that it has not.
     ///
     /// # Errors
     /// The name of the file asks for this language, which cannot express the session.
@@ -72,7 +72,7 @@ pub(crate) trait PromptLanguage: Sync {
         _host: &Host,
         _file: &Path,
         _entries: &[SavedEntry],
-        _has_others: bool,
+        _other: Option<&str>,
     ) -> io::Result<Option<String>> {
         Ok(None)
     }
@@ -170,6 +170,8 @@ pub(crate) struct TranslatedEntry {
 /// An entry that has been translated and has run, for `:save`.
 #[derive(Clone)]
 pub(crate) struct SavedEntry {
+    /// How messages name it.
+    pub(crate) label: String,
     /// As it was typed.
     pub(crate) source: String,
     /// Whether the prompt has shown a value for it.

@@ -1,4 +1,4 @@
-//! What the commands of the program have in addition at the prompt: their own `--format`, and a value.
+//! At the prompt, each command of the program has its own `--format`, and a value.
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use rhai::Dynamic;
@@ -8,7 +8,7 @@ use super::{ExitCode, OutputFormat};
 /// How a command has ended.
 pub(crate) struct CommandOutcome {
     pub(crate) code: ExitCode,
-    /// What it prints with `--json`, or `()`.
+    /// The result that `--json` prints, or `()`.
     pub(crate) value: Dynamic,
 }
 

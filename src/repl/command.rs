@@ -517,9 +517,13 @@ impl EntryRunner<'_> {
 
         // Each language has a variable of its own for the last value.
         let mut session = self.session.borrow_mut();
-        let hand_over = (!session.is_in(&Rhai)).then(|| session.language.assignment(&session, "_last", "_last"));
+        let hand_over = if session.is_in(&Rhai) || outcome.value.is_unit() {
+            None
+        } else {
+            Some(session.language.assignment(&session, "_last", "_last"))
+        };
         session.set_last_value(&outcome.value);
-        if let Some(code) = hand_over.as_deref().filter(|_| !outcome.value.is_unit())
+        if let Some(code) = &hand_over
             && let Err(error) = session.eval_aside(code)
         {
             self.reporter.host_error(&error);

@@ -9,7 +9,8 @@
 //! modules have these parts:
 //!
 //! * Running an entry: `runner` (code), `command` (commands such as `:load`), `target` (`:target`, and moves to another
-//!   cluster), and `transcript` with `saved_code` (`:save`). `startup_file` checks a pipe against `~/.agencyshrc`.
+//!   cluster), and `transcript` with `saved_code` and `saved_functions` (`:save`). `startup_file` checks a pipe against
+//!   `~/.agencyshrc`.
 //! * Languages: `languages` lists them. Each is a `PromptLanguage`, of which `rhai_language` is the one for Rhai.
 //!   `rhai_entries` splits its pastes.
 //! * Output: `show` (values and help), `value_help` (the methods of a value), and `pager`.
@@ -34,6 +35,7 @@ mod rhai_entries;
 mod rhai_language;
 mod runner;
 mod saved_code;
+mod saved_functions;
 mod show;
 pub(crate) mod startup_file;
 mod target;
@@ -100,7 +102,9 @@ enum ReplEnding {
 /// Runs the REPL in a terminal, with a host of its own.
 pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
-    let host = crate::console::args::options::build(options.announcing_builder()?)?;
+    let mut builder = options.announcing_builder()?;
+    builder.waits = output::status::waits_at_prompt();
+    let host = crate::console::args::options::build(builder)?;
     let session = PromptSession::new(ReplSession::new(host), options.profile().language().unwrap_or(&Rhai));
     interrupt::on_ctrl_c_in_repl(session.host().interrupt_handle());
     output::eprintln(concat!(

@@ -1,15 +1,14 @@
 //! Pasted text, which may have prompts, and commands between its code.
 
+use agencysh_runtime::script::strip_bom_and_shebang;
+
 use super::command::ReplCommand;
 use super::{languages, runner};
 use crate::console::language::PromptSession;
 
 /// Splits text into its commands and the code between them, as typing it would. A shebang becomes a comment.
 pub(super) fn parts(session: &PromptSession, text: &str) -> Vec<String> {
-    let text = text.trim_start_matches('\u{feff}');
-    let text = text
-        .strip_prefix("#!")
-        .map_or(text.to_owned(), |rest| format!("//#!{rest}"));
+    let text = strip_bom_and_shebang(text.to_owned());
 
     let mut parts: Vec<String> = Vec::new();
     let mut is_after_command = false;

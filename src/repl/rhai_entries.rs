@@ -2,7 +2,7 @@
 
 use rhai::{AST, ASTFlags, ASTNode, Engine, OptimizationLevel, ParseError, ParseErrorType, Stmt};
 
-use super::tokens::{depth_after, tokenize};
+use super::tokens::{last_value_offsets, tokenize};
 
 /// Deeper code stays whole.
 const MAX_DEPTH: usize = 64;
@@ -40,15 +40,15 @@ pub(super) fn split(code: &str) -> Vec<&str> {
 
     // The parser has no `_` as a value.
     let mut parsed = code.to_owned();
-    for (index, token) in tokens.iter().enumerate() {
-        if token.text(code) == "_" && tokens.get(index + 1).is_none_or(|next| next.text(code) != "=>") {
-            parsed.replace_range(token.start..token.end, "x");
-        }
+    for at in last_value_offsets(code) {
+        parsed.replace_range(at..=at, "x");
     }
 
-    let (mut after_semicolons, mut at_brackets, mut depth) = (Vec::new(), Vec::new(), 0);
+    let mut after_semicolons = Vec::new();
+    let mut at_brackets = Vec::new();
+    let mut depth = 0;
     for pair in tokens.windows(2) {
-        depth = depth_after(depth, pair[0], code);
+        depth = pair[0].depth_after(depth, code);
         let between = &code[pair[0].end..pair[1].start];
         match (pair[0].text(code), pair[1].text(code)) {
             _ if depth > 0 => {}

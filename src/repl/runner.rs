@@ -270,8 +270,11 @@ impl<'o> EntryRunner<'o> {
         let language = session.language;
         let entries = language.split(code);
         let refusal_of = |code: &str| languages::others(&session).find_map(|other| other.refusal(&session, code));
+        let mut refusal = refusal_of(code);
         // Lines without semicolons look like JavaScript, but each may be an entry.
-        let refusal = refusal_of(code).filter(|_| entries.len() == 1 || refusal_of(&entries.join("\n;")).is_some());
+        if refusal.is_some() && entries.len() > 1 && refusal_of(&entries.join("\n;")).is_none() {
+            refusal = None;
+        }
         drop(session);
         if let Some(refusal) = refusal {
             self.refuse(refusal);

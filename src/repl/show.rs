@@ -33,6 +33,9 @@ impl EntryRunner<'_> {
             return;
         }
         let Some(mut shown) = self.last_value() else { return };
+        if shown.has_state {
+            self.transcript.note_shown_state();
+        }
 
         let paint = |text: &str| self.paint(shown.is_data, text);
         let is_paged = self.may_page() && pager::page_if_long(&shown.text, paint);

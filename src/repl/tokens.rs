@@ -1,5 +1,6 @@
-//! Highlighting of code in the line editor.
+//! The tokens of an entry, and their highlighting in the line editor.
 
+use agencysh_runtime::script::engine::is_last_value_before;
 pub(super) use agencysh_syntax::tokens::{KEYWORDS, Token, TokenKind, tokenize};
 
 const KEYWORD: &str = "\x1b[1;33m";
@@ -82,13 +83,11 @@ fn first_balanced<'a>(tokens: impl Iterator<Item = &'a Token>) -> Option<&'a Tok
     None
 }
 
-/// Returns the number of brackets and interpolations that are open after a token, given the number before it.
-pub(super) fn depth_after(depth: usize, token: Token, code: &str) -> usize {
-    let text = token.text(code);
-    let is_string = token.kind == TokenKind::String;
-    let closes = token.kind == TokenKind::Close || (is_string && text.starts_with('}'));
-    let opens = token.kind == TokenKind::Open || (is_string && text.ends_with("${"));
-    depth.saturating_sub(usize::from(closes)) + usize::from(opens)
+/// Returns the offset of each `_` in an entry that stands for the last value.
+pub(super) fn last_value_offsets(code: &str) -> Vec<usize> {
+    let mut tokens = tokenize(code);
+    tokens.retain(|token| token.text(code) == "_" && is_last_value_before(&code[token.end..]));
+    tokens.iter().map(|token| token.start).collect()
 }
 
 #[cfg(test)]

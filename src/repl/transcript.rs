@@ -1,10 +1,8 @@
 //! Records a session, and turns it into a script for `:save`.
 //!
 //! The script has the functions, followed by a *step* for each entry. A step prints the value that the prompt has
-//! shown. A session may define a function again, but a script may not, so the earlier steps get a copy of the earlier
-//! definition under another name. At an *obstacle*, which no script can repeat, it throws instead of going astray.
+//! shown. At an *obstacle*, which no script can repeat, it throws instead of going astray.
 
-use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
 use agencysh_client::truncated;
@@ -12,12 +10,15 @@ use agencysh_logging::secrets::{MASK, is_secret_name, mask, mask_json, mask_sour
 use agencysh_natives::{escape_control_characters, to_json};
 use agencysh_os::atomic_file;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
+use agencysh_runtime::script::strip_bom_and_shebang;
+use agencysh_syntax::tokens::string_literal;
 use rhai::Dynamic;
 
 use super::command::expand_path;
 use super::rhai_entries;
 use super::runner::EntryRunner;
-use super::saved_code::{self, SavedFunction};
+use super::saved_code;
+use super::saved_functions::{Definition, SavedFunctions, take_functions};
 use crate::console::ExitCode;
 use crate::console::language::SavedEntry;
 use crate::console::output::{self, option_hints};
@@ -52,6 +53,10 @@ struct Step {
     additions: String,
     /// Whether the script has only a comment for it.
     is_comment: bool,
+    /// Whether the prompt has shown the rows or the state of its value.
+    has_shown_state: bool,
+    /// Set if it only gives the counter of replaced functions this value.
+    replacements: Option<usize>,
 }
 
 /// Where `_last` comes from.
@@ -65,11 +70,9 @@ struct LastValue {
 /// The entries of a session.
 #[derive(Default)]
 pub(super) struct Transcript {
-    functions: Vec<SavedFunction>,
+    functions: SavedFunctions,
     steps: Vec<Step>,
     last_value: Option<LastValue>,
-    /// The number of times that functions have been replaced.
-    replacements: usize,
     /// The labels of the entries that have failed while they ran.
     failed: Vec<String>,
     /// The ways in which the script differs from the session.
@@ -80,16 +83,15 @@ impl Transcript {
     /// Records code that has run, which may be the translation of a `source`. Its functions remain even if it failed.
     pub(super) fn add_entry(&mut self, code: &str, source: Option<&str>, result: &RunResult) {
         let label = label_of(source.unwrap_or(code));
-        // `#!` is valid only in the first line of a script.
-        let code = code
-            .strip_prefix("#!")
-            .map_or(code.to_owned(), |rest| format!("//#!{rest}"));
-        let (functions, statements) = saved_code::take_functions(&code);
+        let (functions, statements) = take_functions(&strip_bom_and_shebang(code.to_owned()));
         self.add_functions(functions, &label);
         let Ok(outcome) = result else {
             return self.failed.push(label);
         };
 
+        if !statements.is_empty() {
+            self.functions.note_statements();
+        }
         let (statements, uses_last) = saved_code::with_last_variable(&statements);
         if uses_last || source.is_some_and(|source| source.contains(LAST_VALUE_VARIABLE)) {
             self.use_last_value(source.is_some());
@@ -111,6 +113,13 @@ impl Transcript {
         });
     }
 
+    /// Notes that the prompt has shown more of the value of the last entry than `print` does.
+    pub(super) fn note_shown_state(&mut self) {
+        if let Some(step) = self.steps.last_mut() {
+            step.has_shown_state = true;
+        }
+    }
+
     /// Records statements that the REPL has run on its own.
     pub(super) fn add_statements(&mut self, code: &str) {
         self.steps.push(Step {
@@ -122,7 +131,11 @@ impl Transcript {
 
     pub(super) fn add_command(&mut self, command: SavedCommand, outcome: &CommandOutcome) {
         let has_value = !outcome.value.is_unit();
-        let code = command.code.filter(|_| outcome.code == ExitCode::OK);
+        let code = if outcome.code == ExitCode::OK {
+            command.code
+        } else {
+            None
+        };
         let label = label_of(&command.text);
         if code.is_none() && !command.only_reads {
             match outcome.code {
@@ -137,7 +150,12 @@ impl Transcript {
 
         let yields_value = has_value && command.only_reads && code.is_some();
         if has_value {
-            self.set_last_value((!yields_value).then(|| outcome.value.clone()), command.hand_over);
+            let constant = if yields_value {
+                None
+            } else {
+                Some(outcome.value.clone())
+            };
+            self.set_last_value(constant, command.hand_over);
         }
         let comment = format!("// {}\n", one_line(&command.text));
         self.steps.push(Step {
@@ -164,7 +182,7 @@ impl Transcript {
         self.warnings.push(format!("{problem}, so the script throws"));
         self.steps.push(Step {
             label,
-            statements: format!("throw {};\n", saved_code::quoted(&problem)),
+            statements: format!("throw {};\n", string_literal(&problem)),
             ..Step::default()
         });
     }
@@ -205,10 +223,7 @@ impl Transcript {
             let label = &step.label;
             if masked != json || step.statements.split_whitespace().any(is_secret_name) {
                 let problem = format!("the value of {label} cannot be saved: it has a secret");
-                step.additions = format!(
-                    "let {LAST_VALUE_VARIABLE} = ();\nthrow {};\n",
-                    saved_code::quoted(&problem)
-                );
+                step.additions = format!("let {LAST_VALUE_VARIABLE} = ();\nthrow {};\n", string_literal(&problem));
                 self.warnings.push(format!("{problem}, so the script throws"));
             } else {
                 step.additions = format!("let {LAST_VALUE_VARIABLE} = {};\n", saved_code::literal(&json));
@@ -219,90 +234,47 @@ impl Transcript {
         step.additions.extend(last.hand_over.map(|code| code + "\n"));
     }
 
-    fn add_functions(&mut self, functions: Vec<SavedFunction>, label: &str) {
-        let is_new = |new: &&SavedFunction| self.functions.iter().all(|old| old.name != new.name);
-        let new_names: BTreeSet<String> = functions.iter().filter(is_new).map(|new| new.name.clone()).collect();
-        if !new_names.is_empty()
-            && self
-                .steps
-                .iter()
-                .any(|step| saved_code::calls(&step.statements, &new_names))
-        {
+    fn add_functions(&mut self, definitions: Vec<Definition>, label: &str) {
+        if self.functions.hides_callee(&definitions, self.statements()) {
             self.prepend_obstacle(label, "it hides a function that has been called");
         }
-
-        let is_replaced = |old: &&SavedFunction| {
-            let mut new = functions.iter();
-            new.any(|new| new.signature == old.signature && new.text != old.text)
-        };
-        let replaced = self.functions.iter().filter(is_replaced);
-        self.keep_definitions(replaced.map(|old| old.name.clone()).collect(), label);
-
-        for function in functions {
-            self.functions.retain(|old| old.signature != function.signature);
-            self.functions.push(function);
+        if let Some(count) = self.functions.add(definitions) {
+            self.steps.push(Step {
+                label: label.to_owned(),
+                replacements: Some(count),
+                ..Step::default()
+            });
         }
     }
 
-    /// Gives the steps so far their own copies of the functions that are about to be replaced, and of their callers.
-    fn keep_definitions(&mut self, mut names: BTreeSet<String>, label: &str) {
-        if names.is_empty() {
-            return;
-        }
-        while let Some(caller) = self
-            .functions
-            .iter()
-            .find(|function| !names.contains(&function.name) && saved_code::calls(&function.text, &names))
-        {
-            names.insert(caller.name.clone());
-        }
-
-        let codes = self.steps.iter().map(|step| &step.statements);
-        let mut codes = codes.chain(self.functions.iter().map(|function| &function.text));
-        if codes.any(|code| saved_code::keeps_function(code, &names)) {
-            self.prepend_obstacle(label, "it replaces a function that has been passed on");
-        }
-        if !self
-            .steps
-            .iter()
-            .any(|step| saved_code::calls(&step.statements, &names))
-        {
-            return;
-        }
-
-        self.replacements += 1;
-        let new_name = |name: String| (name.clone(), format!("{name}_v{}", self.replacements));
-        let new_names: HashMap<String, String> = names.into_iter().map(new_name).collect();
-        let renamed = |code: &str| saved_code::with_renamed_functions(code, &new_names);
-        for step in &mut self.steps {
-            step.statements = renamed(&step.statements);
-        }
-        let copies = self.functions.iter().filter(|old| new_names.contains_key(&old.name));
-        let copies: Vec<_> = copies
-            .flat_map(|old| saved_code::take_functions(&renamed(&old.text)).0)
-            .collect();
-        self.functions.extend(copies);
+    fn statements(&self) -> impl Iterator<Item = &str> + Clone {
+        self.steps.iter().map(|step| step.statements.as_str())
     }
 
     /// Returns the parts of the script in Rhai, each with the label of its entry.
-    fn parts(&self) -> impl Iterator<Item = (&str, String)> {
-        let functions = self
-            .functions
-            .iter()
-            .map(|function| (&*function.name, function.text.clone()));
-        functions.chain(self.steps.iter().map(|step| {
-            let statements = if step.has_value {
-                saved_code::with_printed_value(&step.statements, step.is_value_used)
-            } else {
-                step.statements.clone()
+    fn parts(&self) -> Vec<(&str, String)> {
+        let counter = self.functions.counter(self.statements());
+        let mut parts = self.functions.declarations(&counter);
+        for step in &self.steps {
+            let statements = match step.replacements {
+                Some(count) => format!("{counter}.set({count});\n"),
+                None if step.has_value => saved_code::with_printed_value(&step.statements, step.is_value_used),
+                None => step.statements.clone(),
             };
-            (&*step.label, statements + step.additions.as_str())
-        }))
+            parts.push((&step.label, statements + step.additions.as_str()));
+        }
+        parts
+    }
+
+    fn labels_of(&self, is_wanted: impl Fn(&Step) -> bool) -> Vec<String> {
+        let wanted = self.steps.iter().filter(|step| is_wanted(step));
+        wanted.map(|step| step.label.clone()).collect()
     }
 
     /// The label of the entry that has a line of the script in Rhai.
     fn label_at(&self, line: usize) -> Option<&str> {
-        let mut lines = self.parts().flat_map(|(label, code)| vec![label; code.lines().count()]);
+        let parts = self.parts().into_iter();
+        let mut lines = parts.flat_map(|(label, code)| vec![label; code.lines().count()]);
         lines.nth(line.checked_sub(1)?)
     }
 }
@@ -325,19 +297,22 @@ impl EntryRunner<'_> {
 
         let translated = steps.iter().filter_map(|step| {
             Some(SavedEntry {
+                label: step.label.clone(),
                 source: step.source.clone()?,
                 has_value: step.has_value,
                 is_value_used: step.is_value_used,
             })
         });
         let translated: Vec<SavedEntry> = translated.collect();
-        let is_other = |step: &Step| step.source.is_none() && (!step.is_comment || translated.is_empty());
-        let script = TRANSLATED_LANGUAGE.script(session.host(), path, &translated, steps.iter().any(is_other))?;
+        let is_other = |step: &&Step| step.source.is_none() && (!step.is_comment || translated.is_empty());
+        let other = steps.iter().find(is_other).map(|step| step.label.as_str());
+        let script = TRANSLATED_LANGUAGE.script(session.host(), path, &translated, other)?;
         let is_as_run = script.is_none();
-        let script = script.unwrap_or_else(|| transcript.parts().map(|(_, code)| code).collect());
+        let script = script.unwrap_or_else(|| transcript.parts().into_iter().map(|(_, code)| code).collect());
         atomic_file::create(path, &script, atomic_file::OWNER_ONLY)?;
 
-        output::eprintln(&format!("saved {} entries to '{}'", steps.len(), path.display()));
+        let count = steps.iter().filter(|step| step.replacements.is_none()).count();
+        output::eprintln(&format!("saved {count} entries to '{}'", path.display()));
         if is_as_run && let Some(error) = session.parse_error_of_script(&script) {
             let label = error.position().line().and_then(|line| transcript.label_at(line));
             let entry = label.unwrap_or("an entry");
@@ -347,16 +322,18 @@ impl EntryRunner<'_> {
             ));
         }
         transcript.warnings.iter().for_each(|warning| output::note(warning));
-        if steps.iter().any(|step| step.is_comment) {
-            output::note("the script does not repeat the reports of commands such as `:status`");
-        }
-        if !transcript.failed.is_empty() {
-            output::note("entries that failed are not saved, so the script lacks any effects that they had:");
-            transcript
-                .failed
-                .iter()
-                .for_each(|label| output::note(&format!("  {label}")));
-        }
+        note_entries(
+            "scripts cannot run these commands, so the script lacks their reports:",
+            &transcript.labels_of(|step| step.is_comment),
+        );
+        note_entries(
+            "the script uses `print` for these handles, which does not look up their rows or their state:",
+            &transcript.labels_of(|step| step.has_shown_state),
+        );
+        note_entries(
+            "entries that failed are not saved, so the script lacks any effects that they had:",
+            &transcript.failed,
+        );
         if session.host().is_paused() {
             output::note("the variables, functions and imports of the paused script are not saved");
         }
@@ -365,6 +342,14 @@ impl EntryRunner<'_> {
         }
         Ok(())
     }
+}
+
+/// Lists entries below a heading, if there are any.
+fn note_entries(heading: &str, labels: &[String]) {
+    if !labels.is_empty() {
+        output::note(heading);
+    }
+    labels.iter().for_each(|label| output::note(&format!("  {label}")));
 }
 
 /// Returns how messages name an entry.

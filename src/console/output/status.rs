@@ -13,6 +13,7 @@ use agencysh_logging::secrets::mask;
 use agencysh_natives::escape_control_characters;
 use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
+use nix::sys::stat::{SFlag, fstat};
 use nix::unistd::{getpgrp, tcgetpgrp};
 
 use super::{is_dumb_terminal, reserve_terminal, write_stderr};
@@ -81,15 +82,26 @@ impl StatusLine {
     }
 }
 
-/// Returns whether the output allows a status line. The reader of a pipe, such as `tee`, may write to the same
+/// Returns whether stderr can show a status line.
+fn has_terminal() -> bool {
+    stderr().is_terminal() && !is_dumb_terminal()
+}
+
+/// Returns whether the output allows a status line. The reader of a pipe, such as `less`, may write to the same
 /// terminal at any time.
 fn is_available() -> bool {
-    stdout().is_terminal() && stderr().is_terminal() && !is_dumb_terminal()
+    let kind = fstat(stdout()).map(|status| SFlag::from_bits_truncate(status.st_mode) & SFlag::S_IFMT);
+    has_terminal() && matches!(kind, Ok(SFlag::S_IFCHR | SFlag::S_IFREG))
 }
 
 /// Returns the list whose waits are shown; `None` if the output allows no status line.
 pub(crate) fn waits() -> Option<&'static Waits> {
     if is_available() { Some(&WAITS) } else { None }
+}
+
+/// As [`waits`], for the REPL. Its prompt has the terminal, so a reader of stdout can only be one such as `tee`.
+pub(crate) fn waits_at_prompt() -> Option<&'static Waits> {
+    if has_terminal() { Some(&WAITS) } else { None }
 }
 
 /// Starts the thread if necessary, and erases a line that no longer applies.

@@ -117,6 +117,17 @@ fn a_bracketed_paste_mixes_commands_and_code_until_one_fails() {
 }
 
 #[test]
+fn a_paste_runs_up_to_its_syntax_error() {
+    for language in ["rhai", "javascript"] {
+        let mut repl = Repl::start_with(&["--endpoint", "none"]);
+        repl.run(&format!(":language {language}"));
+        assert_contains(&paste(&mut repl, "let n = 1000;\nn += 1;\nn = (];\nn += 10;"), "error");
+        assert_contains(&repl.run("n"), "1001");
+        repl.leave();
+    }
+}
+
+#[test]
 fn a_long_paste_is_not_drawn_again_for_each_character() {
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.env_remove("NO_COLOR").args(["--endpoint", "none"]);

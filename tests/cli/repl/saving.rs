@@ -66,6 +66,15 @@ fn a_saved_script_has_the_last_values_the_commands_and_the_replaced_functions() 
             "2 6 8",
         ),
         (
+            "fn f() { 1 }\nlet g = [|| f(), Fn(`f`)]; eval(`f()`)\nfn f() { 2 }\n\
+             g[0].call() + g[1].call() + eval(`f()`)",
+            "1 6",
+        ),
+        (
+            "fn f(a, b) { return a - b + this; }\n0.f(5, 1)\nfn f(b, a) { a - b }\nfn f(b, a) { a * 2 }\nf(5, 1)",
+            "4 2",
+        ),
+        (
             ":set S/a '{\"b\": -1}'\n:set S/c x\\\\y\n:get S/a/b --json\n_ - 1\n:get S/c",
             "-1 -2 x\\y",
         ),
@@ -77,6 +86,10 @@ fn a_saved_script_has_the_last_values_the_commands_and_the_replaced_functions() 
         (
             ":language js\n5\nfunction prev() { return _last }\na = 1, 6\nprev()",
             "5 6 6",
+        ),
+        (
+            ":language js\nif (1 > 2) 3; else { 4 } // why\nfor (var i of [1, 2]) _last * i\ntry { 5 } finally { 6 }",
+            "4 8 5",
         ),
         (":language js\n:set a 4\n:get a\n_last / 8", "4 0.5"),
     ] {
@@ -91,14 +104,10 @@ fn save_names_the_entry_that_a_script_cannot_repeat() {
         (":set a 1\n:cas a 1 2", "`:cas a 1 2` cannot be saved"),
         ("if false || true { return; }", "return; }` cannot be saved"),
         ("max(1, 2)\nfn max(a, b) { 0 }", "it hides a function"),
-        ("fn f() { 1 }\nlet g = [|| f()];\nfn f() { 2 }", "cannot be saved"),
+        ("fn g() { max(1, 2) }\ng()\nfn max(a, b) { 0 }", "it hides a function"),
         (
             "agency::set(`S/password`, 1)\n:ls S\n_.len()",
             "`:ls S` cannot be saved: it has a secret",
-        ),
-        (
-            "fn f() { 1 }\nlet g = || f();\nfn f() { 2 }",
-            "`fn f() { 2 }` cannot be saved",
         ),
         (
             "let a = 1; throw 2\nlet b = a;",
@@ -116,6 +125,22 @@ fn save_names_the_entry_that_a_script_cannot_repeat() {
             "{session}"
         );
     }
+}
+
+#[test]
+fn save_names_the_entries_whose_results_the_script_lacks() {
+    let (messages, _) = save_and_run(&["1", ":status", "cluster::leader()"]);
+    assert_contains(&messages, "their reports:\r\n  `:status`");
+    assert_contains(&messages, "their state:\r\n  `cluster::leader()`");
+
+    let folder = Folder::new();
+    let mut repl = Repl::start_with(&["--simulated=1"]);
+    for entry in [":language js", "function f() {}", "f(); 1", "function f(a) {}", "2"] {
+        repl.run(entry);
+    }
+    let refusal = repl.run(&format!(":save {}", folder.path_of("a.js")));
+    assert_contains(&refusal, "with `function f(a) {}`, the entries do not form");
+    repl.leave();
 }
 
 #[test]

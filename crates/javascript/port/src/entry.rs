@@ -19,6 +19,12 @@ use crate::source::{JsSource, SourceEdit};
 use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child};
 use crate::{Finding, SessionNames, TranslateError, parser, wrapper};
 
+/// The variable for the value of a statement such as a loop.
+const KEPT_VALUE: &str = "last_value__";
+
+/// The number of places at which text is tried to be cut off before its syntax error. Each takes a parse.
+const MAX_CUTS: usize = 20;
+
 impl SessionNames {
     pub(crate) fn has_variable(&self, name: &str) -> bool {
         self.variables.iter().any(|variable| variable == name)
@@ -98,30 +104,48 @@ fn last_executed(body: &[Stmt]) -> Option<&Stmt> {
         .rfind(|stmt| !stmt.is_empty() && !matches!(stmt.kind, StmtKind::Function(_)))
 }
 
-/// Puts `return` before each expression whose value may be that of `body`.
-fn return_last_value(body: &[Stmt], edits: &mut Vec<SourceEdit>) {
+/// Calls `visit` with each statement whose value may be that of `body`, and with the statements around it.
+fn for_each_last(body: &[Stmt], visit: &mut dyn FnMut(&Stmt, &[Stmt])) {
     let Some(last) = last_executed(body) else { return };
     match &last.kind {
-        StmtKind::Debugger => return_after_pause(body, last, edits),
-        StmtKind::Block(body) => return_last_value(body, edits),
+        StmtKind::Block(body) => for_each_last(body, visit),
         StmtKind::If { then, otherwise, .. } => {
             for branch in std::iter::once(then).chain(otherwise) {
-                return_last_value(std::slice::from_ref(branch), edits);
+                for_each_last(std::slice::from_ref(branch), visit);
             }
         }
         StmtKind::Try { body, handler, .. } => {
-            return_last_value(body.statements(), edits);
-            return_last_value(handler.as_ref().map_or(&[], |handler| handler.body.statements()), edits);
+            for_each_last(body.statements(), visit);
+            for_each_last(handler.as_ref().map_or(&[], |handler| handler.body.statements()), visit);
         }
+        _ => visit(last, body),
+    }
+}
+
+/// Puts `return` before each expression whose value may be that of `body`.
+fn return_last_value(body: &[Stmt], edits: &mut Vec<SourceEdit>) {
+    for_each_last(body, &mut |last, body| match &last.kind {
+        StmtKind::Debugger => return_after_pause(body, last, edits),
         // A `return` would end the loop early, so the latest value is kept in a variable.
         _ if last.is_loop() || matches!(last.kind, StmtKind::Labeled(..)) => {
-            edits.push(insertion(last.span.start, "{ let last_value__; ".to_owned()));
+            edits.push(insertion(last.span.start, format!("{{ let {KEPT_VALUE}; ")));
             keep_values(last, edits);
-            edits.push(insertion(last.span.end, "; return last_value__; }".to_owned()));
+            edits.push(insertion(last.span.end, format!("; return {KEPT_VALUE}; }}")));
         }
         _ if has_value(last) => edits.push(insertion(last.span.start, "return ".to_owned())),
         _ => {}
-    }
+    });
+}
+
+/// Stores the value of `body` in [`KEPT_VALUE`].
+fn keep_last_value(body: &[Stmt], edits: &mut Vec<SourceEdit>) {
+    for_each_last(body, &mut |last, body| match &last.kind {
+        StmtKind::Debugger => {
+            let earlier = body.partition_point(|stmt| stmt.span.start < last.span.start);
+            keep_last_value(&body[..earlier], edits);
+        }
+        _ => keep_values(last, edits),
+    });
 }
 
 /// Returns the value of the statement before a final `debugger`, which has no value but must still pause.
@@ -143,10 +167,10 @@ fn return_after_pause(body: &[Stmt], debugger: &Stmt, edits: &mut Vec<SourceEdit
     }
 }
 
-/// Stores the value of each expression that is a statement of a loop.
+/// Stores the value of each expression that is a statement, such as those of a loop, in [`KEPT_VALUE`].
 fn keep_values(stmt: &Stmt, edits: &mut Vec<SourceEdit>) {
     if let StmtKind::Expr(value) = &stmt.kind {
-        edits.push(insertion(stmt.span.start, "last_value__ = (".to_owned()));
+        edits.push(insertion(stmt.span.start, format!("{KEPT_VALUE} = (")));
         edits.push(insertion(value.span.end, ")".to_owned()));
     }
     for_each_child(stmt, &mut |child| keep_values(child, edits));
@@ -173,9 +197,12 @@ pub fn is_valid(text: &str) -> bool {
 }
 
 /// Splits text after each line that ends a statement, as a shell reads it. Functions stay with the statement that
-/// follows them, since they may call each other. Text that is not JavaScript stays whole.
+/// follows them, since they may call each other. The statement with a syntax error stays with the rest of the text.
 pub fn split_entries(text: &str) -> Vec<&str> {
-    let Program { body, comments } = as_written(text);
+    let Program { body, comments } = match parser::parse(text) {
+        Ok(program) => program,
+        Err(error) => return split_before_error(text, error.offset),
+    };
     let is_in_comment = |at: usize| {
         comments
             .iter()
@@ -199,24 +226,57 @@ pub fn split_entries(text: &str) -> Vec<&str> {
     entries
 }
 
-/// Lets an entry print its value, and store it as `_last` if it `is_kept`. That needs a final expression; without one,
-/// the value is not printed, and `None` says that it cannot be kept.
-pub fn with_printed_value(entry: &str, is_kept: bool) -> Option<String> {
-    let program = as_written(entry);
-    let last = last_executed(&program.body)?;
-    let StmtKind::Expr(expr) = &last.kind else {
-        return (!is_kept).then(|| entry.to_owned());
+/// Splits off the statements that end before the line of a syntax error, and would have run if they had been typed.
+fn split_before_error(text: &str, error_offset: usize) -> Vec<&str> {
+    let indentation = |line: &str| line.len() - line.trim_start_matches([' ', '\t']).len();
+    let first_line = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
+    // A line that is indented further belongs to an earlier one.
+    let may_begin_statement = |at: &usize| {
+        let rest = &text[*at..];
+        indentation(rest) <= indentation(first_line) && !rest.starts_with(['\r', '\n'])
     };
 
-    let (before, after) = (&entry[..last.span.start], &entry[last.span.end..]);
-    let value = entry[last.span.start..last.span.end].trim_end_matches(';');
-    Some(if is_kept {
-        format!("{before}{LAST_VALUE_VARIABLE} = ({value});\nprint({LAST_VALUE_VARIABLE});{after}")
-    } else if matches!(expr.kind, ExprKind::Sequence(_)) {
-        format!("{before}print(({value}));{after}")
-    } else {
-        format!("{before}print({value});{after}")
-    })
+    let line_starts = text.rmatch_indices('\n').map(|(at, _)| at + 1);
+    let cuts = line_starts
+        .skip_while(|at| *at > error_offset)
+        .filter(may_begin_statement);
+    let has_statements = |at: &usize| !as_written(&text[..*at]).body.is_empty();
+    let Some(cut) = cuts.take(MAX_CUTS).find(has_statements) else {
+        return vec![text.trim()];
+    };
+
+    let mut entries = split_entries(&text[..cut]);
+    entries.push(text[cut..].trim());
+    entries
+}
+
+/// Lets an entry print its value, and store it as `_last` if it `is_kept`.
+pub fn with_printed_value(entry: &str, is_kept: bool) -> String {
+    let printed = |value: &str| {
+        if is_kept {
+            format!("print({LAST_VALUE_VARIABLE} = {value});")
+        } else {
+            format!("print({value});")
+        }
+    };
+
+    let program = as_written(entry);
+    if let Some(last) = last_executed(&program.body)
+        && let StmtKind::Expr(expr) = &last.kind
+        && !matches!(expr.kind, ExprKind::Sequence(_))
+    {
+        let Span { start, end } = last.span;
+        let value = entry[start..end].trim_end_matches(';');
+        return format!("{}{}{}", &entry[..start], printed(value), &entry[end..]);
+    }
+
+    let mut edits = Vec::new();
+    keep_last_value(&program.body, &mut edits);
+    let mut statements = entry.to_owned();
+    for (span, text) in edits.iter().rev() {
+        statements.insert_str(span.start, text);
+    }
+    format!("var {KEPT_VALUE};\n{statements}\n{}", printed(KEPT_VALUE))
 }
 
 /// Joins the entries of a session to one program. `None` if that would mean something else, as it does if a function

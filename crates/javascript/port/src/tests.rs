@@ -410,6 +410,18 @@ fn pasted_text_is_split_after_each_statement_but_a_function() {
 }
 
 #[test]
+fn the_statements_before_a_syntax_error_are_entries_of_their_own() {
+    for entries in [
+        &["a()", "b()", "var c = ];\nd()"][..],
+        &["a()", "if (a) {\nb()\n\nc(])\n}\nd()"],
+        &["a()", "list\n  .map(f)\n  .join(])"],
+        &["// why\na(])\nb()"],
+    ] {
+        assert_eq!(split_entries(&entries.join("\n")), entries);
+    }
+}
+
+#[test]
 fn a_translation_obeys_the_deadline_and_the_memory_limit() {
     let source = "f([1, 2, 3], function (a) { return a + 1; });\n".repeat(100_000);
     let search = Search {

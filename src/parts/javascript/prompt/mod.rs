@@ -197,14 +197,26 @@ impl PromptLanguage for JavaScript {
     }
 
     /// A file `*.js` gets the entries as they were typed, and any other their port.
-    fn script(&self, host: &Host, file: &Path, entries: &[SavedEntry], has_others: bool) -> io::Result<Option<String>> {
-        let program = if has_others { None } else { program_of(entries) };
+    fn script(
+        &self,
+        host: &Host,
+        file: &Path,
+        entries: &[SavedEntry],
+        other: Option<&str>,
+    ) -> io::Result<Option<String>> {
+        let program = match other {
+            Some(label) => Err(label),
+            None => program_of(entries),
+        };
         if is_javascript(file) {
-            let problem = "the entries do not form one program in JavaScript; save them under a name with .rhai";
-            return program.map(Some).ok_or_else(|| io::Error::other(problem));
+            return program.map(Some).map_err(|label| {
+                io::Error::other(format!(
+                    "with {label}, the entries do not form one program in JavaScript; save them under a name with .rhai"
+                ))
+            });
         }
 
-        let port = program.and_then(|text| host.ported(&text));
+        let port = program.ok().and_then(|text| host.ported(&text));
         if port.is_none() && !entries.is_empty() {
             output::note("the entries cannot be ported as one program, so each stays JavaScript in js::execute_script");
         }
@@ -280,24 +292,31 @@ impl PromptLanguage for JavaScript {
     }
 }
 
-/// Joins entries to a program that prints their values; `None` if none has their meaning.
-fn program_of(entries: &[SavedEntry]) -> Option<String> {
-    let declaration = entries.iter().any(|entry| entry.source.contains(LAST_VALUE_VARIABLE));
-    let mut sources = Vec::from_iter(declaration.then(|| format!("var {LAST_VALUE_VARIABLE};")));
+/// Joins entries to a program that prints their values. Fails with the label of the first that does not fit in.
+fn program_of(entries: &[SavedEntry]) -> Result<String, &str> {
+    let uses_last = |entry: &SavedEntry| entry.source.contains(LAST_VALUE_VARIABLE);
     // A function may use the last value at any later time.
-    let has_function = |source: &str| source.contains("function") || source.contains("=>");
-    let mut users = entries
-        .iter()
-        .filter(|entry| entry.source.contains(LAST_VALUE_VARIABLE));
-    let keeps_all = users.any(|entry| has_function(&entry.source));
+    let has_function = |entry: &SavedEntry| entry.source.contains("function") || entry.source.contains("=>");
+    let keeps_all = entries.iter().any(|entry| uses_last(entry) && has_function(entry));
+
+    let mut sources = Vec::new();
     for entry in entries {
         sources.push(if entry.has_value {
-            with_printed_value(&entry.source, entry.is_value_used || keeps_all)?
+            with_printed_value(&entry.source, entry.is_value_used || keeps_all)
         } else {
             entry.source.clone()
         });
     }
-    join_entries(&sources)
+
+    let Some(program) = join_entries(&sources) else {
+        let counts: Vec<usize> = (1..entries.len()).collect();
+        let culprit = counts.partition_point(|&count| join_entries(&sources[..count]).is_some());
+        return Err(&entries[culprit].label);
+    };
+    if entries.iter().any(uses_last) {
+        return Ok(format!("var {LAST_VALUE_VARIABLE};\n{program}"));
+    }
+    Ok(program)
 }
 
 /// Translates the next input of a session as `port` would write it.

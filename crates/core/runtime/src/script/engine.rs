@@ -49,18 +49,27 @@ impl ReplInput {
         token
     }
 
-    /// Returns whether the `_` at `position` is the last value; before `=>` it is the default case of a `switch`.
+    /// Returns whether the `_` at `position` is the last value.
     fn is_last_value(&self, position: Position) -> bool {
         let text = lock(&self.0);
         let (Some(text), Some(line)) = (&*text, position.line()) else {
             return false;
         };
+
         // Lines and columns count from 1, so skipping as many characters as the column also skips the `_`.
-        let from_line = text.split_inclusive('\n').skip(line - 1).flat_map(str::chars);
-        let after = from_line.skip(position.position().unwrap_or_default());
-        let next: String = after.skip_while(|letter| letter.is_whitespace()).take(2).collect();
-        next != "=>"
+        let line_start: usize = text.split_inclusive('\n').take(line - 1).map(str::len).sum();
+        let mut after = text[line_start..].chars();
+        after
+            .by_ref()
+            .take(position.position().unwrap_or_default())
+            .for_each(drop);
+        is_last_value_before(after.as_str())
     }
+}
+
+/// Returns whether a `_` that this code follows is the last value; before `=>` it is the default case of a `switch`.
+pub fn is_last_value_before(code: &str) -> bool {
+    !code.trim_start().starts_with("=>")
 }
 
 /// Builds an engine that has all the settings that matter for parsing, but no functions.
