@@ -45,7 +45,7 @@ pub(crate) trait Profile: Debug + Sync {
         ".agencyshrc"
     }
 
-    /// Returns whether a terminal shows long waits in a status line.
+    /// Returns whether a terminal shows long waits in a status line, also outside of the REPL.
     fn shows_waits(&self) -> bool {
         true
     }

@@ -71,7 +71,33 @@ fn a_pipe_gets_no_status_line() {
 }
 
 #[test]
-fn arangosh_has_no_status_line() {
+fn a_wait_is_shown_if_stdout_is_a_file_and_at_every_prompt() {
+    for (line, entry) in [
+        (r#""$0" eval "$1" > record"#, None),
+        (r#""$0" --endpoint none | cat"#, Some(":load wait.rhai")),
+        ("./arangosh --server.endpoint none", Some(":load wait.rhai")),
+    ] {
+        let folder = Folder::new();
+        folder.file("wait.rhai", format!("{WAIT}; exit(0)"));
+        let program = env!("CARGO_BIN_EXE_agencysh");
+        std::os::unix::fs::symlink(program, folder.path().join("arangosh")).unwrap();
+
+        let mut command = Command::new("sh");
+        command.args(["-c", line, program, WAIT]).current_dir(folder.path());
+        command.env("TERM", "xterm").env("HOME", folder.path());
+        let mut terminal = Terminal::spawn(command);
+        if let Some(entry) = entry {
+            terminal.expect("> ");
+            terminal.send(format!("{entry}\r").as_bytes());
+        }
+        terminal.expect(" s for the last shards");
+        folder.file("go", "");
+        assert_eq!(terminal.wait().1, Some(0), "{line}");
+    }
+}
+
+#[test]
+fn a_script_under_the_name_arangosh_has_no_status_line() {
     let folder = Folder::new();
     let arangosh = folder.path().join("arangosh");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_agencysh"), &arangosh).unwrap();
