@@ -143,6 +143,11 @@ pub fn is_secret_name(name: &str) -> bool {
     SECRET_NAMES.iter().any(|secret| letters.clone().eq(secret.bytes()))
 }
 
+/// Returns whether a path leads to a secret, or to a part of one.
+pub fn has_secret_name(path: &str) -> bool {
+    path.split('/').any(is_secret_name)
+}
+
 /// Strips the section from the name of an option, and the parents from a path.
 fn unqualified_name(name: &str) -> &str {
     if let Some((section, option)) = name.split_once('.')
@@ -198,7 +203,7 @@ pub const ROW_VALUE: &str = "value";
 
 /// Returns whether a member, with its text if it is a string, makes the [`ROW_VALUE`] of its map a secret.
 pub fn names_secret_row(key: &str, text: Option<&str>) -> bool {
-    ["name", "path"].contains(&key) && text.is_some_and(is_secret_name)
+    ["name", "path"].contains(&key) && text.is_some_and(has_secret_name)
 }
 
 /// Replaces the secrets in a value that has this name. An array may be a command line.

@@ -1,6 +1,6 @@
 //! Finds the values of a tree by a path with wildcards.
 
-use agencysh_logging::secrets::is_secret_name;
+use agencysh_logging::secrets::has_secret_name;
 use agencysh_store::{Value, segments};
 
 use crate::check_room;
@@ -41,11 +41,11 @@ impl<'a> TreePattern<'a> {
         Ok(Self {
             is_absolute,
             keys,
-            is_secret: is_secret_name,
+            is_secret: has_secret_name,
         })
     }
 
-    /// Replaces the test for secrets, which by default looks only at the last key of a path.
+    /// Replaces the test for secrets, which by default looks only at the names of the keys.
     #[must_use]
     pub fn with_secrets(self, is_secret: fn(&str) -> bool) -> Self {
         Self { is_secret, ..self }
@@ -72,15 +72,20 @@ impl<'a> TreePattern<'a> {
 
     /// As [`Self::select_in_agency`], for any tree. A relative path begins at its top, unless it is an agency's.
     pub(crate) fn select(&self, run: &Run, tree: &Value) -> Result<Array> {
-        // A database may have that name, too.
-        let is_alone = tree.as_object().is_some_and(|members| members.len() == 1);
-        let root = tree.get(AGENCY_ROOT);
-        let is_agency = root.is_some_and(|root| is_alone || root.get("Plan").is_some());
-        if is_agency && self.keys.first() != Some(&AGENCY_ROOT) {
-            self.select_in_agency(run, tree)
-        } else {
-            self.select_below(run, tree)
+        let Some(root) = tree.get(AGENCY_ROOT) else {
+            return self.select_below(run, tree);
+        };
+        if root.get("Plan").is_some() && self.keys.first() != Some(&AGENCY_ROOT) {
+            return self.select_in_agency(run, tree);
         }
+
+        // Any key may have that name. If it is alone, it may also be the root of an agency without a cluster.
+        let matches = self.select_below(run, tree)?;
+        let is_alone = tree.as_object().is_some_and(|members| members.len() == 1);
+        if matches.is_empty() && is_alone {
+            return self.select_in_agency(run, tree);
+        }
+        Ok(matches)
     }
 
     fn select_below(&self, run: &Run, start: &Value) -> Result<Array> {
