@@ -107,7 +107,8 @@ function createPage(root, source) {
     const links = viewLinks(VIEWS);
     const footer = timeline();
 
-    const openView = memoized((create, _subject) => {
+    // the second input, the name of a server or collection, only makes the view begin anew
+    const openView = memoized(create => {
         const view = create();
         const hadFocus = main.contains(document.activeElement);
         main.replaceChildren(view.node);
