@@ -91,7 +91,7 @@ pub(crate) fn write_bytes(bytes: &[u8]) {
         return;
     }
 
-    let Err(error) = status::erased_for(bytes, || stream::write_all(io::stdout().lock(), bytes)) else {
+    let Err(error) = status::erased_for_stdout(bytes, || stream::write_all(io::stdout().lock(), bytes)) else {
         return;
     };
     match error.kind() {

@@ -5,7 +5,7 @@
 
 use std::io::{IsTerminal, stderr, stdout};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, Once};
+use std::sync::{LazyLock, Mutex, Once};
 use std::time::{Duration, Instant};
 
 use agencysh_control::Waits;
@@ -90,8 +90,16 @@ fn has_terminal() -> bool {
 /// Returns whether the output allows a status line. The reader of a pipe, such as `less`, may write to the same
 /// terminal at any time.
 fn is_available() -> bool {
-    let kind = fstat(stdout()).map(|status| SFlag::from_bits_truncate(status.st_mode) & SFlag::S_IFMT);
-    has_terminal() && matches!(kind, Ok(SFlag::S_IFCHR | SFlag::S_IFREG))
+    has_terminal() && (stdout().is_terminal() || is_stdout_a_file())
+}
+
+/// Returns whether nothing that is written to stdout can reach the terminal. That includes `/dev/null`.
+fn is_stdout_a_file() -> bool {
+    static IS_FILE: LazyLock<bool> = LazyLock::new(|| {
+        let kind = fstat(stdout()).map(|status| SFlag::from_bits_truncate(status.st_mode) & SFlag::S_IFMT);
+        matches!(kind, Ok(SFlag::S_IFCHR | SFlag::S_IFREG)) && !stdout().is_terminal()
+    });
+    *IS_FILE
 }
 
 /// Returns the list whose waits are shown; `None` if the output allows no status line.
@@ -146,6 +154,15 @@ pub(crate) fn hidden<T>(prompt: impl FnOnce() -> T) -> T {
     let result = prompt();
     IS_LINE_IN_USE.store(false, Ordering::SeqCst);
     result
+}
+
+/// As [`erased_for`], for bytes that go to stdout.
+pub(super) fn erased_for_stdout<T>(bytes: &[u8], write: impl FnOnce() -> T) -> T {
+    if is_stdout_a_file() {
+        write()
+    } else {
+        erased_for(bytes, write)
+    }
 }
 
 /// Erases the line, and calls `write` for these bytes before it is drawn again.

@@ -73,7 +73,7 @@ fn a_pipe_gets_no_status_line() {
 #[test]
 fn a_wait_is_shown_if_stdout_is_a_file_and_at_every_prompt() {
     for (line, entry) in [
-        (r#""$0" eval "$1" > record"#, None),
+        (r#""$0" eval "term::write(\`a\`); $1" > record"#, None),
         (r#""$0" --endpoint none | cat"#, Some(":load wait.rhai")),
         ("./arangosh --server.endpoint none", Some(":load wait.rhai")),
     ] {
