@@ -7,6 +7,7 @@ use rustyline::{Cmd, ConditionalEventHandler, Event, EventContext, KeyCode, KeyE
 
 use super::command::ReplCommand;
 use super::tokens::{TokenKind, tokenize};
+use crate::parts::commands::TRANSLATED_LANGUAGE;
 
 const INDENT: &str = "    ";
 
@@ -65,7 +66,12 @@ impl ConditionalEventHandler for Indentation {
             return Some(Cmd::Complete);
         }
 
-        Some(Cmd::Insert(1, format!("\n{}", INDENT.repeat(depth(text)?))))
+        let depth = depth(text)?;
+        // A bracket in a regular expression opens nothing, so the validator has to decide.
+        if text.contains('/') && !TRANSLATED_LANGUAGE.has_open_end(text) {
+            return None;
+        }
+        Some(Cmd::Insert(1, format!("\n{}", INDENT.repeat(depth))))
     }
 }
 
