@@ -51,11 +51,16 @@ pub(crate) trait PromptLanguage: Sync {
 
     // Running it
 
-    /// Returns the Rhai that runs an entry; `None` if the entry is Rhai itself.
+    /// Returns the Rhai that runs an entry, which may be the text of a `file`; `None` if the entry is Rhai itself.
     ///
     /// # Errors
     /// The entry is invalid.
-    fn translate(&self, _session: &PromptSession, _entry: &str) -> Result<Option<TranslatedEntry>, HostError> {
+    fn translate(
+        &self,
+        _session: &PromptSession,
+        _entry: &str,
+        _file: Option<&Path>,
+    ) -> Result<Option<TranslatedEntry>, HostError> {
         Ok(None)
     }
 

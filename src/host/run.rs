@@ -12,7 +12,7 @@ use agencysh_runtime::failures::Failures;
 use agencysh_runtime::language::{Language, missing_translator};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
-use agencysh_runtime::script::read_script;
+use agencysh_runtime::script::{read_script, read_script_lossy};
 use rhai::{AST, Dynamic, Scope};
 use serde::de::DeserializeOwned;
 
@@ -87,6 +87,9 @@ impl Host {
     #[expect(clippy::disallowed_methods, reason = "the host names the script")]
     pub(crate) fn source_text(&self, path: &Path) -> Result<String, HostError> {
         self.context.check_script_path(path).map_err(ScriptError::from)?;
+        if self.builder.reads_as_javascript(path) {
+            return Ok(read_script_lossy(path)?);
+        }
         Ok(read_script(path)?)
     }
 

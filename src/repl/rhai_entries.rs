@@ -32,8 +32,8 @@ pub(super) fn may_return(code: &str) -> bool {
 
 /// Splits code after each line that ends a statement with a semicolon, or that would have needed one.
 ///
-/// A script may call a function above its definition, and its `return` must skip the remaining lines. So code that is
-/// valid as a script, and has either, stays whole.
+/// A script may call a function above its definition, so a valid one that has any stays whole. A `return` must skip the
+/// remaining lines, so they stay with it.
 pub(super) fn split(code: &str) -> Vec<&str> {
     let mut tokens = tokenize(code);
     tokens.retain(|token| !token.is_trivia());
@@ -67,13 +67,16 @@ pub(super) fn split(code: &str) -> Vec<&str> {
         }
     }
     add_starts_without_semicolon(&parsed, &mut starts);
-    if starts.is_empty() && (tokens.iter().any(|token| token.text(code) == "fn") || may_return(&parsed)) {
+    if starts.is_empty() && tokens.iter().any(|token| token.text(code) == "fn") {
         return vec![code];
     }
 
     starts.extend(after_semicolons);
     starts.extend([0, code.len()]);
     starts.sort_unstable();
+    if let Some(at) = starts.windows(2).position(|pair| may_return(&parsed[pair[0]..pair[1]])) {
+        starts.drain(at + 1..starts.len() - 1);
+    }
     starts
         .windows(2)
         .map(|pair| code[pair[0]..pair[1]].trim_end())
@@ -119,6 +122,7 @@ mod tests {
             ],
             &["f();\nfn f() {}\nf();"],
             &["if a || b { return; }\nf();\ng();"],
+            &["let a = 1", "if a { return; }\nf();\ng()\nh()"],
             &["let a = || { return 1; };", "a.call()\n/* open\n"],
             &["if a {\nf()\ng()\n}"],
         ] {

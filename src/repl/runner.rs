@@ -211,24 +211,35 @@ impl<'o> EntryRunner<'o> {
             return ControlFlow::Continue(());
         }
 
-        let text = self.session.borrow().host().script_text(file);
+        let session = self.session.borrow();
+        let language = session.language;
+        let names_language = LANGUAGES.iter().any(|language| language.is_source_file(file));
+        let is_as_typed = !names_language || language.is_source_file(file);
+        let text = if is_as_typed {
+            session.host().source_text(file)
+        } else {
+            session.host().script_text(file)
+        };
+        drop(session);
         let text = match text {
             Ok(text) => text,
             Err(error) => return self.finish(Err(error), show),
         };
 
-        let names_language = LANGUAGES.iter().any(|language| language.is_source_file(file));
-        if !names_language {
-            let language = self.session.borrow().language;
-            let translated = language.translate(&self.session.borrow(), &text);
+        if is_as_typed {
+            // The paths in a file such as the init file begin in the working directory, like typed ones.
+            let origin = if names_language { Some(file) } else { None };
+            let translated = language.translate(&self.session.borrow(), &text, origin);
             if let Some(translated) = translated.transpose() {
+                self.transcript.note_modules(&text, origin);
                 return self.run_translated(&text, translated, show);
             }
-            if !self.accepts_file(file, &text) {
-                return ControlFlow::Continue(());
-            }
+        }
+        if !names_language && !self.accepts_file(file, &text) {
+            return ControlFlow::Continue(());
         }
 
+        self.transcript.note_modules(&text, Some(file));
         let mut session = self.session.borrow_mut();
         let compiles = session.parse_error(&text).is_none();
         let result = session.run_file(file, &text);
@@ -286,7 +297,8 @@ impl<'o> EntryRunner<'o> {
             && !interrupt::is_pressed()
         {
             self.has_more_entries = entries.peek().is_some();
-            let translated = language.translate(&self.session.borrow(), entry);
+            self.transcript.note_modules(entry, None);
+            let translated = language.translate(&self.session.borrow(), entry, None);
             match translated.transpose() {
                 Some(translated) => self.run_translated(entry, translated, &show)?,
                 None => self.run_entry(entry, None, &show)?,
@@ -324,10 +336,11 @@ impl<'o> EntryRunner<'o> {
         };
 
         if let Some(declaration) = entry.declaration {
-            let result = self.session.borrow_mut().eval_aside(declaration.code);
-            if result.is_err() {
+            let mut result = self.session.borrow_mut().eval_aside(declaration.code);
+            let Ok(outcome) = &mut result else {
                 return self.finish(result, show);
-            }
+            };
+            outcome.value = Dynamic::UNIT;
             self.transcript
                 .add_entry(declaration.code, Some(declaration.source), &result);
         }
@@ -382,6 +395,9 @@ impl<'o> EntryRunner<'o> {
     /// Reloads the modules that have been edited, and names them. Returns false if one has failed.
     fn reload_changed_modules(&mut self) -> bool {
         let reloaded = self.session.borrow().reload_changed_modules();
+        for module in reloaded.loaded.iter().chain(&reloaded.dropped) {
+            self.transcript.note_reload(module);
+        }
         if !reloaded.loaded.is_empty() {
             output::note(&format!("note: reloaded {}", reloaded.loaded.join(", ")));
         }

@@ -10,7 +10,7 @@ use super::tokens::{Token, last_value_offsets, tokenize};
 /// The words with which a statement begins that may not be an expression.
 const STATEMENT_WORDS: [&str; 8] = ["do", "for", "if", "loop", "switch", "try", "while", "{"];
 
-pub(super) fn code_tokens(code: &str) -> Vec<Token> {
+fn code_tokens(code: &str) -> Vec<Token> {
     tokenize(code).into_iter().filter(|token| !token.is_trivia()).collect()
 }
 
@@ -24,6 +24,16 @@ pub(super) fn with_last_variable(code: &str) -> (String, bool) {
     let tokens = tokenize(&changed);
     let is_used = tokens.iter().any(|token| token.text(&changed) == LAST_VALUE_VARIABLE);
     (changed, is_used)
+}
+
+/// Returns the paths after `import` and `require(`, in either language.
+pub(super) fn module_paths(code: &str) -> Vec<&str> {
+    let texts: Vec<&str> = code_tokens(code).iter().map(|token| token.text(code)).collect();
+    let literals = texts.windows(3).filter_map(|near| match *near {
+        ["import", path, _] | ["require", "(", path] => Some(path),
+        _ => None,
+    });
+    literals.map(|path| path.trim_matches(['"', '\'', '`'])).collect()
 }
 
 /// Lets statements print the value of the last one, and store it as the last value if it `is_kept`.

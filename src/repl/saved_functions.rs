@@ -6,11 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
+use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
 
-use super::saved_code::{code_tokens, terminated};
+use super::saved_code::terminated;
 
 const COUNTER: &str = "REPLACEMENTS";
+
+/// The name of a function, and its number of arguments.
+type Callee = (String, usize);
 
 /// One definition of a function.
 pub(super) struct Definition {
@@ -27,6 +30,12 @@ pub(super) struct Definition {
     since: usize,
     /// Whether any statements have run since.
     may_have_run: bool,
+}
+
+impl Definition {
+    fn callee(&self) -> Callee {
+        (self.name.clone(), self.parameters.len())
+    }
 }
 
 /// The definitions of each function in the order of the session. None is without one.
@@ -78,24 +87,24 @@ impl SavedFunctions {
         }
     }
 
-    /// Returns whether statements may have called a function of the same name as a new one, such as a built-in one.
-    pub(super) fn hides_callee<'a>(&'a self, new: &[Definition], statements: impl Iterator<Item = &'a str>) -> bool {
-        let own: BTreeSet<&str> = self.functions.iter().flatten().map(|old| old.name.as_str()).collect();
-        let mut new_names: BTreeSet<&str> = new.iter().map(|definition| definition.name.as_str()).collect();
-        new_names.retain(|name| !own.contains(name));
-        if new_names.is_empty() {
+    /// Returns whether statements may have made a call that a new function would take, as from a built-in one.
+    pub(super) fn hides_callee<'a>(&self, new: &[Definition], statements: impl Iterator<Item = &'a str>) -> bool {
+        let added = new.iter().filter(|new| !self.indexes.contains_key(&new.signature));
+        let added: BTreeSet<Callee> = added.map(Definition::callee).collect();
+        if added.is_empty() {
             return false;
         }
 
         let mut called = BTreeSet::new();
-        let mut pending: Vec<&str> = statements.flat_map(callees).collect();
-        while let Some(name) = pending.pop() {
-            if called.insert(name) {
-                let definitions = self.functions.iter().flatten().filter(|old| old.name == name);
+        let mut pending: Vec<Callee> = statements.flat_map(callees).collect();
+        while let Some(callee) = pending.pop() {
+            if !called.contains(&callee) {
+                let definitions = self.functions.iter().flatten().filter(|old| old.callee() == callee);
                 pending.extend(definitions.flat_map(|old| callees(&old.text)));
+                called.insert(callee);
             }
         }
-        !called.is_disjoint(&new_names)
+        !called.is_disjoint(&added)
     }
 
     /// Returns a name for the counter that is not in use, as it would be after `:load` of a saved script.
@@ -155,12 +164,16 @@ fn with_branches(definitions: &[Definition], last: &Definition, counter: &str) -
     code
 }
 
-/// Returns the names that code calls, apart from those of modules.
-fn callees(code: &str) -> Vec<&str> {
-    let mut texts = vec![""];
-    texts.extend(code_tokens(code).iter().map(|token| token.text(code)));
-    let calls = texts.windows(3).filter(|near| near[0] != "::" && near[2] == "(");
-    calls.map(|near| near[1]).collect()
+/// Returns the calls in code, apart from those of modules.
+fn callees(code: &str) -> Vec<Callee> {
+    let index = ScriptIndex::new(code.to_owned());
+    let calls = index.names.iter().filter_map(|name| match &name.target {
+        NameTarget::Function(callee) | NameTarget::Unknown(callee) => {
+            Some((callee.clone(), index.argument_count(&name.range)?))
+        }
+        _ => None,
+    });
+    calls.collect()
 }
 
 /// Cuts the functions out of code, and returns them with the remaining statements.

@@ -3,7 +3,7 @@
 //! The script has the functions, followed by a *step* for each entry. A step prints the value that the prompt has
 //! shown. At an *obstacle*, which no script can repeat, it throws instead of going astray.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use agencysh_client::truncated;
 use agencysh_logging::secrets::{MASK, is_secret_name, mask, mask_json, mask_source};
@@ -75,6 +75,8 @@ pub(super) struct Transcript {
     last_value: Option<LastValue>,
     /// The labels of the entries that have failed while they ran.
     failed: Vec<String>,
+    /// The labels of the entries that import a file by a relative path, each with the directory where that begins.
+    importers: Vec<(String, PathBuf)>,
     /// The ways in which the script differs from the session.
     warnings: Vec<String>,
 }
@@ -117,6 +119,29 @@ impl Transcript {
     pub(super) fn note_shown_state(&mut self) {
         if let Some(step) = self.steps.last_mut() {
             step.has_shown_state = true;
+        }
+    }
+
+    /// Notes whether an entry, which may be the text of a `file`, imports any of the files around it.
+    pub(super) fn note_modules(&mut self, code: &str, file: Option<&Path>) {
+        let directory = directory_of(file.unwrap_or(Path::new("")));
+        let is_there = |path: &str| {
+            let mut names = ["", ".rhai", ".js"]
+                .map(|extension| format!("{path}{extension}"))
+                .into_iter();
+            Path::new(path).is_relative() && names.any(|name| directory.join(name).is_file())
+        };
+        if saved_code::module_paths(code).into_iter().any(is_there) {
+            let entry = file.map_or(code.to_owned(), |file| format!(":load {}", file.display()));
+            self.importers.push((label_of(&entry), directory));
+        }
+    }
+
+    /// Notes that the session has picked up an edit of a module.
+    pub(super) fn note_reload(&mut self, module: &str) {
+        let warning = format!("{module} has been reloaded, but all entries of the script get its latest version");
+        if !self.warnings.contains(&warning) {
+            self.warnings.push(warning);
         }
     }
 
@@ -322,6 +347,13 @@ impl EntryRunner<'_> {
             ));
         }
         transcript.warnings.iter().for_each(|warning| output::note(warning));
+        let own_directory = directory_of(path);
+        for (label, directory) in transcript.importers.iter().filter(|(_, other)| *other != own_directory) {
+            let directory = directory.display();
+            output::note(&format!(
+                "{label} imports from '{directory}', so the script has to be in that directory"
+            ));
+        }
         note_entries(
             "scripts cannot run these commands, so the script lacks their reports:",
             &transcript.labels_of(|step| step.is_comment),
@@ -342,6 +374,12 @@ impl EntryRunner<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns the directory of a file in a form that can be compared; for an empty path, the working directory.
+fn directory_of(file: &Path) -> PathBuf {
+    let directory = Path::new(".").join(file.parent().unwrap_or(file));
+    directory.canonicalize().unwrap_or(directory)
 }
 
 /// Lists entries below a heading, if there are any.

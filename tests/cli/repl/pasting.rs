@@ -128,6 +128,16 @@ fn a_paste_runs_up_to_its_syntax_error() {
 }
 
 #[test]
+fn a_return_skips_the_rest_of_a_paste_in_javascript() {
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.run(":language javascript");
+    paste(&mut repl, "var n = 1000\nif (n) return;\nn += 10");
+    // This also has a bracket that opens nothing.
+    assert_contains(&repl.run("n + 'a{'.search(/{/)"), "1001");
+    repl.leave();
+}
+
+#[test]
 fn a_long_paste_is_not_drawn_again_for_each_character() {
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.env_remove("NO_COLOR").args(["--endpoint", "none"]);

@@ -10,6 +10,7 @@ fn save_and_run(entries: &[&str]) -> (String, String) {
     home.file(".agencyshrc", "let initial = 7;");
     home.file("one.rhai", "/// The number.\nfn n() { 1 }");
     home.file("two.rhai", "fn n() { 2 }");
+    home.file("three.js", "function n() { return 3; }\nvar m = 4;");
     let directory = home.path().to_owned();
     let mut repl = Repl::at_home(home, |command| {
         command.current_dir(directory);
@@ -91,6 +92,15 @@ fn a_saved_script_has_the_last_values_the_commands_and_the_replaced_functions() 
             ":language js\nif (1 > 2) 3; else { 4 } // why\nfor (var i of [1, 2]) _last * i\ntry { 5 } finally { 6 }",
             "4 8 5",
         ),
+        (":language js\nvar a = 1\nif (a) return;\na + 1", "2"),
+        (
+            ":language js\nvar f = () => 1\nf()\nfunction f() { return 2 }\nf()",
+            "1 2",
+        ),
+        (":language js\n1\n_.uniq([_last, 1]).length", "1 1"),
+        (":language js\ntypeof agencyMgr", "object"),
+        (":language js\n:load three.js\nn() + m", "7"),
+        ("fn f() { 1 }\nf()\nfn f(a) { a }\nf(2)", "1 2"),
         (":language js\n:set a 4\n:get a\n_last / 8", "4 0.5"),
     ] {
         let (messages, printed) = save_and_run(&session.lines().collect::<Vec<_>>());
@@ -104,6 +114,8 @@ fn save_names_the_entry_that_a_script_cannot_repeat() {
         (":set a 1\n:cas a 1 2", "`:cas a 1 2` cannot be saved"),
         ("if false || true { return; }", "return; }` cannot be saved"),
         ("max(1, 2)\nfn max(a, b) { 0 }", "it hides a function"),
+        ("fn abs(a, b) { 1 }\nabs(-3)\nfn abs(a) { 7 }", "it hides a function"),
+        ("fn f() { 1 }\n1.f()\nfn int.f() { 2 }", "it hides a function"),
         ("fn g() { max(1, 2) }\ng()\nfn max(a, b) { 0 }", "it hides a function"),
         (
             "agency::set(`S/password`, 1)\n:ls S\n_.len()",
@@ -140,6 +152,32 @@ fn save_names_the_entries_whose_results_the_script_lacks() {
     }
     let refusal = repl.run(&format!(":save {}", folder.path_of("a.js")));
     assert_contains(&refusal, "with `function f(a) {}`, the entries do not form");
+    repl.leave();
+}
+
+#[test]
+fn save_names_the_modules_that_a_script_would_not_get_as_they_were() {
+    let home = Folder::new();
+    let module = home.file("m.rhai", "fn v() { 1 }");
+    home.file("sub/near.js", "exports.a = 4001;");
+    home.file("sub/main.js", "var near = require('./near');");
+    let directory = home.path().to_owned();
+    let mut repl = Repl::at_home(home, |command| {
+        command.current_dir(directory);
+    });
+
+    repl.run("import \"m\" as m;");
+    assert!(!repl.run(":save here.rhai").contains("imports from"));
+    assert_contains(&repl.run(":save sub/a.rhai"), "as m;` imports from");
+
+    std::fs::write(module, "fn v() { 4002 }").unwrap();
+    assert_contains(&repl.run("m::v()"), "4002");
+    repl.run(":language js");
+    repl.run(":load sub/main.js");
+    assert_contains(&repl.run("near.a"), "4001");
+    let messages = repl.run(":save later.rhai");
+    assert_contains(&messages, "m.rhai has been reloaded");
+    assert_contains(&messages, "main.js` imports from");
     repl.leave();
 }
 

@@ -7,7 +7,7 @@
 //! For example, `n + 1` becomes `var n; return n + 1` if the session has a variable `n`. The emitter knows that such a
 //! variable exists already.
 //!
-//! This module also splits text into entries, and joins the entries of a session into one program.
+//! This module also splits text into entries, which `joined_entries` joins into one program.
 
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 
@@ -16,7 +16,7 @@ use crate::paths::Path;
 use crate::rhai::{self, js};
 use crate::scopes::Scopes;
 use crate::source::{JsSource, SourceEdit};
-use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child};
+use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child, has_return};
 use crate::{Finding, SessionNames, TranslateError, parser, wrapper};
 
 /// The variable for the value of a statement such as a loop.
@@ -52,6 +52,9 @@ pub(crate) fn renamed_variables(source: &JsSource, scopes: &Scopes<'_>) -> Vec<F
 
 /// Declares the variables that an entry shares with its session.
 pub(crate) fn in_session(source: &JsSource, session: &SessionNames) -> Result<JsSource, TranslateError> {
+    if !session.has_variable(LAST_VALUE_VARIABLE) {
+        return source.edited(declarations(&as_written(&source.text), session));
+    }
     let source = with_last_value(source)?;
     source.edited(declarations(&as_written(&source.text), session))
 }
@@ -211,7 +214,12 @@ pub fn split_entries(text: &str) -> Vec<&str> {
 
     let mut entries = Vec::new();
     let mut start = 0;
-    for (stmt, next) in body.iter().zip(body.iter().skip(1)) {
+    // A `return` must skip the remaining lines.
+    for (stmt, next) in body
+        .iter()
+        .take_while(|stmt| !has_return(stmt))
+        .zip(body.iter().skip(1))
+    {
         let line_end =
             (stmt.span.end..next.span.start).rfind(|at| text.as_bytes()[*at] == b'\n' && !is_in_comment(*at));
         if let Some(end) = line_end
@@ -279,43 +287,7 @@ pub fn with_printed_value(entry: &str, is_kept: bool) -> String {
     format!("var {KEPT_VALUE};\n{statements}\n{}", printed(KEPT_VALUE))
 }
 
-/// Joins the entries of a session to one program. `None` if that would mean something else, as it does if a function
-/// is declared twice: in a program, the last declaration holds from the start.
-pub fn join_entries(entries: &[String]) -> Option<String> {
-    let mut text = String::new();
-    for entry in entries {
-        // The next entry must not continue this one, as `[1, 2]` would.
-        let end = match entry.lines().last() {
-            Some(line) if line.contains("//") => "\n;",
-            Some(line) if line.ends_with(';') => "",
-            _ => ";",
-        };
-        text += &format!("{entry}{end}\n");
-    }
-
-    let program = parser::parse(&text).ok()?;
-    if redeclares_function(&program, &text) {
-        None
-    } else {
-        Some(text)
-    }
-}
-
-/// Returns whether the name of a top-level function has been declared, or tested with `typeof`, before its declaration.
-fn redeclares_function(program: &Program, text: &str) -> bool {
-    let mut names = std::collections::HashSet::new();
-    for stmt in &program.body {
-        if let StmtKind::Function(function) = &stmt.kind
-            && let Some(name) = &function.name
-            && (!names.insert(&name.text) || text[..stmt.span.start].contains(&format!("typeof {}", name.text)))
-        {
-            return true;
-        }
-    }
-    false
-}
-
-fn declares_function(stmt: &Stmt) -> bool {
+pub(crate) fn declares_function(stmt: &Stmt) -> bool {
     match &stmt.kind {
         StmtKind::Function(_) | StmtKind::Class(_) => true,
         StmtKind::Declare(_, declarators) => {

@@ -20,6 +20,7 @@ mod entry;
 mod eval;
 mod exports;
 mod interface;
+mod joined_entries;
 mod names;
 mod numbers;
 mod operator;
@@ -51,7 +52,8 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_js::loader::lookup::{Lookup, SourceFiles};
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use agencysh_runtime::script::paths::Search;
-pub use entry::{global_entry, is_valid, join_entries, split_entries, with_printed_value};
+pub use entry::{global_entry, is_valid, split_entries, with_printed_value};
+pub use joined_entries::join_entries;
 pub use parser::has_open_end;
 use serde::{Deserialize, Serialize};
 

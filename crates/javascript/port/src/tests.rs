@@ -404,7 +404,11 @@ fn pasted_text_is_split_after_each_statement_but_a_function() {
         split_entries(text),
         ["function f() {}\nf(); f() // why", "var a = 1", "list\n  .map(f)"]
     );
-    for whole in ["fn f() {}\nf()", "var a = 1; /* x\ny */ var b = 2"] {
+    for whole in [
+        "fn f() {}\nf()",
+        "if (a) return;\nf()\ng()",
+        "var a = 1; /* x\ny */ var b = 2",
+    ] {
         assert_eq!(split_entries(whole), [whole]);
     }
 }

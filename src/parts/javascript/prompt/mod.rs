@@ -168,7 +168,12 @@ impl PromptLanguage for JavaScript {
         recognition::refusal(session, code)
     }
 
-    fn translate(&self, session: &PromptSession, entry: &str) -> Result<Option<TranslatedEntry>, HostError> {
+    fn translate(
+        &self,
+        session: &PromptSession,
+        entry: &str,
+        file: Option<&Path>,
+    ) -> Result<Option<TranslatedEntry>, HostError> {
         // The translator reports a syntax error without the Rhai that wraps the entry.
         if !is_valid(entry) {
             port(session, entry)?;
@@ -182,7 +187,10 @@ impl PromptLanguage for JavaScript {
             });
         }
 
-        let name = session.next_input_name().replace("input", "JavaScript");
+        let name = match file {
+            Some(file) => file.to_string_lossy().into_owned(),
+            None => session.next_input_name().replace("input", "JavaScript"),
+        };
         let code = global_entry(&name, entry);
         Ok(Some(TranslatedEntry { declaration, code }))
     }
@@ -308,11 +316,7 @@ fn program_of(entries: &[SavedEntry]) -> Result<String, &str> {
         });
     }
 
-    let Some(program) = join_entries(&sources) else {
-        let counts: Vec<usize> = (1..entries.len()).collect();
-        let culprit = counts.partition_point(|&count| join_entries(&sources[..count]).is_some());
-        return Err(&entries[culprit].label);
-    };
+    let program = join_entries(&sources).map_err(|index| entries[index].label.as_str())?;
     if entries.iter().any(uses_last) {
         return Ok(format!("var {LAST_VALUE_VARIABLE};\n{program}"));
     }
