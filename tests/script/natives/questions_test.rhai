@@ -57,17 +57,15 @@ fn test_a_failure_masks_the_value_of_a_secret_path() {
 
 fn test_a_failure_masks_the_parts_of_a_secret() {
     let data = #{ secret: #{ first: "hunter2" } };
-    for failure in [
-        || assert::equal(data.select("*/*"), []),
-        || wait::poll(|| data.select("*/*")[0].value == "", #{ timeout: 1 }),
-    ] {
-        assert("hunter2" !in assert::throws(failure).message);
-    }
+    let error = assert::throws(|| assert::equal(data.select("*/*"), []), "assert.equal");
+    assert("hunter2" !in error.message);
+    let error = assert::throws(|| wait::poll(|| data.select("*/*")[0].value == "", #{ timeout: 1 }));
+    assert("hunter2" !in error.message);
 }
 
 fn test_a_key_named_arango_is_not_always_the_root() {
-    assert::equal(paths(#{ arango: #{ x: 1 } }.select("*/x")), ["arango/x"]);
-    assert::equal(paths(#{ arango: #{ app: #{ x: 1 } } }.select("app/*")), ["app/x"]);
+    assert::equal(paths(#{ arango: #{ x: 1 } }.select("/*/x")), ["/arango/x"]);
+    assert::equal(paths(#{ arango: #{ app: #{ x: 1 } } }.select("**/x")), ["app/x"]);
     assert::equal(paths(json::tree(`{"arango": {"x": 1}, "shop": {"x": 2}}`).select("*/x")), ["arango/x", "shop/x"]);
 }
 

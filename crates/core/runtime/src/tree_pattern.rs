@@ -72,20 +72,15 @@ impl<'a> TreePattern<'a> {
 
     /// As [`Self::select_in_agency`], for any tree. A relative path begins at its top, unless it is an agency's.
     pub(crate) fn select(&self, run: &Run, tree: &Value) -> Result<Array> {
-        let Some(root) = tree.get(AGENCY_ROOT) else {
-            return self.select_below(run, tree);
-        };
-        if root.get("Plan").is_some() && self.keys.first() != Some(&AGENCY_ROOT) {
-            return self.select_in_agency(run, tree);
-        }
-
-        // Any key may have that name. If it is alone, it may also be the root of an agency without a cluster.
-        let matches = self.select_below(run, tree)?;
+        // A database may have that name, too.
         let is_alone = tree.as_object().is_some_and(|members| members.len() == 1);
-        if matches.is_empty() && is_alone {
-            return self.select_in_agency(run, tree);
+        let root = tree.get(AGENCY_ROOT);
+        let is_agency = root.is_some_and(|root| is_alone || root.get("Plan").is_some());
+        if is_agency && self.keys.first() != Some(&AGENCY_ROOT) {
+            self.select_in_agency(run, tree)
+        } else {
+            self.select_below(run, tree)
         }
-        Ok(matches)
     }
 
     fn select_below(&self, run: &Run, start: &Value) -> Result<Array> {

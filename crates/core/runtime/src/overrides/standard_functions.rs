@@ -241,7 +241,8 @@ mod functions {
 
     /// Lists the paths in a map that match a pattern, with their read-only values, as `agency::select` does.
     ///
-    /// `*` stands for one key, and `**` for any number. The map must have a form in JSON.
+    /// `*` stands for one key, and `**` for any number. The map must have a form in JSON. If it has `arango/Plan`, or
+    /// `arango` as its only key, it counts as a whole agency: only a pattern that begins with `/` starts at its top.
     ///
     /// # Example
     ///
