@@ -4,6 +4,7 @@
 //! Every entry runs as Rhai, in one [`ReplSession`]. Another language translates its entries, and keeps its variables
 //! as objects in that session. The default methods describe a language that needs neither.
 
+use std::borrow::Cow;
 use std::io;
 use std::ops::{Deref, DerefMut};
 use std::path::Path;
@@ -34,7 +35,7 @@ pub(crate) trait PromptLanguage: Sync {
     }
 
     /// Splits pasted code into the entries that run one after the other.
-    fn split<'a>(&self, code: &'a str) -> Vec<&'a str>;
+    fn split<'a>(&self, code: &'a str) -> Vec<Cow<'a, str>>;
 
     /// Returns whether the name of a file says that it is written in this language.
     fn is_source_file(&self, file: &Path) -> bool;

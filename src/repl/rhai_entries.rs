@@ -1,7 +1,10 @@
 //! Finds the entries in pasted Rhai. Only the parser knows whether a statement goes on in the next line.
 
+use std::borrow::Cow;
+
 use rhai::{AST, ASTFlags, ASTNode, Engine, OptimizationLevel, ParseError, ParseErrorType, Stmt};
 
+use super::saved_code::terminated;
 use super::tokens::{last_value_offsets, tokenize};
 
 /// Deeper code stays whole.
@@ -34,7 +37,7 @@ pub(super) fn may_return(code: &str) -> bool {
 ///
 /// A script may call a function above its definition, so a valid one that has any stays whole. A `return` must skip the
 /// remaining lines, so they stay with it.
-pub(super) fn split(code: &str) -> Vec<&str> {
+pub(super) fn split(code: &str) -> Vec<Cow<'_, str>> {
     let mut tokens = tokenize(code);
     tokens.retain(|token| !token.is_trivia());
 
@@ -68,19 +71,21 @@ pub(super) fn split(code: &str) -> Vec<&str> {
     }
     add_starts_without_semicolon(&parsed, &mut starts);
     if starts.is_empty() && tokens.iter().any(|token| token.text(code) == "fn") {
-        return vec![code];
+        return vec![code.into()];
     }
 
     starts.extend(after_semicolons);
     starts.extend([0, code.len()]);
     starts.sort_unstable();
-    if let Some(at) = starts.windows(2).position(|pair| may_return(&parsed[pair[0]..pair[1]])) {
-        starts.drain(at + 1..starts.len() - 1);
+    let ranges = starts.windows(2).map(|pair| pair[0]..pair[1]);
+    let mut entries: Vec<Cow<'_, str>> = ranges.clone().map(|range| code[range].trim_end().into()).collect();
+
+    if let Some(at) = ranges.clone().position(|range| may_return(&parsed[range])) {
+        let last = entries.pop().unwrap_or_default();
+        let earlier: String = entries.drain(at..).map(|entry| terminated(&entry)).collect();
+        entries.push(format!("{earlier}{last}").into());
     }
-    starts
-        .windows(2)
-        .map(|pair| code[pair[0]..pair[1]].trim_end())
-        .collect()
+    entries
 }
 
 /// Adds the offsets of the further statements that begin a line, although the one before has no semicolon.
@@ -122,12 +127,17 @@ mod tests {
             ],
             &["f();\nfn f() {}\nf();"],
             &["if a || b { return; }\nf();\ng();"],
-            &["let a = 1", "if a { return; }\nf();\ng()\nh()"],
             &["let a = || { return 1; };", "a.call()\n/* open\n"],
             &["if a {\nf()\ng()\n}"],
         ] {
             let entries: Vec<&str> = entries.iter().map(|entry| entry.trim_end()).collect();
             assert_eq!(split(&entries.join("\n")), entries);
         }
+    }
+
+    #[test]
+    fn the_lines_after_a_return_stay_with_it() {
+        let entries = split("let a = 1\nif a { return; }\nf();\ng() // why\nh()");
+        assert_eq!(entries, ["let a = 1", "if a { return; }\nf();\ng(); // why\nh()"]);
     }
 }

@@ -1,5 +1,6 @@
 //! Rhai as a language of the prompt.
 
+use std::borrow::Cow;
 use std::path::Path;
 
 use agencysh_runtime::reference::methods_by_type;
@@ -55,7 +56,7 @@ impl PromptLanguage for Rhai {
         last.is_some_and(|last| last.kind != TokenKind::Word)
     }
 
-    fn split<'a>(&self, code: &'a str) -> Vec<&'a str> {
+    fn split<'a>(&self, code: &'a str) -> Vec<Cow<'a, str>> {
         rhai_entries::split(code)
     }
 

@@ -296,6 +296,7 @@ impl<'o> EntryRunner<'o> {
         while let Some(entry) = entries.next()
             && !interrupt::is_pressed()
         {
+            let entry = &*entry;
             self.has_more_entries = entries.peek().is_some();
             self.transcript.note_modules(entry, None);
             let translated = language.translate(&self.session.borrow(), entry, None);

@@ -75,7 +75,7 @@ pub(super) struct Transcript {
     last_value: Option<LastValue>,
     /// The labels of the entries that have failed while they ran.
     failed: Vec<String>,
-    /// The labels of the entries that import a file by a relative path, each with the directory where that begins.
+    /// The labels of the entries that use a file by a relative path, each with the directory where that begins.
     importers: Vec<(String, PathBuf)>,
     /// The ways in which the script differs from the session.
     warnings: Vec<String>,
@@ -122,16 +122,17 @@ impl Transcript {
         }
     }
 
-    /// Notes whether an entry, which may be the text of a `file`, imports any of the files around it.
+    /// Notes whether an entry, which may be the text of a `file`, uses any of the files around it.
     pub(super) fn note_modules(&mut self, code: &str, file: Option<&Path>) {
         let directory = directory_of(file.unwrap_or(Path::new("")));
         let is_there = |path: &str| {
             let mut names = ["", ".rhai", ".js"]
                 .map(|extension| format!("{path}{extension}"))
                 .into_iter();
-            Path::new(path).is_relative() && names.any(|name| directory.join(name).is_file())
+            Path::new(path).is_relative() && names.any(|name| directory.join(name).exists())
         };
-        if saved_code::module_paths(code).into_iter().any(is_there) {
+        let names_itself = file.is_some() && (code.contains("__dirname") || code.contains("__filename"));
+        if names_itself || saved_code::module_paths(code).into_iter().any(is_there) {
             let entry = file.map_or(code.to_owned(), |file| format!(":load {}", file.display()));
             self.importers.push((label_of(&entry), directory));
         }
@@ -351,7 +352,7 @@ impl EntryRunner<'_> {
         for (label, directory) in transcript.importers.iter().filter(|(_, other)| *other != own_directory) {
             let directory = directory.display();
             output::note(&format!(
-                "{label} imports from '{directory}', so the script has to be in that directory"
+                "{label} uses files in '{directory}', so the script has to be in that directory"
             ));
         }
         note_entries(

@@ -61,28 +61,35 @@ impl Host {
         source: &str,
         session: &SessionNames,
     ) -> Result<PortedEntry, HostError> {
-        let _running = self.lock_run()?;
-        self.reset_limits(self.timeout);
-
-        let text = Text {
+        self.translate_standalone(Text {
             name,
             source,
             form: &Form::Entry,
             session: Some(session),
-        };
+        })
+    }
+
+    fn translate_standalone(&self, text: Text<'_>) -> Result<PortedEntry, HostError> {
+        let _running = self.lock_run()?;
+        self.reset_limits(self.timeout);
+
         let resolver = &self.interpreter.resolver;
-        let result = with_lookup(resolver, name, |lookup| {
-            agencysh_port::translate_text(text, lookup, &self.context.control)
+        let result = with_lookup(resolver, text.name, |lookup| {
+            agencysh_port::translate_standalone(text, lookup, &self.context.control)
         });
 
         Ok(convert(text, result).map_err(ScriptError::from)?)
     }
 
-    /// Returns JavaScript as `port` would write it; `None` unless all of it has a translation.
+    /// Returns a program in JavaScript as one in Rhai; `None` unless all of it has a translation.
     pub(crate) fn ported(&self, source: &str) -> Option<String> {
-        let entry = self
-            .translate_input("<session>", source, &SessionNames::default())
-            .ok()?;
+        let text = Text {
+            name: "<session>",
+            source,
+            form: &Form::Main,
+            session: None,
+        };
+        let entry = self.translate_standalone(text).ok()?;
         if !entry.script.findings.is_empty() {
             return None;
         }

@@ -98,6 +98,11 @@ fn a_saved_script_has_the_last_values_the_commands_and_the_replaced_functions() 
             "1 2",
         ),
         (":language js\n1\n_.uniq([_last, 1]).length", "1 1"),
+        (":language js\nvar n = 2\nglobalThis.n", "2"),
+        (
+            ":language js\nclass A { m() { return 3 } }\n[new A()].map(a => a.m())[0]",
+            "3",
+        ),
         (":language js\ntypeof agencyMgr", "object"),
         (":language js\n:load three.js\nn() + m", "7"),
         ("fn f() { 1 }\nf()\nfn f(a) { a }\nf(2)", "1 2"),
@@ -144,14 +149,28 @@ fn save_names_the_entries_whose_results_the_script_lacks() {
     let (messages, _) = save_and_run(&["1", ":status", "cluster::leader()"]);
     assert_contains(&messages, "their reports:\r\n  `:status`");
     assert_contains(&messages, "their state:\r\n  `cluster::leader()`");
+}
 
+#[test]
+fn a_script_in_javascript_keeps_the_meaning_of_each_declaration() {
     let folder = Folder::new();
     let mut repl = Repl::start_with(&["--simulated=1"]);
-    for entry in [":language js", "function f() {}", "f(); 1", "function f(a) {}", "2"] {
+    for entry in [
+        ":language js",
+        "function f() { return 1 }",
+        "f()",
+        "function f() { return 2 }",
+        "f() + _last",
+    ] {
         repl.run(entry);
     }
-    let refusal = repl.run(&format!(":save {}", folder.path_of("a.js")));
-    assert_contains(&refusal, "with `function f(a) {}`, the entries do not form");
+    let messages = repl.run(&format!(":save {}", folder.path_of("a.js")));
+    assert_contains(&messages, "return 2 }` would mean something else");
+    assert_eq!(agencysh_in(&folder, &["--simulated=1", "a.js"]).stdout, "1\n3\n");
+
+    repl.run(":set a 1");
+    let refusal = repl.run(&format!(":save {}", folder.path_of("b.js")));
+    assert_contains(&refusal, "`:set a 1` is not JavaScript");
     repl.leave();
 }
 
@@ -167,8 +186,8 @@ fn save_names_the_modules_that_a_script_would_not_get_as_they_were() {
     });
 
     repl.run("import \"m\" as m;");
-    assert!(!repl.run(":save here.rhai").contains("imports from"));
-    assert_contains(&repl.run(":save sub/a.rhai"), "as m;` imports from");
+    assert!(!repl.run(":save here.rhai").contains("uses files in"));
+    assert_contains(&repl.run(":save sub/a.rhai"), "as m;` uses files in");
 
     std::fs::write(module, "fn v() { 4002 }").unwrap();
     assert_contains(&repl.run("m::v()"), "4002");
@@ -177,7 +196,7 @@ fn save_names_the_modules_that_a_script_would_not_get_as_they_were() {
     assert_contains(&repl.run("near.a"), "4001");
     let messages = repl.run(":save later.rhai");
     assert_contains(&messages, "m.rhai has been reloaded");
-    assert_contains(&messages, "main.js` imports from");
+    assert_contains(&messages, "main.js` uses files in");
     repl.leave();
 }
 

@@ -52,9 +52,6 @@ pub(crate) fn renamed_variables(source: &JsSource, scopes: &Scopes<'_>) -> Vec<F
 
 /// Declares the variables that an entry shares with its session.
 pub(crate) fn in_session(source: &JsSource, session: &SessionNames) -> Result<JsSource, TranslateError> {
-    if !session.has_variable(LAST_VALUE_VARIABLE) {
-        return source.edited(declarations(&as_written(&source.text), session));
-    }
     let source = with_last_value(source)?;
     source.edited(declarations(&as_written(&source.text), session))
 }

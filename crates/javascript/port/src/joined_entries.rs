@@ -7,6 +7,7 @@ use foldhash::{HashMap, HashSet};
 
 use crate::entry::declares_function;
 use crate::parser;
+use crate::paths::Path;
 use crate::scopes::{BindingKind, Scopes};
 use crate::syntax::{Stmt, has_return};
 use crate::wrapper::top_level_names;
@@ -56,8 +57,9 @@ impl EarlierNames {
         let mut declarations = declarations(&scopes);
         assigns_constant
             || declarations.any(|(name, kind)| match self.declared.get(name) {
-                // This is only an assignment.
-                Some(BindingKind::Var | BindingKind::Function) => kind != BindingKind::Var,
+                // `var` is only an assignment, and a predefined global has its former value until then.
+                Some(BindingKind::Var) if kind == BindingKind::Var => false,
+                None if kind == BindingKind::Var && Path::is_predefined(name) => false,
                 Some(_) => true,
                 None => self.used.contains(name),
             })
@@ -67,6 +69,9 @@ impl EarlierNames {
         let scopes = Scopes::of(body);
         let declarations = declarations(&scopes).map(|(name, kind)| (name.to_owned(), kind));
         self.declared.extend(declarations);
+        for name in scopes.assigned_globals() {
+            self.declared.entry(name).or_insert(BindingKind::Var);
+        }
 
         for stmt in body {
             let alone = std::slice::from_ref(stmt);
@@ -106,6 +111,7 @@ mod tests {
         for session in [
             "var a = 1\na\nvar a = 2\nfor (var a of []) {}",
             "function f() { return g() + n }\nconst g = () => 1\nlet n = 2\nf()\nn = 3",
+            "x = db._name()\nvar x = 2, db = require('@arangodb').db",
             "const db = require('@arangodb').db\ndb._name()\n{ let db = 1 }",
         ] {
             assert_eq!(culprit(session), None, "{session}");
@@ -120,6 +126,7 @@ mod tests {
             "let b = 1\nlet b = 2",
             "db._name()\nconst { db } = require('@arangodb')",
             "function f() { return typeof cache }\nfunction g() { f() }\ng()\nvar cache = {}",
+            "function f() {}\nvar f = () => 2",
             "const a = 1\na = 2",
             "var a = 1\nif (a) return;",
         ] {

@@ -58,6 +58,7 @@ pub use parser::has_open_end;
 use serde::{Deserialize, Serialize};
 
 use crate::cache::CacheSlot;
+use crate::emit::Audience;
 
 /// A line of a file, counted from 1.
 pub type Line = usize;
@@ -181,7 +182,23 @@ pub fn translate_text(
     lookup: &Lookup<'_>,
     control: &RunControl,
 ) -> Result<Translation, TranslateError> {
-    Ok(cancel::run(control, || unit::translate(text, lookup))??.translation)
+    let audience = match text.session {
+        Some(_) => Audience::Reader,
+        None => Audience::Engine,
+    };
+    Ok(cancel::run(control, || unit::translate(text, lookup, audience))??.translation)
+}
+
+/// Like [`translate_text`], but the result is always ordinary Rhai that can be saved as a script.
+///
+/// # Errors
+/// As [`translate_text`].
+pub fn translate_standalone(
+    text: Text<'_>,
+    lookup: &Lookup<'_>,
+    control: &RunControl,
+) -> Result<Translation, TranslateError> {
+    Ok(cancel::run(control, || unit::translate(text, lookup, Audience::Reader))??.translation)
 }
 
 /// Like [`translate_text`], but keeps the translation of a module in the user's cache, if the process has enabled that.
@@ -200,7 +217,7 @@ pub fn translate_cached(
         return Ok(translation);
     }
 
-    let entry = cancel::run(control, || unit::translate(text, lookup))??;
+    let entry = cancel::run(control, || unit::translate(text, lookup, Audience::Engine))??;
     slot.write(&entry);
     Ok(entry.translation)
 }

@@ -33,7 +33,7 @@ const NAMES_OF_FILE: [&str; 5] = ["require", "module", "exports", "__dirname", "
 /// Translates a script for running. It finds modules, their members and global variables when it reaches them.
 ///
 /// Whatever this takes from `lookup` must be in the key of the [cache](crate::cache), or among the returned lookups.
-pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<CacheEntry, TranslateError> {
+pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>, audience: Audience) -> Result<CacheEntry, TranslateError> {
     let mut source = JsSource::parse(text.source)?;
     let mut form = text.form.clone();
     if let Some(session) = text.session {
@@ -68,10 +68,6 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<CacheEntr
     unit.complete(&mut scopes, lookup, &requests, ported_with);
 
     let findings = entry::renamed_variables(&unit.source, &scopes);
-    let audience = match text.session {
-        Some(_) => Audience::Reader,
-        None => Audience::Engine,
-    };
     let translation = emit::script(&unit, &scopes, findings, audience);
     let lookups = requests.into_iter().filter_map(|request| request.lookup).collect();
     Ok(CacheEntry { translation, lookups })

@@ -2,6 +2,7 @@
 
 mod recognition;
 
+use std::borrow::Cow;
 use std::io;
 use std::path::Path;
 
@@ -152,8 +153,8 @@ impl PromptLanguage for JavaScript {
     }
 
     /// arangosh shows the value of each pasted line.
-    fn split<'a>(&self, code: &'a str) -> Vec<&'a str> {
-        split_entries(code)
+    fn split<'a>(&self, code: &'a str) -> Vec<Cow<'a, str>> {
+        split_entries(code).into_iter().map(Cow::from).collect()
     }
 
     fn is_source_file(&self, file: &Path) -> bool {
@@ -175,8 +176,10 @@ impl PromptLanguage for JavaScript {
         file: Option<&Path>,
     ) -> Result<Option<TranslatedEntry>, HostError> {
         // The translator reports a syntax error without the Rhai that wraps the entry.
+        let file_name = file.map(|file| file.to_string_lossy().into_owned());
         if !is_valid(entry) {
-            port(session, entry)?;
+            let name = file_name.clone().unwrap_or_else(|| session.next_input_name());
+            session.host().translate_input(&name, entry, &SessionNames::default())?;
         }
 
         let mut declaration = None;
@@ -187,10 +190,7 @@ impl PromptLanguage for JavaScript {
             });
         }
 
-        let name = match file {
-            Some(file) => file.to_string_lossy().into_owned(),
-            None => session.next_input_name().replace("input", "JavaScript"),
-        };
+        let name = file_name.unwrap_or_else(|| session.next_input_name().replace("input", "JavaScript"));
         let code = global_entry(&name, entry);
         Ok(Some(TranslatedEntry { declaration, code }))
     }
@@ -213,15 +213,20 @@ impl PromptLanguage for JavaScript {
         other: Option<&str>,
     ) -> io::Result<Option<String>> {
         let program = match other {
+            Some(label) if is_javascript(file) => {
+                let problem = format!("{label} is not JavaScript; save the session under a name with .rhai");
+                return Err(io::Error::other(problem));
+            }
             Some(label) => Err(label),
             None => program_of(entries),
         };
         if is_javascript(file) {
-            return program.map(Some).map_err(|label| {
-                io::Error::other(format!(
-                    "with {label}, the entries do not form one program in JavaScript; save them under a name with .rhai"
-                ))
-            });
+            return Ok(Some(program.unwrap_or_else(|label| {
+                output::note(&format!(
+                    "{label} would mean something else in a file, so each entry runs on its own"
+                ));
+                entries.iter().map(separate_execution).collect()
+            })));
         }
 
         let port = program.ok().and_then(|text| host.ported(&text));
@@ -321,6 +326,17 @@ fn program_of(entries: &[SavedEntry]) -> Result<String, &str> {
         return Ok(format!("var {LAST_VALUE_VARIABLE};\n{program}"));
     }
     Ok(program)
+}
+
+/// Returns a statement that runs an entry as the prompt does.
+fn separate_execution(entry: &SavedEntry) -> String {
+    let source = serde_json::Value::from(entry.source.as_str());
+    let call = format!("require(\"internal\").executeScript({source})");
+    if entry.has_value {
+        format!("print(globalThis.{LAST_VALUE_VARIABLE} = {call});\n")
+    } else {
+        format!("{call};\n")
+    }
 }
 
 /// Translates the next input of a session as `port` would write it.
