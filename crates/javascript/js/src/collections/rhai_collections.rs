@@ -60,6 +60,7 @@ const METHODS: &[(&str, usize)] = &[
     ("retain", 2),
     ("reverse", 0),
     ("reversed", 0),
+    ("select", 1),
     ("set", 2),
     ("shift", 0),
     ("some", 1),
