@@ -30,8 +30,8 @@ fn after_prompt(line: &str) -> Option<usize> {
 pub(super) fn typed(repl: &mut Repl, entry: &str) -> String {
     let keys = entry.replace("<Tab>", "\t").replace('\n', "\r");
     if entry.ends_with("<Tab>") {
-        repl.press(&keys);
-        repl.press_control('c');
+        // Ctrl-C is in the same write, because a key that arrives while the line is drawn suppresses its hint.
+        repl.press(&format!("{keys}\u{3}"));
         return listed(&repl.expect(READY), entry);
     }
 
