@@ -758,7 +758,10 @@ impl ModuleResolver for ResolverHandle {
         path: &str,
         position: Position,
     ) -> EngineResult<Shared<Module>> {
-        self.0.exports(engine, importer.unwrap_or("<eval>"), path, position)
+        let importer = importer.unwrap_or("<eval>");
+        let input = self.0.sources.repl_input_importing(importer, path, position.line());
+        self.0
+            .exports(engine, input.as_deref().unwrap_or(importer), path, position)
     }
 
     fn resolve_raw(
