@@ -131,7 +131,15 @@ impl Transcript {
                 .into_iter();
             Path::new(path).is_relative() && names.any(|name| directory.join(name).exists())
         };
-        let names_itself = file.is_some() && (code.contains("__dirname") || code.contains("__filename"));
+        if let Some(file) = file
+            && code.contains("__filename")
+        {
+            let label = label_of(&format!(":load {}", file.display()));
+            self.warnings
+                .push(format!("{label} uses __filename, which becomes the name of the script"));
+        }
+
+        let names_itself = file.is_some() && code.contains("__dirname");
         if names_itself || saved_code::module_paths(code).into_iter().any(is_there) {
             let entry = file.map_or(code.to_owned(), |file| format!(":load {}", file.display()));
             self.importers.push((label_of(&entry), directory));

@@ -179,7 +179,7 @@ fn save_names_the_modules_that_a_script_would_not_get_as_they_were() {
     let home = Folder::new();
     let module = home.file("m.rhai", "fn v() { 1 }");
     home.file("sub/near.js", "exports.a = 4001;");
-    home.file("sub/main.js", "var near = require('./near');");
+    home.file("sub/main.js", "var near = require('./near'), own = __filename;");
     let directory = home.path().to_owned();
     let mut repl = Repl::at_home(home, |command| {
         command.current_dir(directory);
@@ -196,6 +196,7 @@ fn save_names_the_modules_that_a_script_would_not_get_as_they_were() {
     assert_contains(&repl.run("near.a"), "4001");
     let messages = repl.run(":save later.rhai");
     assert_contains(&messages, "m.rhai has been reloaded");
+    assert_contains(&messages, "main.js` uses __filename");
     assert_contains(&messages, "main.js` uses files in");
     repl.leave();
 }
