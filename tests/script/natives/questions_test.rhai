@@ -65,7 +65,8 @@ fn test_a_failure_masks_the_parts_of_a_secret() {
 
 fn test_a_key_named_arango_is_not_always_the_root() {
     assert::equal(paths(#{ arango: #{ x: 1 } }.select("/*/x")), ["/arango/x"]);
-    assert::equal(paths(#{ arango: #{ app: #{ x: 1 } } }.select("**/x")), ["app/x"]);
+    assert::equal(paths(#{ arango: #{ app: #{ x: 1 } } }.select("app/*")), ["app/x"]);
+    assert::throws(|| #{ arango: #{ x: 1 } }.select("*/x"), "argument.invalid");
     assert::equal(paths(json::tree(`{"arango": {"x": 1}, "shop": {"x": 2}}`).select("*/x")), ["arango/x", "shop/x"]);
 }
 

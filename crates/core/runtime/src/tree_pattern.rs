@@ -75,7 +75,13 @@ impl<'a> TreePattern<'a> {
         // A database may have that name, too.
         let is_alone = tree.as_object().is_some_and(|members| members.len() == 1);
         let root = tree.get(AGENCY_ROOT);
-        let is_agency = root.is_some_and(|root| is_alone || root.get("Plan").is_some());
+        let has_plan = root.is_some_and(|root| root.get("Plan").is_some());
+        let is_agency = has_plan || (root.is_some() && is_alone);
+
+        let begins_with_wildcard = !self.is_absolute && self.keys.first().is_some_and(|key| is_wildcard(key));
+        if is_agency && !has_plan && begins_with_wildcard {
+            bail!("the only key is 'arango', which may be an agency's root; begin the pattern with /arango/ or with /");
+        }
         if is_agency && self.keys.first() != Some(&AGENCY_ROOT) {
             self.select_in_agency(run, tree)
         } else {

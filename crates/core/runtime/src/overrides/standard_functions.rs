@@ -243,6 +243,7 @@ mod functions {
     ///
     /// `*` stands for one key, and `**` for any number. The map must have a form in JSON. If it has `arango/Plan`, or
     /// `arango` as its only key, it counts as a whole agency: only a pattern that begins with `/` starts at its top.
+    /// Without that `Plan`, a pattern that begins with a wildcard is ambiguous, and throws.
     ///
     /// # Example
     ///
