@@ -124,6 +124,11 @@ impl Transcript {
 
     /// Notes whether an entry, which may be the text of a `file`, uses any of the files around it.
     pub(super) fn note_modules(&mut self, code: &str, file: Option<&Path>) {
+        let paths = saved_code::module_paths(code);
+        if paths.is_empty() && file.is_none() {
+            return;
+        }
+
         let directory = directory_of(file.unwrap_or(Path::new("")));
         let is_there = |path: &str| {
             let mut names = ["", ".rhai", ".js"]
@@ -140,7 +145,7 @@ impl Transcript {
         }
 
         let names_itself = file.is_some() && code.contains("__dirname");
-        if names_itself || saved_code::module_paths(code).into_iter().any(is_there) {
+        if names_itself || paths.into_iter().any(is_there) {
             let entry = file.map_or(code.to_owned(), |file| format!(":load {}", file.display()));
             self.importers.push((label_of(&entry), directory));
         }

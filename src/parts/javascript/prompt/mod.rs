@@ -175,8 +175,8 @@ impl PromptLanguage for JavaScript {
         entry: &str,
         file: Option<&Path>,
     ) -> Result<Option<TranslatedEntry>, HostError> {
-        // The translator reports a syntax error without the Rhai that wraps the entry.
         let file_name = file.map(|file| file.to_string_lossy().into_owned());
+        // The translator reports a syntax error without the Rhai that wraps the entry.
         if !is_valid(entry) {
             let name = file_name.clone().unwrap_or_else(|| session.next_input_name());
             session.host().translate_input(&name, entry, &SessionNames::default())?;
