@@ -639,28 +639,3 @@ fn without_a_pager_or_a_terminal_for_stdout_values_are_whole() {
     assert_eq!(terminal.wait().1, Some(0));
     assert_contains(&std::fs::read_to_string(folder.path_of("record")).unwrap(), "5999");
 }
-
-#[test]
-fn the_functions_of_a_loaded_file_find_the_modules_beside_it() {
-    let home = Folder::new();
-    for (directory, number) in [("lib", 4000), (".", 5000)] {
-        home.file(&format!("{directory}/near.js"), format!("exports.n = {number};"));
-        home.file(&format!("{directory}/other.rhai"), format!("fn n() {{ {number} }}"));
-    }
-    home.file(
-        "lib/a.js",
-        "function f() { return require('./near').n; }\nmodule.exports = { f };",
-    );
-    home.file("lib/b.rhai", "fn g() { import \"other\" as other; other::n() }");
-    let directory = home.path().to_owned();
-    let mut repl = Repl::at_home(home, |command| {
-        command.current_dir(directory);
-    });
-
-    repl.run(":load lib/a.js");
-    repl.run(":load lib/b.rhai");
-    assert_contains(&repl.run("f() + 1"), "4001");
-    assert_contains(&repl.run("g() + 2"), "4002");
-    assert_contains(&repl.run("import \"other\" as other; other::n() + 3"), "5003");
-    repl.leave();
-}

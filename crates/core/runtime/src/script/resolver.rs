@@ -758,10 +758,7 @@ impl ModuleResolver for ResolverHandle {
         path: &str,
         position: Position,
     ) -> EngineResult<Shared<Module>> {
-        let importer = importer.unwrap_or("<eval>");
-        let input = self.0.sources.repl_input_importing(importer, path, position.line());
-        self.0
-            .exports(engine, input.as_deref().unwrap_or(importer), path, position)
+        self.0.exports(engine, importer.unwrap_or("<eval>"), path, position)
     }
 
     fn resolve_raw(

@@ -86,21 +86,6 @@ impl Sources {
 
     /// If `name` is a REPL input, returns the latest input that defines `function`. All inputs form one script.
     pub fn repl_input_defining(&self, name: &str, function: &str) -> Option<String> {
-        self.latest_repl_input(name, |source| source.functions.contains_key(function))
-    }
-
-    /// If `name` is a REPL input, returns the latest input that has the literal `path` of a module in this line.
-    ///
-    /// The functions of a loaded file run as a part of later inputs, but their paths begin in its directory.
-    pub fn repl_input_importing(&self, name: &str, path: &str, line: Option<usize>) -> Option<String> {
-        let index = line?.checked_sub(1)?;
-        self.latest_repl_input(name, |source| {
-            let line = source.text.lines().nth(index);
-            line.is_some_and(|line| line.split('"').any(|literal| literal == path))
-        })
-    }
-
-    fn latest_repl_input(&self, name: &str, is_wanted: impl Fn(&CompiledSource) -> bool) -> Option<String> {
         let repl_inputs = lock(&self.repl_inputs);
         if !repl_inputs.iter().any(|input| input == name) {
             return None;
@@ -109,7 +94,11 @@ impl Sources {
         let texts = lock(&self.texts);
         let mut latest_first = repl_inputs.iter().rev();
         latest_first
-            .find(|input| texts.get(*input).is_some_and(&is_wanted))
+            .find(|input| {
+                texts
+                    .get(*input)
+                    .is_some_and(|source| source.functions.contains_key(function))
+            })
             .cloned()
     }
 

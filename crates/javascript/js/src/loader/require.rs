@@ -51,11 +51,7 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
     let position = call.call_position();
     let at_call = |error: NativeError| error.into_engine_error(position);
     let (resolver, caller) = caller_of(call)?;
-    let input = resolver
-        .sources
-        .repl_input_importing(caller.name(), path, position.line());
-    let caller = input.as_deref().unwrap_or(caller.name());
-    let location = locate(&resolver, caller, path);
+    let location = locate(&resolver, caller.name(), path);
     // In arangosh this `require` would succeed, so a `catch` must not hide that agencysh lacks the module.
     if location.as_ref().is_err_and(|error| error.kind() == "import.not_found") && comes_with_arangosh(path) {
         let advice = installation_advice(path, resolver.context.has_startup_directory);
@@ -73,7 +69,7 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
         return Err(abort(call, error.kind(), error.message()));
     }
 
-    let importer = without_eval_suffix(caller);
+    let importer = without_eval_suffix(caller.name());
     match location.map_err(at_call)? {
         ModuleLocation::Source(source) => resolver.linked_file(call, importer, source).map(RequiredModule::Module),
         ModuleLocation::Builtin(name) => Ok(RequiredModule::Builtin(name)),
