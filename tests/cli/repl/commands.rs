@@ -639,3 +639,37 @@ fn without_a_pager_or_a_terminal_for_stdout_values_are_whole() {
     assert_eq!(terminal.wait().1, Some(0));
     assert_contains(&std::fs::read_to_string(folder.path_of("record")).unwrap(), "5999");
 }
+
+#[test]
+fn each_function_of_a_session_finds_the_modules_beside_its_own_file() {
+    let home = Folder::new();
+    for (directory, number) in [("one", 1000), ("two", 2000), (".", 3000)] {
+        home.file(&format!("{directory}/near.js"), format!("exports.n = {number};"));
+        home.file(&format!("{directory}/other.rhai"), format!("fn n() {{ {number} }}"));
+    }
+    for name in ["one", "two"] {
+        let javascript = format!("function js_{name}() {{ return require('./ne' + 'ar').n; }}");
+        home.file(&format!("{name}/a.js"), javascript);
+        let import = "import `oth${\"er\"}` as other; other::n()";
+        let rhai = format!("fn {name}() {{ {import} }} let closure_{name} = || {{ {import} }}; typed() + 9");
+        home.file(&format!("{name}/b.rhai"), rhai);
+    }
+    let directory = home.path().to_owned();
+    let mut repl = Repl::at_home(home, |command| {
+        command.current_dir(directory);
+    });
+
+    repl.run("fn typed() { import \"other\" as other; other::n() }");
+    assert_contains(&repl.run(":load one/b.rhai"), "3009");
+    repl.run(":load two/b.rhai");
+    assert_contains(&repl.run("`${one()} ${two()} ${typed()}`"), "1000 2000 3000");
+    assert_contains(&repl.run("closure_one.call() + [0].map(|n| two())[0] + 1"), "3001");
+    repl.run(":language js");
+    repl.run(":load one/a.js");
+    repl.run(":load two/a.js");
+    assert_contains(
+        &repl.run("[js_one(), js_two(), require('./near').n].join()"),
+        "1000,2000,3000",
+    );
+    repl.leave();
+}

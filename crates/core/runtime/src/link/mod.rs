@@ -21,6 +21,7 @@ mod current_line;
 mod file;
 mod function;
 mod hidden_methods;
+mod inputs;
 mod locals;
 mod pointers;
 
@@ -306,6 +307,9 @@ impl Linker {
         tracker.apply(&mut tree.code);
         if let Some(language) = self.catalogue.language() {
             language.apply_last_rules(engine, run, &mut tree, self.sources.is_translated(name));
+        }
+        if matches!(role, SourceRole::Input(_)) {
+            inputs::keep_source(&mut tree.code, name);
         }
 
         let (mut ast, analysis) = tree.into_parts();

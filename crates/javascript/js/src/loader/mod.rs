@@ -83,7 +83,7 @@ pub(crate) fn execute(
     prepare: impl FnOnce(&File),
 ) -> EngineResult<Dynamic> {
     let (resolver, caller) = caller_of(call)?;
-    let file = without_eval_suffix(caller.name());
+    let file = without_eval_suffix(caller);
     let generated_name = format!("{file}{EVAL_SUFFIX}{}", resolver.linker.next_number());
     let sources = &resolver.sources;
     let is_of_rhai =
@@ -102,7 +102,7 @@ pub(crate) fn execute(
 pub(crate) fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
     let at_call = |error: NativeError| error.into_engine_error(call.call_position());
     let (resolver, caller) = caller_of(call)?;
-    let Some(ResolvedModule::File(file)) = find(&resolver, caller.name(), Inclusion::Load, path) else {
+    let Some(ResolvedModule::File(file)) = find(&resolver, caller, Inclusion::Load, path) else {
         let message = format!("cannot load '{path}': there is no such file");
         return Err(at_call(NativeError::arango(
             "fs.not_found",
@@ -122,9 +122,9 @@ pub(crate) fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
     resolver.run_text(call, &source.name, &text, |_| ())
 }
 
-/// Returns the resolver of the run, and the file in which a call is written.
-fn caller_of(call: &Call) -> EngineResult<(Arc<Resolver>, Arc<File>)> {
-    let found = Run::resolver_of(call).zip(link::calling_file(call));
+/// Returns the resolver of the run, and the name of the source in which a call is written. That has to be linked.
+fn caller_of<'c>(call: &'c Call) -> EngineResult<(Arc<Resolver>, &'c str)> {
+    let found = Run::resolver_of(call).zip(link::calling_file(call).and(call.call_source()));
     found.ok_or_else(|| Run::missing().into_engine_error(call.call_position()))
 }
 
@@ -158,7 +158,7 @@ fn without_eval_suffix(name: &str) -> &str {
 
 /// Returns whether the calling file lacks `module` and `exports`, which arangosh gives only to a required file.
 pub(crate) fn lacks_module_variables(call: &Call) -> bool {
-    caller_of(call).is_ok_and(|(resolver, caller)| resolver.context.is_arangosh && !is_module(&resolver, caller.name()))
+    caller_of(call).is_ok_and(|(resolver, caller)| resolver.context.is_arangosh && !is_module(&resolver, caller))
 }
 
 /// Looks up a name for the source called `importer`.

@@ -51,7 +51,7 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
     let position = call.call_position();
     let at_call = |error: NativeError| error.into_engine_error(position);
     let (resolver, caller) = caller_of(call)?;
-    let location = locate(&resolver, caller.name(), path);
+    let location = locate(&resolver, caller, path);
     // In arangosh this `require` would succeed, so a `catch` must not hide that agencysh lacks the module.
     if location.as_ref().is_err_and(|error| error.kind() == "import.not_found") && comes_with_arangosh(path) {
         let advice = installation_advice(path, resolver.context.has_startup_directory);
@@ -69,7 +69,7 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
         return Err(abort(call, error.kind(), error.message()));
     }
 
-    let importer = without_eval_suffix(caller.name());
+    let importer = without_eval_suffix(caller);
     match location.map_err(at_call)? {
         ModuleLocation::Source(source) => resolver.linked_file(call, importer, source).map(RequiredModule::Module),
         ModuleLocation::Builtin(name) => Ok(RequiredModule::Builtin(name)),
@@ -185,7 +185,6 @@ fn not_found(resolver: &Resolver, path: &str) -> NativeError {
 
 /// Returns whether [`require`] can find ArangoDB's file for a module that agencysh also provides.
 pub fn is_installed(call: &Call, name: &str) -> bool {
-    caller_of(call).is_ok_and(|(resolver, caller)| {
-        with_lookup(&resolver, caller.name(), |lookup| lookup.installed(name)).is_some()
-    })
+    caller_of(call)
+        .is_ok_and(|(resolver, caller)| with_lookup(&resolver, caller, |lookup| lookup.installed(name)).is_some())
 }
