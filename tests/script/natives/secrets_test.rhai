@@ -73,3 +73,29 @@ fn test_a_value_that_was_read_under_a_secret_name_is_not_shown() {
     key = "name";
     assert::contains(assert::throws(|| assert::equal(account[key], ""), "assert.equal").message, "ada");
 }
+
+fn test_a_value_that_a_path_has_taken_from_below_a_secret_name_is_not_shown() {
+    agency::set("Vault", #{ token: #{ first: "plum" + 4711 }, owner: "ada" });
+    let vault = agency::get("Vault");
+    let hidden = "Vault/tok" + "en/first";
+
+    for check in [
+        || assert::equal(agency::get("Vault/token/first"), 1),
+        || assert::equal(1, read(hidden)),
+        || assert::equal(agency::select("Vault/token/*")[0].value, 1),
+        || assert::equal(agency::select("Vault/*/first").map(|row| row.value), []),
+        || assert::equal(vault.select("*/first")[0].value, 1),
+        || assert::equal(json::get(vault, "token/first"), 1),
+        || assert::equal(model::read(#{ arango: #{ Plan: #{}, Vault: vault } }).get(hidden), 1),
+        || assert(agency::get(hidden) == "other"),
+        || assert(agency::select("Vault/*/first")[0].value in ["other"]),
+    ] {
+        let failure = ();
+        try { check.call(); } catch (error) { failure = error; }
+        assert::contains(failure.message, "SECRET");
+        assert("plum" !in failure.message + failure.context.to_string(), failure.message);
+    }
+
+    agency::get(hidden);
+    assert::contains(assert::throws(|| assert::equal(read("Vault/owner"), ""), "assert.equal").message, "ada");
+}

@@ -48,10 +48,10 @@ fn take_member(map: Dynamic, key: &str) -> Option<Dynamic> {
     map.try_cast::<Map>()?.remove(key)
 }
 
-/// Tells a wait that its attempt takes a secret out of the tree, which has the only name for it.
+/// Tells a wait or an assertion that it takes a secret out of the tree, which has the only name for it.
 pub(super) fn note_if_secret(run: &Run, path: &str) {
     if is_secret_path(&absolute_path(path)) {
-        SecretReads::note(run);
+        SecretReads::note_path(run);
     }
 }
 

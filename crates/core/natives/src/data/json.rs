@@ -2,9 +2,11 @@
 
 use std::cell::RefCell;
 
+use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::convert::AsJson;
 use agencysh_runtime::json_path::{path_segments, value_at};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::stop_error;
 use agencysh_runtime::tree::open_tree;
 use serde::Serialize;
@@ -234,7 +236,10 @@ pub(crate) mod natives {
     /// assert::equal(json::get(#{ a: [#{ b: 7 }] }, "/a/0/b"), 7);
     /// assert::equal(json::get(#{}, ["x", "y"]), ());
     /// ```
-    fn get(value: Dynamic, path: Dynamic) -> Result<Dynamic> {
+    fn get(run: &Run, value: Dynamic, path: Dynamic) -> Result<Dynamic> {
+        if path_segments(&path)?.iter().any(|key| is_secret_name(key)) {
+            SecretReads::note_path(run);
+        }
         value_at(&value, &path)
     }
 

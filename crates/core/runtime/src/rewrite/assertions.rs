@@ -15,7 +15,7 @@ use rhai::{EvalContext, Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
 
 use super::analysis::Analysis;
 use super::ordering::ComparisonOperator;
-use super::secrets::{AccessedKeys, is_secret_key};
+use super::secrets::{AccessedKeys, is_assertion_secret, is_secret_key};
 use super::visit::{self, Code, Part};
 use super::{membership, node};
 use crate::prelude::*;
@@ -244,11 +244,12 @@ impl Claim {
         self.checker != Checker::Wait
     }
 
-    /// Returns whether an operand with these keys may be a secret. The condition of a wait often reads a value in one
-    /// statement and compares it in the next, so there any variable may have been the key.
-    fn has_secret(self, keys: &AccessedKeys, context: &EvalContext) -> bool {
+    /// Returns whether an operand of a [watched](AccessedKeys::watch) comparison may be a secret. The condition of a
+    /// wait often reads a value in one statement and compares it in the next, so any variable may have been the key.
+    fn has_secret(self, context: &EvalContext) -> bool {
         let mut variables = context.scope().iter_raw();
-        keys.has_secret(context) || (self.checker == Checker::Wait && variables.any(|(.., value)| is_secret_key(value)))
+        Run::in_tag(context.tag()).is_some_and(|run| is_assertion_secret(&run))
+            || (self.checker == Checker::Wait && variables.any(|(.., value)| is_secret_key(value)))
     }
 
     /// Replaces a comparison by a node that records its operands if the result contradicts this claim, or supports it
@@ -265,7 +266,7 @@ impl Claim {
                 return Ok(value);
             }
 
-            let is_secret = self.has_secret(&keys, context);
+            let is_secret = self.has_secret(context);
             let comparison = FailedComparison {
                 left,
                 operator: operator.symbol,
@@ -276,6 +277,7 @@ impl Claim {
             };
             Ok(self.record_failure(&node::call_at(context, operator.symbol, operator.position), comparison))
         });
+        keys.watch(comparison);
     }
 
     /// Drops the notes of a part of a condition that supports the claim, as `1 > 5 || 9 > 5` does.
@@ -335,9 +337,10 @@ impl Claim {
                 comparison.operator = "!in";
                 comparison.result = !comparison.result;
             }
-            comparison.is_secret = self.has_secret(&keys, context);
+            comparison.is_secret = self.has_secret(context);
             Ok(self.record_failure(&node::call_at(context, OP_CONTAINS, position), comparison))
         });
+        keys.watch(test);
     }
 
     /// Replaces the method in `!container.contains(item)`. Its operands are only shown if they are the same number.

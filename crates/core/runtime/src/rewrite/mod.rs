@@ -56,7 +56,7 @@ pub use analysis::{Analysis, NameAndArity, Names};
 pub use assertions::{FailedComparison, Operands, differ_only_in_form};
 pub use map_literals::{MAX_POSITION, MapLiterals};
 pub use ordering::CONVERSION;
-pub(crate) use secrets::SecretAssertions;
+pub(crate) use secrets::{RunningAssertion, Secrecy};
 pub use secrets::{SecretReads, is_assertion_secret, is_secret_key};
 pub use write_backs::is_empty_write_back;
 

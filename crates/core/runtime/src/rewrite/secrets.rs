@@ -4,12 +4,14 @@
 //! any more, so the name has to come from the source.
 //!
 //! For an assertion, the names that its arguments read are collected at compile time. Some are only known at run time,
-//! as in `account[key]`. So the assertion becomes a node that decides, and `is_assertion_secret` has the answer.
+//! as in `account[key]`, or only to the function that follows a path, as in `agency::select("App/*")`. So the assertion
+//! becomes a node that decides, and `is_assertion_secret` has the answer.
 //!
 //! A wait shows values that any function of its attempt may have produced. So each function that mentions a secret's
 //! name counts its calls in [`SecretReads`], and the wait compares that count before and after the attempt.
 
 use std::collections::HashSet;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use agencysh_logging::secrets::is_secret_name;
@@ -27,6 +29,15 @@ impl SecretReads {
     /// Counts a read, even one of a key that is missing: the script may compare it with the value that it awaits.
     pub fn note(run: &Run) {
         run.extension::<Self>().0.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// As [`Self::note`], for a function that has followed a path to a secret. It also masks the running assertion.
+    pub fn note_path(run: &Run) {
+        Self::note(run);
+        let running = run.extension::<RunningAssertion>();
+        if running.get() == Secrecy::Shown {
+            running.replace(Secrecy::Masked);
+        }
     }
 
     /// Returns the number of reads so far.
@@ -48,7 +59,7 @@ pub(super) fn apply(code: &mut Code) {
         {
             let mut keys = AccessedKeys::default();
             keys.add_assertion(expression);
-            keys.mask_assertion(expression);
+            keys.watch(expression);
         }
     });
 }
@@ -109,6 +120,8 @@ pub(super) struct AccessedKeys {
     has_secret: bool,
     /// The variables that hold further keys, such as `key` in `account[key]`.
     variables: Vec<ImmutableString>,
+    /// Whether a function is called, which may follow a path to a secret.
+    has_call: bool,
 }
 
 impl AccessedKeys {
@@ -150,6 +163,7 @@ impl AccessedKeys {
             match part {
                 Expr::Property(names, _) => self.has_secret |= is_secret_name(&names.2),
                 Expr::FnCall(call, _) | Expr::MethodCall(call, _) if !call.is_operator_call() => {
+                    self.has_call = true;
                     if let Some(key) = call.args.first_mut() {
                         self.add_key(key);
                     }
@@ -189,33 +203,31 @@ impl AccessedKeys {
     }
 
     /// Returns whether one of the keys is a secret name now.
-    pub(super) fn has_secret(&self, context: &EvalContext) -> bool {
+    fn has_secret(&self, context: &EvalContext) -> bool {
         let is_secret = |variable: &ImmutableString| context.scope().get(variable).is_some_and(is_secret_key);
         self.has_secret || self.variables.iter().any(is_secret)
     }
 
-    /// Makes [`is_assertion_secret`] true while an assertion is evaluated with a secret among its keys.
-    fn mask_assertion(self, assertion: &mut Expr) {
-        /// Restores the counter even if a function of the embedding program panics, since the host stays usable.
-        struct Leave<'a>(&'a AtomicUsize);
+    /// Makes [`is_assertion_secret`] true while an assertion or a comparison is evaluated, if it has a secret among its
+    /// keys, or once one of its calls has returned a secret.
+    pub(super) fn watch(self, assertion: &mut Expr) {
+        /// Restores the state even if a function of the embedding program panics, since the host stays usable.
+        struct Leave<'a>(&'a RunningAssertion, Secrecy);
         impl Drop for Leave<'_> {
             fn drop(&mut self) {
-                self.0.fetch_sub(1, Ordering::Relaxed);
+                self.0.replace(self.1);
             }
         }
 
-        if !self.has_secret && self.variables.is_empty() {
+        if !self.has_secret && !self.has_call && self.variables.is_empty() {
             return;
         }
         node::wrap(assertion, move |context, assertion| {
-            if !self.has_secret(context) {
-                return node::evaluate(context, assertion);
-            }
-
-            let running = Run::in_tag(context.tag()).map(|run| run.extension::<SecretAssertions>());
+            let running = Run::in_tag(context.tag()).map(|run| run.extension::<RunningAssertion>());
             let running = running.unwrap_or_default();
-            running.0.fetch_add(1, Ordering::Relaxed);
-            let _leave = Leave(&running.0);
+            let is_secret = running.get() == Secrecy::Masked || self.has_secret(context);
+            let outer = running.replace(if is_secret { Secrecy::Masked } else { Secrecy::Shown });
+            let _leave = Leave(&running, outer);
             node::evaluate(context, assertion)
         });
     }
@@ -254,21 +266,30 @@ fn is_length(step: &Expr) -> bool {
     }
 }
 
-/// The number of assertions with a secret that are being evaluated.
-#[derive(Default)]
-pub(crate) struct SecretAssertions(AtomicUsize);
+/// What a failure may show of the values of the assertion that is being evaluated.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Secrecy {
+    #[default]
+    NoAssertion,
+    Shown,
+    Masked,
+}
 
-impl SecretAssertions {
-    pub(crate) fn count(&self) -> usize {
-        self.0.load(Ordering::Relaxed)
+/// The innermost assertion that [`AccessedKeys::watch`] has wrapped.
+#[derive(Default)]
+pub(crate) struct RunningAssertion(Mutex<Secrecy>);
+
+impl RunningAssertion {
+    pub(crate) fn get(&self) -> Secrecy {
+        *lock(&self.0)
     }
 
-    pub(crate) fn replace(&self, count: usize) -> usize {
-        self.0.swap(count, Ordering::Relaxed)
+    pub(crate) fn replace(&self, secrecy: Secrecy) -> Secrecy {
+        std::mem::replace(&mut lock(&self.0), secrecy)
     }
 }
 
 /// Returns whether the assertion that is being called must not show its values.
 pub fn is_assertion_secret(run: &Run) -> bool {
-    run.extension::<SecretAssertions>().count() > 0
+    run.extension::<RunningAssertion>().get() == Secrecy::Masked
 }

@@ -10,6 +10,7 @@ use agencysh_store::absolute_path;
 use serde_json::json;
 
 use super::rows;
+use crate::agency::reading::note_if_secret;
 
 #[natives("model")]
 pub mod natives {
@@ -26,7 +27,8 @@ pub mod natives {
     /// ```rhai
     /// assert::equal(model::read(#{ arango: #{ Plan: #{ Version: 7 } } }).get("Plan/Version"), 7);
     /// ```
-    fn get(model: &mut Model, path: &str) -> Result<Dynamic> {
+    fn get(run: &Run, model: &mut Model, path: &str) -> Result<Dynamic> {
+        note_if_secret(run, path);
         model.evaluate(|tree| tree.get(&absolute_path(path)).map(to_tree).unwrap_or_default())
     }
 
