@@ -26,14 +26,19 @@ pub(super) fn with_last_variable(code: &str) -> (String, bool) {
     (changed, is_used)
 }
 
-/// Returns the paths after `import` and `require(`, in either language.
-pub(super) fn module_paths(code: &str) -> Vec<&str> {
+/// Returns the paths after `import`, `require(` and `load(`, in either language; `None` for one that is computed.
+pub(super) fn module_paths(code: &str) -> Vec<Option<&str>> {
+    const QUOTES: [char; 3] = ['"', '\'', '`'];
+
     let texts: Vec<&str> = code_tokens(code).iter().map(|token| token.text(code)).collect();
-    let literals = texts.windows(3).filter_map(|near| match *near {
-        ["import", path, _] | ["require", "(", path] => Some(path),
+    let paths = (0..texts.len()).filter_map(|at| match texts[at..] {
+        ["import", path] | ["import", path, "as" | ";", ..] | ["require" | "load", "(", path, ")", ..] => {
+            Some(path.strip_prefix(QUOTES).and_then(|rest| rest.strip_suffix(QUOTES)))
+        }
+        ["import", ..] | ["require" | "load", "(", ..] => Some(None),
         _ => None,
     });
-    literals.map(|path| path.trim_matches(['"', '\'', '`'])).collect()
+    paths.collect()
 }
 
 /// Lets statements print the value of the last one, and store it as the last value if it `is_kept`.

@@ -122,7 +122,7 @@ impl Transcript {
         }
     }
 
-    /// Notes whether an entry, which may be the text of a `file`, uses any of the files around it.
+    /// Notes whether an entry, which may be the text of a `file`, may use any of the files around it.
     pub(super) fn note_modules(&mut self, code: &str, file: Option<&Path>) {
         let paths = saved_code::module_paths(code);
         if paths.is_empty() && file.is_none() {
@@ -131,7 +131,7 @@ impl Transcript {
 
         let directory = directory_of(file.unwrap_or(Path::new("")));
         let is_there = |path: &str| {
-            let mut names = ["", ".rhai", ".js"]
+            let mut names = ["", ".rhai", ".js", ".json"]
                 .map(|extension| format!("{path}{extension}"))
                 .into_iter();
             Path::new(path).is_relative() && names.any(|name| directory.join(name).exists())
@@ -145,7 +145,7 @@ impl Transcript {
         }
 
         let names_itself = file.is_some() && code.contains("__dirname");
-        if names_itself || paths.into_iter().any(is_there) {
+        if names_itself || paths.into_iter().any(|path| path.is_none_or(is_there)) {
             let entry = file.map_or(code.to_owned(), |file| format!(":load {}", file.display()));
             self.importers.push((label_of(&entry), directory));
         }

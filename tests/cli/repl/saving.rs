@@ -188,6 +188,8 @@ fn save_names_the_modules_that_a_script_would_not_get_as_they_were() {
     repl.run("import \"m\" as m;");
     assert!(!repl.run(":save here.rhai").contains("uses files in"));
     assert_contains(&repl.run(":save sub/a.rhai"), "as m;` uses files in");
+    repl.run("let name = \"m\"; import name as computed;");
+    assert_contains(&repl.run(":save sub/b.rhai"), "as computed;` uses files in");
 
     std::fs::write(module, "fn v() { 4002 }").unwrap();
     assert_contains(&repl.run("m::v()"), "4002");
