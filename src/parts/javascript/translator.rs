@@ -4,7 +4,7 @@ use agencysh_js::loader::lookup::Lookup;
 use agencysh_js::loader::translation::{Form, TranslatedScript};
 use agencysh_js::loader::with_lookup;
 use agencysh_natives::{NativeContext, NativeError};
-use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
+use agencysh_port::{Audience, Finding, SessionNames, Text, TranslateError, Translation};
 use agencysh_runtime::script::paths::Search;
 use agencysh_runtime::{Permission, Permissions};
 
@@ -34,7 +34,7 @@ pub(in crate::parts) fn translate(
 
     // A restricted run must not leave files, and least of all code that other runs would trust.
     let result = if is_restricted(run) {
-        agencysh_port::translate_text(text, lookup, &run.control)
+        agencysh_port::translate_text(text, Audience::Engine, lookup, &run.control)
     } else {
         agencysh_port::translate_cached(text, lookup, &run.control)
     };
@@ -75,7 +75,7 @@ impl Host {
 
         let resolver = &self.interpreter.resolver;
         let result = with_lookup(resolver, text.name, |lookup| {
-            agencysh_port::translate_standalone(text, lookup, &self.context.control)
+            agencysh_port::translate_text(text, Audience::Reader, lookup, &self.context.control)
         });
 
         Ok(convert(text, result).map_err(ScriptError::from)?)

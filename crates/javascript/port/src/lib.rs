@@ -52,13 +52,13 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_js::loader::lookup::{Lookup, SourceFiles};
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use agencysh_runtime::script::paths::Search;
+pub use emit::Audience;
 pub use entry::{global_entry, is_valid, split_entries, with_printed_value};
 pub use joined_entries::join_entries;
 pub use parser::has_open_end;
 use serde::{Deserialize, Serialize};
 
 use crate::cache::CacheSlot;
-use crate::emit::Audience;
 
 /// A line of a file, counted from 1.
 pub type Line = usize;
@@ -179,29 +179,14 @@ pub fn translate(
 /// The text is not JavaScript, or the run has ended.
 pub fn translate_text(
     text: Text<'_>,
+    audience: Audience,
     lookup: &Lookup<'_>,
     control: &RunControl,
 ) -> Result<Translation, TranslateError> {
-    let audience = match text.session {
-        Some(_) => Audience::Reader,
-        None => Audience::Engine,
-    };
     Ok(cancel::run(control, || unit::translate(text, lookup, audience))??.translation)
 }
 
-/// Like [`translate_text`], but the result is always ordinary Rhai that can be saved as a script.
-///
-/// # Errors
-/// As [`translate_text`].
-pub fn translate_standalone(
-    text: Text<'_>,
-    lookup: &Lookup<'_>,
-    control: &RunControl,
-) -> Result<Translation, TranslateError> {
-    Ok(cancel::run(control, || unit::translate(text, lookup, Audience::Reader))??.translation)
-}
-
-/// Like [`translate_text`], but keeps the translation of a module in the user's cache, if the process has enabled that.
+/// Like [`translate_text`] for the engine, but keeps the translation of a module in the user's cache, if the process has enabled that.
 ///
 /// # Errors
 /// As [`translate_text`].
@@ -211,7 +196,7 @@ pub fn translate_cached(
     control: &RunControl,
 ) -> Result<Translation, TranslateError> {
     let Some(slot) = CacheSlot::of(text, lookup) else {
-        return translate_text(text, lookup, control);
+        return translate_text(text, Audience::Engine, lookup, control);
     };
     if let Some(translation) = slot.read(text.source, lookup) {
         return Ok(translation);

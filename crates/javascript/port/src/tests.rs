@@ -387,7 +387,7 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
             importer: Default::default(),
         };
         assert_eq!(
-            translate_text(entry, &lookup, &RunControl::default())
+            translate_text(entry, crate::Audience::Reader, &lookup, &RunControl::default())
                 .unwrap()
                 .text
                 .trim(),

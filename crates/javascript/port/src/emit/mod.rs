@@ -65,7 +65,7 @@ use crate::{Finding, Line, Translation, names};
 
 /// The purpose of a translation. It only affects how the finished tree is simplified and printed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Audience {
+pub enum Audience {
     /// It is run at once, and means exactly what the JavaScript does.
     Engine,
     /// It is kept as ordinary Rhai. Its short forms abort the script in the rare cases in which they would differ.
