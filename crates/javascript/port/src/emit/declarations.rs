@@ -102,13 +102,13 @@ impl<'a> Emitter<'a> {
     /// For each statement, the index of the earliest statement during which its code may run.
     ///
     /// `functions` has the function that each statement declares, if any. Other statements run at their own index. A
-    /// function starts at `body.len()`, which means never, or at 0 if other files can call it.
+    /// function starts at `body.len()`, which means never, or at 0 if other files can call it or a `var` replaces it.
     fn first_calls(&self, body: &[Stmt], functions: &[Option<BindingId>]) -> Vec<usize> {
         let mut first: Vec<usize> = functions
             .iter()
             .enumerate()
             .map(|(at, id)| match id {
-                Some(id) if self.scopes.shared.contains(id) => 0,
+                Some(id) if self.scopes.shared.contains(id) || self.is_var_and_function(*id) => 0,
                 Some(_) => body.len(),
                 None => at,
             })
@@ -134,12 +134,21 @@ impl<'a> Emitter<'a> {
         first
     }
 
+    /// Returns whether a name is declared both as a function and with `var`. The function is its first value.
+    fn is_var_and_function(&self, id: BindingId) -> bool {
+        let binding = &self.scopes.bindings[id];
+        binding.kind == BindingKind::Var && matches!(binding.sources.first(), Some(ValueSource::Function(_)))
+    }
+
     /// The index of the statement before which a variable must be declared, if its declaration is too late or nested.
     fn early_position(&self, body: &[Stmt], positions: &[usize], id: BindingId) -> Option<usize> {
         let binding = &self.scopes.bindings[id];
         let own = statement_at(body, binding.at)?;
         if !self.is_fresh(id) || self.plan.functions.contains_key(&id) || self.scopes.alias(id).is_some() {
             return None;
+        }
+        if self.is_var_and_function(id) {
+            return Some(0);
         }
 
         let uses = binding
@@ -282,7 +291,7 @@ impl<'a> Emitter<'a> {
             .references
             .iter()
             .any(|reference| !binding.block.contains(reference.at));
-        if is_used_outside {
+        if is_used_outside && !self.is_var_and_function(id) {
             return self.push_unsupported(function.span, "this function", "declare it outside of the block");
         }
 
