@@ -5,6 +5,7 @@
 //! each use of a variable, and each *source*: a place from which a variable gets a value.
 
 mod declarations;
+mod early_reads;
 
 use foldhash::{HashMap, HashSet};
 
@@ -27,6 +28,7 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
         assigned: Vec::new(),
         initialized: HashSet::default(),
         constructors: Vec::new(),
+        calls: Vec::new(),
     };
 
     walker.scopes.functions.push(FunctionInfo::default());
@@ -41,14 +43,16 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
 
     let mut scopes = walker.scopes;
     scopes.constructors = Constructors::of(&scopes, walker.constructors);
+    scopes.call_sites = walker.calls.iter().map(|(_, call)| *call).collect();
     scopes.call_sites.sort_by_key(|call| call.span.start);
     scopes.written_members.sort_by_key(|member| member.span.start);
-    finish_bindings(&mut scopes);
+    let read_early = early_reads::find(&scopes, &walker.calls);
+    finish_bindings(&mut scopes, &read_early);
     scopes
 }
 
 /// Adds the value sources that depend on all uses of a variable, and indexes the bindings in source order.
-fn finish_bindings(scopes: &mut Scopes<'_>) {
+fn finish_bindings(scopes: &mut Scopes<'_>, read_early: &HashSet<BindingId>) {
     let mut ids: Vec<BindingId> = (0..scopes.bindings.len()).collect();
     ids.sort_by_key(|id| scopes.bindings[*id].at);
 
@@ -62,7 +66,7 @@ fn finish_bindings(scopes: &mut Scopes<'_>) {
 
         let binding = &mut scopes.bindings[id];
         // A `var` is undefined until its declaration has run.
-        if binding.kind == BindingKind::Var && is_used_early(binding) {
+        if binding.kind == BindingKind::Var && (is_used_early(binding) || read_early.contains(&id)) {
             binding.sources.push(ValueSource::Uninitialized);
         }
 
@@ -98,6 +102,8 @@ struct Walker<'a> {
     initialized: HashSet<BindingId>,
     /// The expressions that are used as constructors.
     constructors: Vec<&'a Expr>,
+    /// Each call and `new`, with the function in which it is written.
+    calls: Vec<(FunctionId, &'a Expr)>,
 }
 
 impl<'a> Walker<'a> {
@@ -596,7 +602,7 @@ impl<'a> Walker<'a> {
                 self.expr(index, here);
             }
             ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => {
-                self.scopes.call_sites.push(expr);
+                self.calls.push((self.function, expr));
                 self.expr(callee, here);
                 args.iter().for_each(|arg| self.expr(arg, here));
             }
