@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::running_cluster::RunningCluster;
-use crate::server::{MockServer, closed_port, json};
+use crate::server::{MockServer, closed_port, json, reserve_ports};
 use crate::support::{Folder, agencysh, assert_contains, embedded, output_of, program, test};
 
 /// A jsunity suite with one test.
@@ -275,13 +275,14 @@ fn all_files_have_one_cluster_with_the_permissions_of_scripts() {
 
 #[test]
 fn a_test_fails_if_cluster_up_ends_with_its_servers() {
-    let cluster = RunningCluster::start(&["--agents", "1"]);
+    // No other test may get the port once the agent has ended.
+    let cluster = RunningCluster::start(&["--agents", "1", "--port-base", &reserve_ports(1).to_string()]);
     let folder = Folder::new();
     let script = format!(
         "fn test_a() {{
             let url = cluster::current().find(`agent1`).url;
             process::kill({}, 9);
-            wait::poll(|| http::get(url).transport_error == `connect`);
+            wait::poll(|| http::get(url, #{{ arangosh_defaults: true }})?.transport_error == `connect`);
         }}",
         cluster.process.id()
     );
