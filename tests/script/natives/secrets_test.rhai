@@ -5,6 +5,7 @@ const FIELD = "password";
 fn cluster() { #{ agents: 1 } }
 
 fn read(path) { agency::get(path) }
+fn checked_read(path) { let value = (); assert({ value = read(path); value } != ()); value }
 fn member(name) { agency::get("App")?[name] }
 fn stored() { agency::get("App")?.password }
 fn by_constant() { agency::get("App")?[global::FIELD] }
@@ -89,6 +90,13 @@ fn test_a_value_that_a_path_has_taken_from_below_a_secret_name_is_not_shown() {
         || assert::equal(model::read(#{ arango: #{ Plan: #{}, Vault: vault } }).get(hidden), 1),
         || assert(agency::get(hidden) == "other"),
         || assert(agency::select("Vault/*/first")[0].value in ["other"]),
+        || assert(agency::select("Vault/*/first").all(|row| row.value == "other")),
+        || assert(vault.token.values().some(|value| value == "other")),
+        || assert::equal(task::all([|| read(hidden)])[0], 1),
+        || assert::equal(checked_read(hidden), 1),
+        || assert::throws(|| read(hidden)),
+        || assert::throws(|| vault.token.first),
+        || js::execute_script("assertEqual(1, _.get({ token: { first: 'pl' + 'um' } }, 'token.first'))"),
     ] {
         let failure = ();
         try { check.call(); } catch (error) { failure = error; }

@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 
-use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::convert::AsJson;
 use agencysh_runtime::json_path::{path_segments, value_at};
 use agencysh_runtime::prelude::*;
@@ -237,9 +236,7 @@ pub(crate) mod natives {
     /// assert::equal(json::get(#{}, ["x", "y"]), ());
     /// ```
     fn get(run: &Run, value: Dynamic, path: Dynamic) -> Result<Dynamic> {
-        if path_segments(&path)?.iter().any(|key| is_secret_name(key)) {
-            SecretReads::note_path(run);
-        }
+        SecretReads::note_keys(run, path_segments(&path)?.iter());
         value_at(&value, &path)
     }
 

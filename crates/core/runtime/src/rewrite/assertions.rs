@@ -206,6 +206,7 @@ impl AssertionRule<'_> {
             chain => {
                 if let Some(Expr::MethodCall(call, _)) = visit::chain(chain).pop() {
                     self.rewrite_method(call, claim);
+                    AccessedKeys::of_chain(chain).watch(chain);
                 }
             }
         }

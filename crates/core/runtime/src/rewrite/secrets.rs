@@ -23,26 +23,37 @@ use crate::prelude::*;
 
 /// How often a run has read something under a secret name.
 #[derive(Default)]
-pub struct SecretReads(AtomicUsize);
+pub struct SecretReads {
+    all: AtomicUsize,
+    by_path: AtomicUsize,
+}
 
 impl SecretReads {
     /// Counts a read, even one of a key that is missing: the script may compare it with the value that it awaits.
     pub fn note(run: &Run) {
-        run.extension::<Self>().0.fetch_add(1, Ordering::Relaxed);
+        run.extension::<Self>().all.fetch_add(1, Ordering::Relaxed);
     }
 
     /// As [`Self::note`], for a function that has followed a path to a secret. It also masks the running assertion.
     pub fn note_path(run: &Run) {
         Self::note(run);
-        let running = run.extension::<RunningAssertion>();
-        if running.get() == Secrecy::Shown {
-            running.replace(Secrecy::Masked);
+        run.extension::<Self>().by_path.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Calls [`Self::note_path`] if one of the keys of a path is a secret name.
+    pub fn note_keys(run: &Run, mut keys: impl Iterator<Item = impl AsRef<str>>) {
+        if keys.any(|key| is_secret_name(key.as_ref())) {
+            Self::note_path(run);
         }
+    }
+
+    fn count_by_path(run: &Run) -> usize {
+        run.extension::<Self>().by_path.load(Ordering::Relaxed)
     }
 
     /// Returns the number of reads so far.
     pub fn count(run: &Run) -> usize {
-        run.extension::<Self>().0.load(Ordering::Relaxed)
+        run.extension::<Self>().all.load(Ordering::Relaxed)
     }
 }
 
@@ -129,6 +140,13 @@ impl AccessedKeys {
     pub(super) fn of_operands(comparison: &mut Expr) -> Self {
         let mut keys = Self::default();
         Part::Expression(comparison).children(&mut |operand| keys.add_part(operand));
+        keys
+    }
+
+    /// Returns the keys of a chain such as `account.token.all(…)`.
+    pub(super) fn of_chain(chain: &mut Expr) -> Self {
+        let mut keys = Self::default();
+        keys.add(chain);
         keys
     }
 
@@ -223,10 +241,16 @@ impl AccessedKeys {
             return;
         }
         node::wrap(assertion, move |context, assertion| {
-            let running = Run::in_tag(context.tag()).map(|run| run.extension::<RunningAssertion>());
-            let running = running.unwrap_or_default();
-            let is_secret = running.get() == Secrecy::Masked || self.has_secret(context);
-            let outer = running.replace(if is_secret { Secrecy::Masked } else { Secrecy::Shown });
+            let Some(run) = Run::in_tag(context.tag()) else {
+                return node::evaluate(context, assertion);
+            };
+            let running = run.extension::<RunningAssertion>();
+            let outer = running.get();
+            running.replace(match outer {
+                _ if self.has_secret(context) => Secrecy::Masked,
+                Secrecy::NoAssertion => Secrecy::MaskedAfter(SecretReads::count_by_path(&run)),
+                inherited => inherited,
+            });
             let _leave = Leave(&running, outer);
             node::evaluate(context, assertion)
         });
@@ -267,11 +291,12 @@ fn is_length(step: &Expr) -> bool {
 }
 
 /// What a failure may show of the values of the assertion that is being evaluated.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default)]
 pub(crate) enum Secrecy {
     #[default]
     NoAssertion,
-    Shown,
+    /// They are masked once more than so many paths have led to a secret, in whichever function or task.
+    MaskedAfter(usize),
     Masked,
 }
 
@@ -291,5 +316,9 @@ impl RunningAssertion {
 
 /// Returns whether the assertion that is being called must not show its values.
 pub fn is_assertion_secret(run: &Run) -> bool {
-    run.extension::<RunningAssertion>().get() == Secrecy::Masked
+    match run.extension::<RunningAssertion>().get() {
+        Secrecy::NoAssertion => false,
+        Secrecy::MaskedAfter(earlier_reads) => SecretReads::count_by_path(run) > earlier_reads,
+        Secrecy::Masked => true,
+    }
 }

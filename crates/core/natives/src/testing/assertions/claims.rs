@@ -9,7 +9,7 @@ use agencysh_runtime::argument::as_float;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::failures::{ErrorId, Failures};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::{CONVERSION, FailedComparison, Operands, differ_only_in_form};
+use agencysh_runtime::rewrite::{CONVERSION, FailedComparison, Operands, SecretReads, differ_only_in_form};
 use agencysh_runtime::{EngineError, into_plain, nearest, to_plain};
 use rhai::EvalAltResult;
 
@@ -347,8 +347,12 @@ pub(super) fn throws(
         Some(kind) => error.map.get("kind").cloned().unwrap_or_default().to_string() == kind,
         None => !error.is_mistake || !is_called_by_user(ctx, run),
     };
+    let earlier_reads = SecretReads::count(run);
     let outcome = attempt(ctx, &function)?;
     match outcome {
+        Ok(value) if !value.is_unit() && SecretReads::count(run) != earlier_reads => {
+            Ok(Err(unexpected_outcome(Ok(MASK.into()), kind)))
+        }
         Err(error) if is_expected(&error) => {
             // A recorded failure is withdrawn only if the caller has named its kind.
             let expected_id = if kind.is_some() { error.id } else { None };
