@@ -21,3 +21,18 @@ function inner() {
   return first + " " + text();
 }
 print(inner());
+
+function skipped(leaves) {
+  var read = function () { return "skipped " + late; };
+  if (leaves) return read;
+  var late = "not";
+  return read;
+}
+print(skipped(true)(), skipped(false)());
+
+var accessor = { get text() { return "in a getter: " + afterGetter; } };
+var fromGetter = accessor.text;
+var afterGetter = "set";
+function both() { return left + " " + right; }
+var [left, right = both()] = ["left"];
+print(fromGetter, right);

@@ -1,40 +1,40 @@
 //! Finds the `var`s that an inner function may read before their declaration has given them a value.
 //!
-//! That takes two things in the function that declares the variable: some code gets hold of the inner function, and a
-//! call ends after that but before the declaration. Any call counts, since it may have been passed the function.
+//! That is so if any code before the declaration gets hold of the function. Within the declaration, as in
+//! `var self = { f() { self } }`, it also takes a call.
 
-use foldhash::HashSet;
+use foldhash::{HashMap, HashSet};
 
-use crate::scopes::{Binding, BindingId, BindingKind, FunctionId, Scopes, ValueSource};
-use crate::syntax::Expr;
+use crate::scopes::{Binding, BindingId, BindingKind, FunctionId, Scopes};
+use crate::syntax::{Expr, Span};
 
-/// Returns those variables. `calls` has each call with the function in which it is written.
-pub(super) fn find(scopes: &Scopes<'_>, calls: &[(FunctionId, &Expr)]) -> HashSet<BindingId> {
-    // A module that is being loaded has not been passed anything.
-    let is_require = |call: &Expr| call.call().and_then(|(callee, _)| scopes.global_name(callee)) == Some("require");
-    let calls = calls.iter().filter(|(_, call)| !is_require(call));
-    let mut call_ends: Vec<(FunctionId, usize)> = calls.map(|(function, call)| (*function, call.span.end)).collect();
+/// Returns those variables. `declarators` has the first declaration with a value of each variable, and `calls` each
+/// call with the function in which it is written.
+pub(super) fn find(
+    scopes: &Scopes<'_>,
+    declarators: &HashMap<BindingId, Span>,
+    calls: &[(FunctionId, &Expr)],
+) -> HashSet<BindingId> {
+    let mut call_ends: Vec<_> = calls
+        .iter()
+        .map(|(function, call)| (*function, call.span.end))
+        .collect();
     call_ends.sort_unstable();
 
     let first_uses = first_uses(scopes);
-    let is_read_early = |binding: &Binding<'_>| {
+    let is_read_early = |id: BindingId, binding: &Binding<'_>| {
         let reads = binding.references.iter().filter(|reference| reference.expr.is_some());
         let readers = reads.filter_map(|read| scopes.functions_between(read.function, binding.function).last());
         let Some(first_use) = readers.filter_map(|reader| first_uses[reader]).min() else {
             return false;
         };
-        let has_value_at = match binding.sources.first() {
-            Some(ValueSource::Value(value) | ValueSource::Part(value)) => value.span.end.max(binding.at),
-            _ => binding.at,
-        };
-        let next_call = call_ends.partition_point(|end| *end <= (binding.function, first_use));
-        call_ends
-            .get(next_call)
-            .is_some_and(|end| *end <= (binding.function, has_value_at))
+        let declarator = declarators.get(&id).copied().unwrap_or(Span::at(binding.at));
+        let next_call = call_ends.get(call_ends.partition_point(|end| *end <= (binding.function, first_use)));
+        first_use < declarator.start || next_call.is_some_and(|end| *end <= (binding.function, declarator.end))
     };
 
     let bindings = scopes.bindings.iter().enumerate();
-    let early = bindings.filter(|(_, binding)| binding.kind == BindingKind::Var && is_read_early(binding));
+    let early = bindings.filter(|(id, binding)| binding.kind == BindingKind::Var && is_read_early(*id, binding));
     early.map(|(id, _)| id).collect()
 }
 

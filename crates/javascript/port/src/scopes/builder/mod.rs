@@ -29,6 +29,7 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
         initialized: HashSet::default(),
         constructors: Vec::new(),
         calls: Vec::new(),
+        declarators: HashMap::default(),
     };
 
     walker.scopes.functions.push(FunctionInfo::default());
@@ -46,7 +47,7 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
     scopes.call_sites = walker.calls.iter().map(|(_, call)| *call).collect();
     scopes.call_sites.sort_by_key(|call| call.span.start);
     scopes.written_members.sort_by_key(|member| member.span.start);
-    let read_early = early_reads::find(&scopes, &walker.calls);
+    let read_early = early_reads::find(&scopes, &walker.declarators, &walker.calls);
     finish_bindings(&mut scopes, &read_early);
     scopes
 }
@@ -104,6 +105,8 @@ struct Walker<'a> {
     constructors: Vec<&'a Expr>,
     /// Each call and `new`, with the function in which it is written.
     calls: Vec<(FunctionId, &'a Expr)>,
+    /// The first declaration with a value of each variable.
+    declarators: HashMap<BindingId, Span>,
 }
 
 impl<'a> Walker<'a> {
@@ -385,6 +388,11 @@ impl<'a> Walker<'a> {
         self.expr(init, Parent::Declarator(declarator));
         self.bind(&declarator.pattern, ValueSource::Value(init), Mode::Declare);
         self.mark_assigned(&declarator.pattern);
+        for name in declarator.pattern.names() {
+            if let Some(id) = self.scopes.binding_at(name.span.start) {
+                self.declarators.entry(id).or_insert(declarator.span);
+            }
+        }
     }
 
     /// Walks a `catch`. Its parameter and its statements share one scope.
