@@ -186,7 +186,8 @@ pub fn translate_text(
     Ok(cancel::run(control, || unit::translate(text, lookup, audience))??.translation)
 }
 
-/// Like [`translate_text`] for the engine, but keeps the translation of a module in the user's cache, if the process has enabled that.
+/// Like [`translate_text`] for the engine, but keeps the translation of a module in the user's cache, if the process
+/// has enabled that.
 ///
 /// # Errors
 /// As [`translate_text`].

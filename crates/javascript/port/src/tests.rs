@@ -153,6 +153,7 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
             "a static field that uses its class",
         ),
         ("function* g(a) { a[0] = yield; }", "an assignment of yield to a member"),
+        ("var f = 1; { function f() {} } print(f);", "this function"),
         ("require('missing');", "the module missing"),
         ("require('fs').readDecrypt();", "fs.readDecrypt"),
         ("require('semver').valid('a', true);", "argument 2 of semver.valid"),

@@ -291,7 +291,13 @@ impl<'a> Emitter<'a> {
             .references
             .iter()
             .any(|reference| !binding.block.contains(reference.at));
-        if is_used_outside && !self.is_var_and_function(id) {
+        // Outside of strict mode, the declaration also assigns to a `var` or function of its name around the block.
+        let replaces_outer = self.scopes.bindings_named(&binding.name).any(|outer| {
+            let is_around = outer.kind == BindingKind::Var
+                || (outer.kind == BindingKind::Function && outer.block.contains(binding.at));
+            is_around && outer.function == binding.function && outer.at != binding.at && !outer.references.is_empty()
+        });
+        if (is_used_outside && !self.is_var_and_function(id)) || replaces_outer {
             return self.push_unsupported(function.span, "this function", "declare it outside of the block");
         }
 
