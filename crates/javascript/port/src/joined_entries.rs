@@ -8,7 +8,7 @@ use foldhash::{HashMap, HashSet};
 use crate::entry::declares_function;
 use crate::parser;
 use crate::paths::Path;
-use crate::scopes::{BindingKind, Scopes};
+use crate::scopes::{BindingKind, FILE, Scopes};
 use crate::syntax::{Stmt, has_return};
 use crate::wrapper::top_level_names;
 
@@ -55,7 +55,9 @@ impl EarlierNames {
             .any(|name| self.declared.get(&name) == Some(&BindingKind::Const));
 
         let mut declarations = declarations(&scopes);
+        // In a file, `this` is not the global object.
         assigns_constant
+            || scopes.functions[FILE].uses_this
             || declarations.any(|(name, kind)| match self.declared.get(name) {
                 // `var` is only an assignment, and a predefined global has its former value until then.
                 Some(BindingKind::Var) if kind == BindingKind::Var => false,
@@ -129,6 +131,7 @@ mod tests {
             "function f() {}\nvar f = () => 2",
             "const a = 1\na = 2",
             "var a = 1\nif (a) return;",
+            "var a = 1\nthis.a",
         ] {
             assert_eq!(culprit(session), Some(session.lines().count() - 1), "{session}");
         }
