@@ -1,6 +1,7 @@
 //! Finds the entries in pasted Rhai. Only the parser knows whether a statement goes on in the next line.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use rhai::{AST, ASTFlags, ASTNode, Engine, OptimizationLevel, ParseError, ParseErrorType, Stmt};
 
@@ -82,7 +83,12 @@ pub(super) fn split(code: &str) -> Vec<Cow<'_, str>> {
 
     if let Some(at) = ranges.clone().position(|range| may_return(&parsed[range])) {
         let last = entries.pop().unwrap_or_default();
-        let earlier: String = entries.drain(at..).map(|entry| terminated(&entry)).collect();
+        // Blank lines stay, so that errors have the right line.
+        let with_blank_lines = |(entry, range): (Cow<'_, str>, Range<usize>)| {
+            let line_ends = code[range][entry.len()..].matches('\n');
+            terminated(&entry) + line_ends.skip(1).collect::<String>().as_str()
+        };
+        let earlier: String = entries.drain(at..).zip(ranges.skip(at)).map(with_blank_lines).collect();
         entries.push(format!("{earlier}{last}").into());
     }
     entries
@@ -137,7 +143,7 @@ mod tests {
 
     #[test]
     fn the_lines_after_a_return_stay_with_it() {
-        let entries = split("let a = 1\nif a { return; }\nf();\ng() // why\nh()");
-        assert_eq!(entries, ["let a = 1", "if a { return; }\nf();\ng(); // why\nh()"]);
+        let entries = split("let a = 1\nif a { return; }\nf();\n\n\ng() // why\nh()");
+        assert_eq!(entries, ["let a = 1", "if a { return; }\nf();\n\n\ng(); // why\nh()"]);
     }
 }
