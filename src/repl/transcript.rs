@@ -266,8 +266,9 @@ impl Transcript {
                 self.warnings.push(format!("{problem}, so the script throws"));
             } else {
                 step.additions = format!("let {LAST_VALUE_VARIABLE} = {};\n", saved_code::literal(&json));
-                self.warnings
-                    .push(format!("{label} is saved as the value that it had in this session"));
+                self.warnings.push(format!(
+                    "{label} is saved as the value that it had in this session, without its report"
+                ));
             }
         }
         step.additions.extend(last.hand_over.map(|code| code + "\n"));
