@@ -673,3 +673,21 @@ fn each_function_of_a_session_finds_the_modules_beside_its_own_file() {
     );
     repl.leave();
 }
+
+#[test]
+fn a_declaration_of_a_predefined_name_may_repeat_its_value_but_not_replace_it() {
+    let mut repl = Repl::start();
+    repl.run(":language js");
+    repl.run("var arangodb = require('@arangodb'), _ = require('underscore');");
+    assert_contains(&repl.run("var db = arangodb.db; db._name() + '!'"), "_system!");
+    assert!(!repl.run(":vars").contains("\ndb:"));
+
+    for (entry, name) in [
+        ("var db = { _drop() {} };", "db"),
+        ("const fs = require('path');", "fs"),
+        ("function parseInt() {}", "parseInt"),
+    ] {
+        assert_contains(&repl.run(entry), &format!("a new value for the global variable {name}"));
+    }
+    repl.leave();
+}

@@ -256,9 +256,14 @@ impl Unit {
         let binding = &scopes.bindings[id];
         // Only `var` and `function` create properties of the global object.
         let is_property = matches!(binding.kind, BindingKind::Var | BindingKind::Function);
-        // `const db = require("internal").db` only repeats a global, and a missing module must stay unused.
-        let is_constant =
-            Path::constant(&binding.name).is_some() || scopes.alias(id).is_some_and(|path| path.is_missing());
+        // `const db = require("internal").db` only repeats a global, and a missing module must stay unused. Other code
+        // would not see any other value, so a script has to store it in the global object, which refuses it.
+        let is_constant = match (Path::constant(&binding.name), scopes.alias(id)) {
+            (_, Some(alias)) if alias.is_missing() => true,
+            (Some(_), Some(alias)) if binding.name == "_" && alias.builtin() == Some("underscore") => true,
+            (Some(constant), alias) => self.form != Form::Script || alias == Some(constant),
+            (None, _) => false,
+        };
 
         if let Form::LocalEval(variables) = &self.form {
             return is_property && variables.contains(&binding.name);

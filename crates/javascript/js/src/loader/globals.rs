@@ -149,7 +149,7 @@ pub fn assigned(run: &NativeContext) -> BTreeMap<String, Dynamic> {
     let Some(object) = run.extension::<Globals>().0.get().cloned() else {
         return BTreeMap::new();
     };
-    let variables = object.own_keys().into_iter();
+    let variables = object.own_keys().into_iter().filter(|name| constant(name).is_none());
     variables
         .filter_map(|name| Some((name.to_string(), object.own_property(&name)?)))
         .collect()
