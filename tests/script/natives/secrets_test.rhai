@@ -96,6 +96,10 @@ fn test_a_value_that_a_path_has_taken_from_below_a_secret_name_is_not_shown() {
         || assert::equal(checked_read(hidden), 1),
         || assert::throws(|| read(hidden)),
         || assert::throws(|| vault.token.first),
+        || assert::throws(|| { throw vault.token.first; }, "other.kind"),
+        || assert::equal([vault].map(|it| [it].map(|inner| inner.token.first)), []),
+        || assert([vault].map(|it| it.token.first).all(|value| value == "other")),
+        || js::execute_script("var all = [{ token: 'pl' + 'um' }];\nassertEqual([], all.map(it => it.token))"),
         || js::execute_script("assertEqual(1, _.get({ token: { first: 'pl' + 'um' } }, 'token.first'))"),
     ] {
         let failure = ();

@@ -150,7 +150,7 @@ impl Search<'_> {
                 _ => &self.path,
             };
             if (self.pattern.is_secret)(path) {
-                SecretReads::note_path(self.run);
+                SecretReads::note_value(self.run);
             }
             let found = map_of([("path", path.into()), ("value", to_tree(node))]);
             self.matches.push(found.into());

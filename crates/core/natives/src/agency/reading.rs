@@ -51,7 +51,7 @@ fn take_member(map: Dynamic, key: &str) -> Option<Dynamic> {
 /// Tells a wait or an assertion that it takes a secret out of the tree, which has the only name for it.
 pub(super) fn note_if_secret(run: &Run, path: &str) {
     if is_secret_path(&absolute_path(path)) {
-        SecretReads::note_path(run);
+        SecretReads::note_value(run);
     }
 }
 

@@ -10,7 +10,7 @@
 //! A wait shows values that any function of its attempt may have produced. So each function that mentions a secret's
 //! name counts its calls in [`SecretReads`], and the wait compares that count before and after the attempt.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -25,7 +25,7 @@ use crate::prelude::*;
 #[derive(Default)]
 pub struct SecretReads {
     all: AtomicUsize,
-    by_path: AtomicUsize,
+    values: AtomicUsize,
 }
 
 impl SecretReads {
@@ -34,21 +34,21 @@ impl SecretReads {
         run.extension::<Self>().all.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// As [`Self::note`], for a function that has followed a path to a secret. It also masks the running assertion.
-    pub fn note_path(run: &Run) {
+    /// As [`Self::note`], for code that yields the secret, such as `get`. It also masks the running assertion.
+    pub fn note_value(run: &Run) {
         Self::note(run);
-        run.extension::<Self>().by_path.fetch_add(1, Ordering::Relaxed);
+        run.extension::<Self>().values.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Calls [`Self::note_path`] if one of the keys of a path is a secret name.
+    /// Calls [`Self::note_value`] if one of the keys of a path is a secret name.
     pub fn note_keys(run: &Run, mut keys: impl Iterator<Item = impl AsRef<str>>) {
         if keys.any(|key| is_secret_name(key.as_ref())) {
-            Self::note_path(run);
+            Self::note_value(run);
         }
     }
 
-    fn count_by_path(run: &Run) -> usize {
-        run.extension::<Self>().by_path.load(Ordering::Relaxed)
+    fn count_values(run: &Run) -> usize {
+        run.extension::<Self>().values.load(Ordering::Relaxed)
     }
 
     /// Returns the number of reads so far.
@@ -75,7 +75,44 @@ pub(super) fn apply(code: &mut Code) {
     });
 }
 
-/// Makes each function that mentions a secret's name begin with a call of [`SecretReads::note`].
+/// Returns the closures that compute a value of an assertion, as in `assert::equal(users.map(|it| it.password), [])`.
+/// One that is itself the argument, as of `assert::throws`, does not count.
+fn closures_of_values(code: &mut Code) -> HashSet<ImmutableString> {
+    fn add_closures(part: Part<'_>, names: &mut Vec<ImmutableString>) {
+        part.walk_up(&mut |part| {
+            if let Part::Expression(expression) = part {
+                names.extend(visit::closure(expression).map(|(name, _)| name));
+            }
+        });
+    }
+
+    let mut pending = Vec::new();
+    code.walk_up(&mut |part| {
+        let Part::Expression(expression @ (Expr::FnCall(..) | Expr::Dot(..))) = part else {
+            return;
+        };
+        if is_assertion(expression) || matches!(expression, Expr::FnCall(call, _) if call.name == "assert") {
+            Part::Expression(expression).children(&mut |child| match child {
+                Part::Expression(action) if visit::closure(action).is_some() => {}
+                value => add_closures(value, &mut pending),
+            });
+        }
+    });
+
+    let mut unseen: HashMap<_, _> = code.closures().map(|closure| (closure.name.clone(), closure)).collect();
+    let mut found = HashSet::new();
+    while let Some(name) = pending.pop() {
+        if let Some(closure) = unseen.remove(&name) {
+            for statement in visit::body_mut(closure).statements_mut() {
+                add_closures(Part::Statement(statement), &mut pending);
+            }
+            found.insert(name);
+        }
+    }
+    found
+}
+
+/// Makes each function that mentions a secret's name begin with a note in [`SecretReads`].
 fn count_secret_reads(code: &mut Code) {
     // Functions see the constants of the file, such as `const KEY = "password"`.
     let mut constants = HashSet::new();
@@ -88,13 +125,19 @@ fn count_secret_reads(code: &mut Code) {
         }
     }
 
+    let closures_of_values = closures_of_values(code);
     for function in &mut code.functions {
+        let count = if closures_of_values.contains(&function.name) {
+            SecretReads::note_value
+        } else {
+            SecretReads::note
+        };
         let statements = visit::body_mut(function).statements_mut();
         let mut parts = statements.iter_mut().map(Part::Statement);
         if parts.any(|part| mentions_secret(part, &constants)) {
-            let note = node::new(statements[0].position(), |context| {
+            let note = node::new(statements[0].position(), move |context| {
                 if let Some(run) = Run::in_tag(context.tag()) {
-                    SecretReads::note(&run);
+                    count(&run);
                 }
                 Ok(Dynamic::UNIT)
             });
@@ -248,7 +291,7 @@ impl AccessedKeys {
             let outer = running.get();
             running.replace(match outer {
                 _ if self.has_secret(context) => Secrecy::Masked,
-                Secrecy::NoAssertion => Secrecy::MaskedAfter(SecretReads::count_by_path(&run)),
+                Secrecy::NoAssertion => Secrecy::MaskedAfter(SecretReads::count_values(&run)),
                 inherited => inherited,
             });
             let _leave = Leave(&running, outer);
@@ -295,7 +338,7 @@ fn is_length(step: &Expr) -> bool {
 pub(crate) enum Secrecy {
     #[default]
     NoAssertion,
-    /// They are masked once more than so many paths have led to a secret, in whichever function or task.
+    /// They are masked once more than so many secrets have been yielded, in whichever function or task.
     MaskedAfter(usize),
     Masked,
 }
@@ -318,7 +361,7 @@ impl RunningAssertion {
 pub fn is_assertion_secret(run: &Run) -> bool {
     match run.extension::<RunningAssertion>().get() {
         Secrecy::NoAssertion => false,
-        Secrecy::MaskedAfter(earlier_reads) => SecretReads::count_by_path(run) > earlier_reads,
+        Secrecy::MaskedAfter(earlier_reads) => SecretReads::count_values(run) > earlier_reads,
         Secrecy::Masked => true,
     }
 }

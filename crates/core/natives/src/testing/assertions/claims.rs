@@ -349,15 +349,18 @@ pub(super) fn throws(
     };
     let earlier_reads = SecretReads::count(run);
     let outcome = attempt(ctx, &function)?;
+    let is_secret = SecretReads::count(run) != earlier_reads;
     match outcome {
-        Ok(value) if !value.is_unit() && SecretReads::count(run) != earlier_reads => {
-            Ok(Err(unexpected_outcome(Ok(MASK.into()), kind)))
-        }
         Err(error) if is_expected(&error) => {
             // A recorded failure is withdrawn only if the caller has named its kind.
             let expected_id = if kind.is_some() { error.id } else { None };
             run.extension::<Failures>().withdraw(expected_id);
             Ok(Ok(error.into_value()))
+        }
+        Ok(value) if is_secret && !value.is_unit() => Ok(Err(unexpected_outcome(Ok(MASK.into()), kind))),
+        Err(mut error) if is_secret => {
+            error.map.insert("message".into(), MASK.into());
+            Ok(Err(unexpected_outcome(Err(error), kind)))
         }
         unexpected => Ok(Err(unexpected_outcome(unexpected, kind))),
     }
