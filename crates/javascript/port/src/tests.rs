@@ -220,6 +220,17 @@ fn code_without_a_translation_is_kept() {
 }
 
 #[test]
+fn a_missing_module_is_reported_only_where_it_is_used_even_if_its_var_comes_later() {
+    let source = "var o = { f() { vm.run(); } };\nvar vm = require('vm');";
+    let lines: Vec<usize> = translation(source)
+        .findings
+        .iter()
+        .map(|finding| finding.line)
+        .collect();
+    assert_eq!(lines, [1]);
+}
+
+#[test]
 fn a_slice_of_a_log_is_no_log() {
     assert_eq!(translation("print(db._replicatedLog(1).slice().length);").findings, []);
 }

@@ -5,7 +5,7 @@
 
 use foldhash::{HashMap, HashSet};
 
-use crate::scopes::{Binding, BindingId, BindingKind, FunctionId, Scopes};
+use crate::scopes::{Binding, BindingId, BindingKind, FunctionId, Scopes, ValueSource};
 use crate::syntax::{Expr, Span};
 
 /// Returns those variables. `declarators` has the first declaration with a value of each variable, and `calls` each
@@ -34,8 +34,18 @@ pub(super) fn find(
     };
 
     let bindings = scopes.bindings.iter().enumerate();
-    let early = bindings.filter(|(id, binding)| binding.kind == BindingKind::Var && is_read_early(*id, binding));
+    let variables = bindings.filter(|(_, binding)| binding.kind == BindingKind::Var && !is_import(scopes, binding));
+    let early = variables.filter(|(id, binding)| is_read_early(*id, binding));
     early.map(|(id, _)| id).collect()
+}
+
+/// Returns whether a variable only names a module or its member. It has to stay an alias, wherever it is declared.
+fn is_import(scopes: &Scopes<'_>, binding: &Binding<'_>) -> bool {
+    let [ValueSource::Value(value) | ValueSource::Part(value)] = binding.sources[..] else {
+        return false;
+    };
+    let root = std::iter::successors(Some(value), |expr| Some(expr.member()?.0)).last();
+    root.and_then(|root| scopes.global_name(root.call()?.0)) == Some("require")
 }
 
 /// For each function, the first offset at which the function around it may get hold of it; `None` if it never does.
