@@ -22,3 +22,14 @@ function inner(replaces) {
   return before + " " + typeof value;
 }
 print(inner(true), inner(false));
+
+function shadowed() {
+  "use strict";
+  var value = 1;
+  if (value) {
+    function value() { return 2; }
+    print(value());
+  }
+  print(value);
+}
+shadowed();

@@ -291,13 +291,7 @@ impl<'a> Emitter<'a> {
             .references
             .iter()
             .any(|reference| !binding.block.contains(reference.at));
-        // Outside of strict mode, the declaration also assigns to a `var` or function of its name around the block.
-        let replaces_outer = self.scopes.bindings_named(&binding.name).any(|outer| {
-            let is_around = outer.kind == BindingKind::Var
-                || (outer.kind == BindingKind::Function && outer.block.contains(binding.at));
-            is_around && outer.function == binding.function && outer.at != binding.at && !outer.references.is_empty()
-        });
-        if (is_used_outside && !self.is_var_and_function(id)) || replaces_outer {
+        if (is_used_outside && !self.is_var_and_function(id)) || self.replaces_outer_name(id) {
             return self.push_unsupported(function.span, "this function", "declare it outside of the block");
         }
 
@@ -305,6 +299,20 @@ impl<'a> Emitter<'a> {
         self.at.is_movable |= binding.function == FILE;
         self.function_variable(id, function);
         self.at.is_movable = was_movable;
+    }
+
+    /// Returns whether a function in a block is also assigned to a `var` or function around that block, which is used
+    /// later. In strict mode it only hides that name.
+    fn replaces_outer_name(&self, id: BindingId) -> bool {
+        let inner = &self.scopes.bindings[id];
+        let mut namesakes = self.scopes.bindings_named(&inner.name);
+        !self.scopes.functions[inner.function].is_strict
+            && namesakes.any(|outer| {
+                let is_around = outer.kind == BindingKind::Var
+                    || (outer.kind == BindingKind::Function && outer.block.contains(inner.at));
+                let is_used_later = outer.is_captured() || outer.references.iter().any(|usage| usage.at > inner.at);
+                is_around && is_used_later && outer.function == inner.function && outer.at != inner.at
+            })
     }
 
     /// Defines the function of the variable `id` in its planned form: a `fn`, a member of a group, or a closure.

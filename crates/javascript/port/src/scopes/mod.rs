@@ -129,6 +129,7 @@ pub(crate) struct FunctionInfo<'a> {
     pub(crate) parent: FunctionId,
     /// The free variables: bindings of enclosing functions that this function, or one nested in it, uses.
     pub(crate) free: BTreeSet<BindingId>,
+    pub(crate) is_strict: bool,
     pub(crate) uses_this: bool,
     /// The `this` expressions that belong to it, including those of its arrow functions.
     pub(crate) this_exprs: Vec<&'a Expr>,

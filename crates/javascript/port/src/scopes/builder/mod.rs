@@ -29,6 +29,7 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
         initialized: HashSet::default(),
         constructors: Vec::new(),
         calls: Vec::new(),
+        class_depth: 0,
         declarators: HashMap::default(),
     };
 
@@ -105,6 +106,8 @@ struct Walker<'a> {
     constructors: Vec<&'a Expr>,
     /// Each call and `new`, with the function in which it is written.
     calls: Vec<(FunctionId, &'a Expr)>,
+    /// The number of classes around the current code, which is strict if there is any.
+    class_depth: usize,
     /// The first declaration with a value of each variable.
     declarators: HashMap<BindingId, Span>,
 }
@@ -253,8 +256,12 @@ impl<'a> Walker<'a> {
         match &stmt.kind {
             StmtKind::Expr(expr) => {
                 self.expr(expr, here);
-                if let ExprKind::Assign { target, .. } = &expr.kind {
-                    self.mark_assigned(target);
+                match &expr.kind {
+                    ExprKind::Assign { target, .. } => self.mark_assigned(target),
+                    ExprKind::Str(text) if text == "use strict" => {
+                        self.scopes.functions[self.function].is_strict = true
+                    }
+                    _ => {}
                 }
             }
             StmtKind::Throw(expr) => {
@@ -416,6 +423,7 @@ impl<'a> Walker<'a> {
         self.scopes.functions.push(FunctionInfo {
             function: Some(function),
             parent,
+            is_strict: self.scopes.functions[parent].is_strict || self.class_depth > 0,
             ..FunctionInfo::default()
         });
         self.scopes.by_function.insert(address(function), id);
@@ -491,6 +499,7 @@ impl<'a> Walker<'a> {
         if let Some(name) = &class.name {
             self.initialized.extend(self.scopes.binding_at(name.span.start));
         }
+        self.class_depth += 1;
         for member in &class.members {
             if let Key::Computed(key) = &member.key {
                 self.expr(key, Parent::Other);
@@ -502,6 +511,7 @@ impl<'a> Walker<'a> {
                 self.expr(value, Parent::Other);
             }
         }
+        self.class_depth -= 1;
     }
 
     /// Returns whether the value of a member counts as a method. A predicate is often passed in or built by a call.
