@@ -8,7 +8,7 @@ use foldhash::{HashMap, HashSet};
 use crate::entry::declares_function;
 use crate::parser;
 use crate::paths::Path;
-use crate::scopes::{BindingKind, FILE, Scopes};
+use crate::scopes::{BindingKind, Scopes};
 use crate::syntax::{Stmt, has_return};
 use crate::wrapper::top_level_names;
 
@@ -55,9 +55,8 @@ impl EarlierNames {
             .any(|name| self.declared.get(&name) == Some(&BindingKind::Const));
 
         let mut declarations = declarations(&scopes);
-        // In a file, `this` is not the global object.
         assigns_constant
-            || scopes.functions[FILE].uses_this
+            || may_use_global_this(&scopes)
             || declarations.any(|(name, kind)| match self.declared.get(name) {
                 // `var` is only an assignment, and a predefined global has its former value until then.
                 Some(BindingKind::Var) if kind == BindingKind::Var => false,
@@ -91,6 +90,13 @@ impl EarlierNames {
             }
         }
     }
+}
+
+/// Returns whether `this` may be the global object, whose members in a file do not include its variables.
+fn may_use_global_this(scopes: &Scopes<'_>) -> bool {
+    let is_plain_function = |function| scopes.name_of(function).is_some_and(|id| !scopes.is_class_like(id));
+    let mut users = scopes.functions.iter().filter(|info| info.uses_this);
+    users.any(|info| info.function.is_none_or(is_plain_function))
 }
 
 /// The global names that an entry declares.
@@ -132,6 +138,7 @@ mod tests {
             "const a = 1\na = 2",
             "var a = 1\nif (a) return;",
             "var a = 1\nthis.a",
+            "var a = 1\nfunction f() { return this.a }",
         ] {
             assert_eq!(culprit(session), Some(session.lines().count() - 1), "{session}");
         }
