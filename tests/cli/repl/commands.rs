@@ -680,12 +680,17 @@ fn a_declaration_of_a_predefined_name_may_repeat_its_value_but_not_replace_it() 
     repl.run(":language js");
     repl.run("var arangodb = require('@arangodb'), _ = require('underscore');");
     assert_contains(&repl.run("var db = arangodb.db; db._name() + '!'"), "_system!");
+    assert_contains(
+        &repl.run("var u = require('underscore'); var _ = [u][0]; _.size([1]) + 4000"),
+        "4001",
+    );
     assert!(!repl.run(":vars").contains("\ndb:"));
 
     for (entry, name) in [
         ("var db = { _drop() {} };", "db"),
         ("const fs = require('path');", "fs"),
         ("function parseInt() {}", "parseInt"),
+        ("(0, eval)('var arango = 1');", "arango"),
     ] {
         assert_contains(&repl.run(entry), &format!("a new value for the global variable {name}"));
     }

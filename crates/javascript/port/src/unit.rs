@@ -260,8 +260,7 @@ impl Unit {
         // would not see any other value, so a script has to store it in the global object, which refuses it.
         let is_constant = match (Path::constant(&binding.name), scopes.alias(id)) {
             (_, Some(alias)) if alias.is_missing() => true,
-            (Some(_), Some(alias)) if binding.name == "_" && alias.builtin() == Some("underscore") => true,
-            (Some(constant), alias) => self.form != Form::Script || alias == Some(constant),
+            (Some(constant), alias) => !matches!(self.form, Form::Script | Form::GlobalEval) || alias == Some(constant),
             (None, _) => false,
         };
 

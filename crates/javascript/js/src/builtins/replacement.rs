@@ -45,7 +45,7 @@ pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value
         ObjectOwner::Module(_) if !is_own => Dynamic::UNIT,
         _ => get_property(ctx, object, name)?,
     };
-    if same_value_zero(&former, value) {
+    if same_value_zero(&former, value) || (name == "_" && is_lodash(&former) && is_lodash(value)) {
         return Ok(());
     }
 
@@ -80,6 +80,12 @@ pub(crate) fn check_prototype(ctx: &Call, object: &JsObject) -> Result<()> {
 
 fn owner_of(object: &JsObject) -> Option<ObjectOwner> {
     object.with(|content| content.owner.clone())
+}
+
+/// underscore is lodash with some other names, so scripts may put either into `_`.
+fn is_lodash(value: &Dynamic) -> bool {
+    let owner = JsObject::of(value).as_ref().and_then(owner_of);
+    matches!(owner, Some(ObjectOwner::BuiltIn(path)) if path == "lodash" || path == "underscore")
 }
 
 /// Returns whether the member of one of arangosh's modules is another module or a built-in name.
