@@ -34,7 +34,7 @@ pub fn value_at(value: &Dynamic, path: &Dynamic) -> Result<Dynamic> {
 }
 
 /// Follows a path through maps and arrays, and returns a copy of the value at its end, if there is one.
-fn part_at(value: &Dynamic, segments: &[ImmutableString]) -> Option<Dynamic> {
+pub fn part_at(value: &Dynamic, segments: &[ImmutableString]) -> Option<Dynamic> {
     let Some((segment, rest)) = segments.split_first() else {
         return Some(value.flatten_clone());
     };

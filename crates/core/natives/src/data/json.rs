@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use agencysh_runtime::convert::AsJson;
-use agencysh_runtime::json_path::{path_segments, value_at};
+use agencysh_runtime::json_path::{part_at, path_segments};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::stop_error;
@@ -236,8 +236,9 @@ pub(crate) mod natives {
     /// assert::equal(json::get(#{}, ["x", "y"]), ());
     /// ```
     fn get(run: &Run, value: Dynamic, path: Dynamic) -> Result<Dynamic> {
-        SecretReads::note_keys(run, path_segments(&path)?.iter());
-        value_at(&value, &path)
+        let keys = path_segments(&path)?;
+        SecretReads::note_keys(run, keys.iter());
+        Ok(part_at(&value, &keys).unwrap_or_default())
     }
 
     /// Returns a copy of a value with the part at a path replaced.

@@ -24,7 +24,9 @@ use crate::prelude::*;
 /// How often a run has read something under a secret name.
 #[derive(Default)]
 pub struct SecretReads {
+    /// All reads, which mask a wait.
     all: AtomicUsize,
+    /// Those that have yielded the secret, which also mask an assertion.
     values: AtomicUsize,
 }
 
@@ -333,7 +335,7 @@ fn is_length(step: &Expr) -> bool {
     }
 }
 
-/// What a failure may show of the values of the assertion that is being evaluated.
+/// The masking state of the running assertion.
 #[derive(Clone, Copy, Default)]
 pub(crate) enum Secrecy {
     #[default]
