@@ -19,6 +19,7 @@ mod emit;
 mod entry;
 mod eval;
 mod exports;
+mod global_uses;
 mod interface;
 mod joined_entries;
 mod names;

@@ -4,9 +4,9 @@
 //! of the same run may see or change. `translate` runs these steps and the emitter for a script that is about to run;
 //! `project` does so for the files that are ported.
 
+use std::cell::LazyCell;
 use std::path::Path as FilePath;
 
-use agencysh_js::loader::globals;
 use agencysh_js::loader::lookup::Lookup;
 use agencysh_js::loader::translation::Form;
 use agencysh_runtime::script::paths::is_file_path;
@@ -15,10 +15,11 @@ use foldhash::HashSet;
 use crate::cache::CacheEntry;
 use crate::emit::{self, Audience};
 use crate::exports::{self, Cycle, Exports};
+use crate::global_uses::{self, GlobalObjectUses, runs_dynamic_code};
 use crate::paths::Path;
 use crate::plan::is_literal_constant;
 use crate::requires::{self, RequireCall, RequireTarget, Required};
-use crate::scopes::{BindingId, BindingKind, FILE, Scopes, ValueSource};
+use crate::scopes::{BindingId, BindingKind, Scopes, ValueSource};
 use crate::source::JsSource;
 use crate::suites::{self, FlattenedSuite};
 use crate::syntax::has_return;
@@ -81,20 +82,17 @@ pub(crate) struct Assignments {
     pub(crate) globals: HashSet<String>,
 }
 
-/// Returns whether a file may run JavaScript other than by a direct call of `require` or `load`.
-fn runs_dynamic_code(scopes: &Scopes<'_>) -> bool {
-    let mut requires = scopes.globals.get("require").into_iter().flatten();
-    let mut callees = scopes.all_calls().filter_map(|call| scopes.path(call.callee()?));
-
-    scopes.globals.contains_key("eval")
-        || requires.any(|usage| usage.expr.is_some_and(|name| scopes.call_of(name).is_none()))
-        || callees.any(|path| {
-            path.builtin() == Some("Function")
-                || matches!(
-                    path.library_member(),
-                    Some(("internal", "executeScript") | ("jsunity", "runTest"))
-                )
-        })
+/// Returns whether a variable may get a value that other code could use in place of a predefined `constant`. A string,
+/// as in `const db = "_system"`, is none.
+fn may_replace(scopes: &Scopes<'_>, id: BindingId, constant: &Path) -> bool {
+    // The last source of an inherited variable stands for the predefined value.
+    let sources = scopes.bindings[id].sources.iter().rev();
+    let mut own_sources = sources.skip(usize::from(scopes.inherited.contains(&id)));
+    own_sources.any(|source| match source {
+        ValueSource::Value(value) => !value.is_literal() && scopes.path(value).as_ref() != Some(constant),
+        ValueSource::Uninitialized | ValueSource::Key => false,
+        _ => true,
+    })
 }
 
 /// JavaScript that has been rewritten into the shape of a Rhai file.
@@ -204,7 +202,7 @@ impl Unit {
         scopes.binds_late = ported.is_none() || runs_dynamic_code || loads_unknown_file;
         if scopes.session.is_none() {
             self.inherit_variables(scopes);
-            self.share_variables(scopes);
+            self.share_variables(scopes, lookup, requests);
         }
     }
 
@@ -230,10 +228,13 @@ impl Unit {
 
     /// Moves variables to the object in which other code finds them. A global variable stays an ordinary one, which is
     /// faster and reads better, unless other code may run or the file uses the global object.
-    fn share_variables(&self, scopes: &mut Scopes<'_>) {
+    fn share_variables(&self, scopes: &mut Scopes<'_>, lookup: &Lookup<'_>, requests: &[RequireCall<'_>]) {
         let global_uses = GlobalObjectUses::of(scopes);
+        // This reads all the modules, and is rarely needed.
+        let other_names = LazyCell::new(|| global_uses::of_other_code(scopes, requests, lookup));
+        let is_used_elsewhere = |name: &str| global_uses.members.contains(name) || other_names.contains(name);
         let outermost = (0..scopes.bindings.len()).filter(|id| self.source.is_outermost(scopes, *id));
-        let shared = outermost.filter(|id| self.is_shared(scopes, *id, &global_uses));
+        let shared = outermost.filter(|id| self.is_shared(scopes, *id, &global_uses, is_used_elsewhere));
 
         // A name for one of arangosh's modules stays an alias, so that its members are still checked. So does a
         // constant for an import, since no other code can change it. For the same reason, a ported script keeps a
@@ -252,23 +253,34 @@ impl Unit {
     }
 
     /// Returns whether other code may reach the outermost variable `id` by its name.
-    fn is_shared(&self, scopes: &Scopes<'_>, id: BindingId, global_uses: &GlobalObjectUses) -> bool {
+    fn is_shared(
+        &self,
+        scopes: &Scopes<'_>,
+        id: BindingId,
+        global_uses: &GlobalObjectUses,
+        is_used_elsewhere: impl Fn(&str) -> bool,
+    ) -> bool {
         let binding = &scopes.bindings[id];
         // Only `var` and `function` create properties of the global object.
         let is_property = matches!(binding.kind, BindingKind::Var | BindingKind::Function);
-        // `const db = require("internal").db` only repeats a global, and a missing module must stay unused. Other code
-        // would not see any other value, so a script has to store it in the global object, which refuses it.
-        let is_constant = match (Path::constant(&binding.name), scopes.alias(id)) {
-            (_, Some(alias)) if alias.is_missing() => true,
-            (Some(constant), alias) => !matches!(self.form, Form::Script | Form::GlobalEval) || alias == Some(constant),
-            (None, _) => false,
-        };
 
         if let Form::LocalEval(variables) = &self.form {
             return is_property && variables.contains(&binding.name);
         }
-        if is_constant || NAMES_OF_FILE.contains(&binding.name.as_str()) || !self.is_global() {
+        // A missing module must stay unused.
+        let is_missing = scopes.alias(id).is_some_and(|path| path.is_missing());
+        if is_missing || NAMES_OF_FILE.contains(&binding.name.as_str()) || !self.is_global() {
             return false;
+        }
+
+        // Other code would go on with the predefined value of a name such as `db`. So another value has to be stored
+        // in the global object, which refuses it.
+        if let Some(constant) = Path::constant(&binding.name) {
+            let is_main = matches!(self.form, Form::Main | Form::Entry);
+            let is_repeated = scopes.alias(id).as_ref() == Some(&constant);
+            if is_repeated || (is_main && !(may_replace(scopes, id, &constant) && is_used_elsewhere(&binding.name))) {
+                return false;
+            }
         }
         if self.form == Form::GlobalEval {
             // The `let` and `const` of an `eval` end with it.
@@ -277,37 +289,5 @@ impl Unit {
         let is_used_as_member =
             is_property && (global_uses.uses_any_member || global_uses.members.contains(&binding.name));
         scopes.may_run_unseen_code || is_used_as_member
-    }
-}
-
-/// How a file uses the global object.
-struct GlobalObjectUses {
-    /// The names in `global.NAME`.
-    members: HashSet<String>,
-    /// Whether the object is also used in a way that may reach any member, as in `global[name]`.
-    uses_any_member: bool,
-}
-
-impl GlobalObjectUses {
-    fn of(scopes: &Scopes<'_>) -> Self {
-        let mut members = HashSet::default();
-        let mut uses_any_member = scopes.functions[FILE].uses_this;
-
-        let uses = globals::OWN_NAMES
-            .iter()
-            .filter_map(|name| scopes.globals.get(*name))
-            .flatten();
-        for usage in uses {
-            match usage.expr.and_then(|name| scopes.member_of(name)?.member()) {
-                Some((_, name)) if name != "hasOwnProperty" => {
-                    members.insert(name.to_owned());
-                }
-                _ => uses_any_member = true,
-            }
-        }
-        Self {
-            members,
-            uses_any_member,
-        }
     }
 }

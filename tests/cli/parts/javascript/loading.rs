@@ -279,3 +279,41 @@ fn only_a_script_finds_a_relative_path_in_the_working_directory() {
     agencysh_in(&folder, &["port", "main.js"]);
     assert_eq!(agencysh_in(&folder, &["main.rhai"]).stdout, "false\n");
 }
+
+#[test]
+fn a_script_must_not_replace_a_predefined_name_that_its_other_code_uses() {
+    let folder = Folder::new();
+    folder.file("outer.js", "exports.run = () => require('./lib/inner').run();");
+    folder.file("lib/inner.js", "exports.run = () => typeof db._drop;\nexports.db = db;");
+    folder.file("plain.js", "exports.n = 1;");
+    folder.file("part.js", "db._drop('orders');");
+    let outcomes = |main: &str| {
+        folder.file("main.js", main);
+        let original = agencysh_in(&folder, &["run", "main.js"]);
+        agencysh_in(&folder, &["port", "."]);
+        [original, agencysh_in(&folder, &["run", "main.rhai"])]
+    };
+
+    for main in [
+        "var db = { _drop() {} };\nprint(require('./outer').run());",
+        "const mock = () => ({ _drop() {} }), db = mock();\nrequire('internal').load('./part.js');",
+        "let db;\ndb = { _drop() {} };\nprint(require(['.', 'outer'].join('/')).run());",
+        "var db = { _drop() {} };\nglobalThis.db._drop('orders');",
+    ] {
+        for outcome in outcomes(main) {
+            assert!(outcome.stderr.contains("a new value for"), "{main}\n{}", outcome.stderr);
+        }
+    }
+
+    for main in [
+        "var db = { _drop: () => 'function' };\nrequire('./plain');\nprint(db._drop());",
+        "function name() { return db; }\nvar db = 'shop';\nname();\nprint(require('./outer').run());",
+        "function fail() { return require('./outer').run(); }\nprint(fail());",
+        "const { db } = require('./lib/inner');\nprint(typeof db._drop);",
+        "let db;\ndb = require('internal').db;\nprint(require('./outer').run());",
+    ] {
+        for outcome in outcomes(main) {
+            assert_eq!(outcome.stdout, "function\n", "{main}\n{}", outcome.stderr);
+        }
+    }
+}
