@@ -154,6 +154,11 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
         ),
         ("function* g(a) { a[0] = yield; }", "an assignment of yield to a member"),
         ("var f = 1; { function f() {} } print(f);", "this function"),
+        ("var f = 1; for (;;) { print(f); { function f() {} } }", "this function"),
+        (
+            "var f = 1; 'use strict'; { function f() {} } print(f);",
+            "this function",
+        ),
         ("require('missing');", "the module missing"),
         ("require('fs').readDecrypt();", "fs.readDecrypt"),
         ("require('semver').valid('a', true);", "argument 2 of semver.valid"),

@@ -301,8 +301,8 @@ impl<'a> Emitter<'a> {
         self.at.is_movable = was_movable;
     }
 
-    /// Returns whether a function in a block is also assigned to a `var` or function around that block, which is used
-    /// later. In strict mode it only hides that name.
+    /// Returns whether a function in a block is also assigned to a `var` or function around that block, which is in
+    /// use. In strict mode it only hides that name.
     fn replaces_outer_name(&self, id: BindingId) -> bool {
         let inner = &self.scopes.bindings[id];
         let mut namesakes = self.scopes.bindings_named(&inner.name);
@@ -310,8 +310,7 @@ impl<'a> Emitter<'a> {
             && namesakes.any(|outer| {
                 let is_around = outer.kind == BindingKind::Var
                     || (outer.kind == BindingKind::Function && outer.block.contains(inner.at));
-                let is_used_later = outer.is_captured() || outer.references.iter().any(|usage| usage.at > inner.at);
-                is_around && is_used_later && outer.function == inner.function && outer.at != inner.at
+                is_around && !outer.references.is_empty() && outer.function == inner.function && outer.at != inner.at
             })
     }
 

@@ -33,7 +33,10 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
         declarators: HashMap::default(),
     };
 
-    walker.scopes.functions.push(FunctionInfo::default());
+    walker.scopes.functions.push(FunctionInfo {
+        is_strict: has_use_strict(body),
+        ..FunctionInfo::default()
+    });
     let end = body.last().map_or(0, |last| last.span.end);
     // The file's block ends after all others, which is how `Scopes::is_top_level` recognizes it.
     walker.open_scope(Span { start: 0, end: end + 1 });
@@ -83,6 +86,15 @@ fn is_used_early(binding: &Binding<'_>) -> bool {
         let precedes_declaration = reference.function == binding.function && reference.at < binding.at;
         precedes_declaration || !binding.block.contains(reference.at)
     })
+}
+
+/// Returns whether `"use strict"` is among the strings with which a file or function begins.
+fn has_use_strict(body: &[Stmt]) -> bool {
+    let mut directives = body.iter().map_while(|stmt| match &stmt.kind {
+        StmtKind::Expr(expr) if let ExprKind::Str(text) = &expr.kind => Some(text),
+        _ => None,
+    });
+    directives.any(|text| text == "use strict")
 }
 
 struct BlockScope {
@@ -256,12 +268,8 @@ impl<'a> Walker<'a> {
         match &stmt.kind {
             StmtKind::Expr(expr) => {
                 self.expr(expr, here);
-                match &expr.kind {
-                    ExprKind::Assign { target, .. } => self.mark_assigned(target),
-                    ExprKind::Str(text) if text == "use strict" => {
-                        self.scopes.functions[self.function].is_strict = true
-                    }
-                    _ => {}
+                if let ExprKind::Assign { target, .. } = &expr.kind {
+                    self.mark_assigned(target);
                 }
             }
             StmtKind::Throw(expr) => {
@@ -442,6 +450,7 @@ impl<'a> Walker<'a> {
                 self.scopes.functions[id].returns.push(Some(expr));
             }
             Body::Block(body, _) => {
+                self.scopes.functions[id].is_strict |= has_use_strict(body);
                 self.hoist_vars(body);
                 self.hoist_block(body);
                 body.iter().for_each(|stmt| self.stmt(stmt));
