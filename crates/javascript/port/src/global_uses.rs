@@ -3,8 +3,10 @@
 use std::path::PathBuf;
 
 use agencysh_js::loader::globals;
+use agencysh_js::loader::kind::kind_of;
 use agencysh_js::loader::lookup::{Importer, Lookup};
 use agencysh_runtime::script::paths::{has_extension, is_file_path};
+use agencysh_syntax::file_kind::FileKind;
 use foldhash::HashSet;
 
 use crate::requires::{self, RequireCall, RequireTarget};
@@ -14,7 +16,8 @@ use crate::source::JsSource;
 /// The names through which a script changes data. Code that cannot be read in advance is assumed to use them.
 const ASSUMED_NAMES: [&str; 3] = ["arango", "db", "fs"];
 
-/// Returns the global names that may be used by the code that a file requires, loads or evaluates, at any depth.
+/// Returns the global names that may be used by the code that a file requires, loads or evaluates, at any depth,
+/// or through the global object.
 pub(crate) fn of_other_code(scopes: &Scopes<'_>, requests: &[RequireCall<'_>], lookup: &Lookup<'_>) -> HashSet<String> {
     let mut names = HashSet::default();
     let mut pending = Vec::new();
@@ -28,13 +31,15 @@ pub(crate) fn of_other_code(scopes: &Scopes<'_>, requests: &[RequireCall<'_>], l
         // A file that cannot be read or parsed does not run either.
         let Ok(text) = lookup.files.read(&file) else { continue };
         if has_extension(&file, "rhai") {
-            // It may be a port, which has an import in place of the global name.
-            let is_imported = |name: &&str| text.contains(&format!("\"arangosh/{name}\""));
-            names.extend(ASSUMED_NAMES.into_iter().filter(is_imported).map(str::to_owned));
+            // It may be a port, whose global names only its source shows.
+            let source = file.with_extension("js");
+            match lookup.files.read(&source) {
+                Ok(text) if !matches!(kind_of(&source, &text), Ok(FileKind::Forwarder(_))) => pending.push(source),
+                _ => names.extend(ASSUMED_NAMES.map(str::to_owned)),
+            }
         } else if let Ok(source) = JsSource::parse(&text) {
             let scopes = Scopes::of(&source.program.body);
             names.extend(scopes.globals.keys().cloned());
-            names.extend(GlobalObjectUses::of(&scopes).members);
 
             let lookup = Lookup {
                 folder: file.parent().unwrap_or(lookup.folder),
@@ -51,14 +56,19 @@ pub(crate) fn of_other_code(scopes: &Scopes<'_>, requests: &[RequireCall<'_>], l
     names
 }
 
-/// Adds the files that a file runs, and [`ASSUMED_NAMES`] if it also runs code that is not known yet.
+/// Adds the files that a file runs and the members of the global object that it uses. If either is not known in
+/// advance, it adds [`ASSUMED_NAMES`].
 fn add_other_code(
     scopes: &Scopes<'_>,
     requests: &[RequireCall<'_>],
     names: &mut HashSet<String>,
     files: &mut Vec<PathBuf>,
 ) {
-    let mut runs_unknown_code = runs_dynamic_code(scopes);
+    let global_object = GlobalObjectUses::of(scopes);
+    names.extend(global_object.members);
+
+    // `load` may be passed on as a value, and the `var` of a loaded file is the global one.
+    let mut runs_unknown_code = runs_dynamic_code(scopes) || scopes.member_names.contains("load");
     for request in requests {
         match &request.target {
             RequireTarget::File { file, .. } | RequireTarget::Script { file, .. } => files.push(file.clone()),
@@ -71,7 +81,7 @@ fn add_other_code(
             RequireTarget::Library(_) => {}
         }
     }
-    if runs_unknown_code {
+    if runs_unknown_code || global_object.uses_any_member {
         names.extend(ASSUMED_NAMES.map(str::to_owned));
     }
 }

@@ -232,7 +232,7 @@ impl Unit {
         let global_uses = GlobalObjectUses::of(scopes);
         // This reads all the modules, and is rarely needed.
         let other_names = LazyCell::new(|| global_uses::of_other_code(scopes, requests, lookup));
-        let is_used_elsewhere = |name: &str| global_uses.members.contains(name) || other_names.contains(name);
+        let is_used_elsewhere = |name: &str| other_names.contains(name);
         let outermost = (0..scopes.bindings.len()).filter(|id| self.source.is_outermost(scopes, *id));
         let shared = outermost.filter(|id| self.is_shared(scopes, *id, &global_uses, is_used_elsewhere));
 

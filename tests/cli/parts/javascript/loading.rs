@@ -298,7 +298,11 @@ fn a_script_must_not_replace_a_predefined_name_that_its_other_code_uses() {
         "var db = { _drop() {} };\nprint(require('./outer').run());",
         "const mock = () => ({ _drop() {} }), db = mock();\nrequire('internal').load('./part.js');",
         "let db;\ndb = { _drop() {} };\nprint(require(['.', 'outer'].join('/')).run());",
+        // By now, the modules have been ported.
+        "const db = { _drop() {} };\nprint(require('./outer').run());",
         "var db = { _drop() {} };\nglobalThis.db._drop('orders');",
+        "var db = { _drop() {} };\nconst all = globalThis;\nall.db._drop('orders');",
+        "var db = { _drop() {} };\n['./part.js'].forEach(require('internal').load);",
     ] {
         for outcome in outcomes(main) {
             assert!(outcome.stderr.contains("a new value for"), "{main}\n{}", outcome.stderr);
@@ -308,6 +312,8 @@ fn a_script_must_not_replace_a_predefined_name_that_its_other_code_uses() {
     for main in [
         "var db = { _drop: () => 'function' };\nrequire('./plain');\nprint(db._drop());",
         "function name() { return db; }\nvar db = 'shop';\nname();\nprint(require('./outer').run());",
+        "for (var db of ['a', 'b']) { db += '!'; }\nprint(require('./outer').run());",
+        "let db = null;\ndb = require('./lib/inner').db;\nprint(typeof db._drop);",
         "function fail() { return require('./outer').run(); }\nprint(fail());",
         "const { db } = require('./lib/inner');\nprint(typeof db._drop);",
         "let db;\ndb = require('internal').db;\nprint(require('./outer').run());",

@@ -501,7 +501,7 @@ impl File {
     }
 
     /// Returns whether it is code that was evaluated from a string. The name of such code need not be unique.
-    pub(super) fn is_text(&self) -> bool {
+    pub fn is_text(&self) -> bool {
         self.text_level.is_some()
     }
 

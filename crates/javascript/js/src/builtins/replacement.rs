@@ -4,12 +4,14 @@
 //! Neither looks at an object. A script can still get hold of that object and replace the member in ways that no
 //! analysis finds, so the object checks each change when it happens, and aborts the run if the change would be ignored.
 
+use agencysh_runtime::link::calling_file;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::functions::function::get_property;
 use crate::loader::replacements;
 use crate::loader::{globals, modules};
 use crate::objects::object::JsObject;
+use crate::values::coercion::is_primitive;
 use crate::values::equality::same_value_zero;
 use crate::{Call, Result, error};
 
@@ -42,6 +44,9 @@ pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value
     // Rhai writes a member back after a change inside of it, so the same value is no replacement.
     let former = match &owner {
         ObjectOwner::Global if is_own && !is_constant() => return Ok(()),
+        // A script may keep a name in its own `db`. No other code can have been meant to use that.
+        ObjectOwner::Global if is_own && is_primitive(value) && is_called_by_file(ctx) => return Ok(()),
+        ObjectOwner::Global if is_own => globals::predefined_value(ctx, name)?,
         ObjectOwner::Module(_) if !is_own => Dynamic::UNIT,
         _ => get_property(ctx, object, name)?,
     };
@@ -80,6 +85,11 @@ pub(crate) fn check_prototype(ctx: &Call, object: &JsObject) -> Result<()> {
 
 fn owner_of(object: &JsObject) -> Option<ObjectOwner> {
     object.with(|content| content.owner.clone())
+}
+
+/// Returns whether the caller is the script or a module, and not a text whose declarations are meant for other code.
+fn is_called_by_file(ctx: &Call) -> bool {
+    calling_file(ctx).is_none_or(|file| !file.is_text())
 }
 
 /// underscore is lodash with some other names, so scripts may put either into `_`.
