@@ -1,7 +1,7 @@
 //! What a release has stored opens, whole, in every later one.
 //!
 //! Each directory that is named after a revision has the files that `pin.sh` has made from `sources` with the program
-//! of that release. They are never changed or made again.
+//! of that release, as far as their format or content was new. They are never changed or made again.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files")]
@@ -166,17 +166,25 @@ fn a_dump_has_its_tree_log_and_manifest() {
     assert_eq!(stdout(&["doctor", &dump]), "no problems found\n");
 }
 
-#[test]
-fn ported_files_pass_their_tests_beside_their_sources() {
+/// Runs the last of these ports of a release, which is a suite of two tests, beside their sources.
+#[track_caller]
+fn assert_ports_pass(release: &str, names: &[&str]) {
     let folder = Folder::new();
-    for name in ["stock", "stock_suite"] {
+    let mut port = String::new();
+    for name in names {
         let source = fs::read(format!("{ROOT}/sources/{name}.js")).unwrap();
         folder.file(&format!("{name}.js"), source);
-        let port = format!("{name}.rhai");
-        folder.file(&port, fs::read(released(&port)).unwrap());
+        port = format!("{name}.rhai");
+        folder.file(&port, fs::read(format!("{ROOT}/{release}/{port}")).unwrap());
     }
 
-    let result = test(&folder, &["stock_suite.rhai"]);
+    let result = test(&folder, &[&port]);
     assert_eq!(result.code, Some(0), "{result:?}");
     assert_contains(&result.stdout, "2 passed");
+}
+
+#[test]
+fn ported_files_pass_their_tests_beside_their_sources() {
+    assert_ports_pass("3069aa6c", &["stock", "stock_suite"]);
+    assert_ports_pass("35ede517", &["hoisting_suite"]);
 }

@@ -32,5 +32,5 @@ wait "$cluster"
 tar --create --gzip --owner 0 --group 0 --exclude log --file "$release/data.tar.gz" data
 
 cp "$sources"/*.js .
-"$program" port stock.js stock_suite.js
-cp stock.rhai stock_suite.rhai "$release"
+"$program" port ./*.js
+cp ./*.rhai "$release"
