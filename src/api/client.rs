@@ -82,7 +82,8 @@ impl AgencyClient {
     }
 
     /// Sets a key to the result of `change`, which is called again if another client writes in between. Nothing is
-    /// written if it returns `None`. Returns the value afterwards.
+    /// written if it returns `None`. Returns the value afterwards. It is an `agency.type_error` to turn an array or a
+    /// map into a value of another type, also as a member of the value.
     pub fn update(
         &self,
         path: &str,

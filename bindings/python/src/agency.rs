@@ -181,7 +181,8 @@ impl Agency {
     /// Read-modify-write: sets the result of ``fn(value)``, with retries if another client wrote in between.
     ///
     /// Returns the final value. ``fn`` gets None if the key does not exist; if it returns None, nothing is written. Its
-    /// exceptions are passed on. Errors: `PreconditionFailed` after too many retries::
+    /// exceptions are passed on. Errors: ``agency.type_error`` if a list or dict would get another type, also as a
+    /// member of the value; `PreconditionFailed` after too many retries::
     ///
     ///     agency.update("Target/Counter", lambda n: (n or 0) + 1)
     #[pyo3(signature = (path, r#fn, *, timeout=None))]

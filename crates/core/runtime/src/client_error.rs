@@ -33,6 +33,7 @@ impl From<ClientError> for NativeError {
             | ClientError::NotAnInteger { path }
             | ClientError::NotAnArray { path }
             | ClientError::PathThroughArray { path, .. }
+            | ClientError::TypeChanged { path, .. }
             | ClientError::WaitTimeout { path, .. } => native.with_context("path", path.clone()),
             ClientError::Unauthorized { endpoint, .. }
             | ClientError::NotAnAgent { endpoint, .. }
@@ -96,9 +97,10 @@ fn error_num(error: &ClientError) -> i64 {
         ClientError::Compacted { .. } => ErrorCode::Failed,
         ClientError::NotAnAgent { .. } => ErrorCode::NotImplemented,
         ClientError::InvalidResponse { .. } | ClientError::RedirectUnknown { .. } => ErrorCode::HttpCorruptedJson,
-        ClientError::NotAnInteger { .. } | ClientError::NotAnArray { .. } | ClientError::PathThroughArray { .. } => {
-            ErrorCode::TypeError
-        }
+        ClientError::NotAnInteger { .. }
+        | ClientError::NotAnArray { .. }
+        | ClientError::PathThroughArray { .. }
+        | ClientError::TypeChanged { .. } => ErrorCode::TypeError,
         ClientError::Rejected { error_num, status, .. } => return error_num.unwrap_or_else(|| i64::from(*status)),
         _ => ErrorCode::BadParameter,
     };

@@ -68,6 +68,13 @@ pub enum ClientError {
     /// A write would replace an array on the way to its path by a map.
     #[error("the path '{path}' points into the array '{array}', so nothing was written; update the array as a whole")]
     PathThroughArray { path: String, array: String },
+    /// An update would replace an array or a map by a value of another type. The types are nouns with their article.
+    #[error("the update would turn '{path}' from {old} into {new}, so nothing was written; use set or cas for that")]
+    TypeChanged {
+        path: String,
+        old: &'static str,
+        new: &'static str,
+    },
     /// Other clients changed the value during each attempt until the timeout. `last` is the value before the last
     /// attempt.
     #[error("'{path}' was changed by other clients during each of {tries} attempts")]
@@ -172,7 +179,10 @@ impl ClientError {
             Self::UnknownOutcome { .. } => "agency.unknown_outcome",
             Self::OperationFailed { .. } => "agency.operation_failed",
             Self::Forbidden { .. } => "agency.forbidden",
-            Self::NotAnInteger { .. } | Self::NotAnArray { .. } | Self::PathThroughArray { .. } => "agency.type_error",
+            Self::NotAnInteger { .. }
+            | Self::NotAnArray { .. }
+            | Self::PathThroughArray { .. }
+            | Self::TypeChanged { .. } => "agency.type_error",
             Self::CasExhausted { .. } => "agency.cas_exhausted",
             Self::RedirectLoop { .. } => "agency.redirect_loop",
             Self::RedirectUnknown { .. } => "agency.redirect_unknown",

@@ -250,6 +250,7 @@ impl AgencyClient {
     ///
     /// # Errors
     /// Returns any error from `change`, or [`ClientError::CasExhausted`] if other writers keep changing the value.
+    /// [`ClientError::TypeChanged`] if an array or a map would get another type, also as a member of the value.
     pub fn update<E: From<ClientError>>(
         &self,
         path: &str,
@@ -428,6 +429,13 @@ fn add_edits(mut edits: Transaction, path: &str, old: Option<&Value>, new: &Valu
     let (old, new) = match (old, new) {
         (Some(old), new) if old == new => return Ok(edits),
         (Some(Value::Object(old)), Value::Object(new)) => (old, new),
+        (Some(old @ (Value::Array(_) | Value::Object(_))), new) if type_noun(old) != type_noun(new) => {
+            return Err(ClientError::TypeChanged {
+                path: path.to_owned(),
+                old: type_noun(old),
+                new: type_noun(new),
+            });
+        }
         _ => return Ok(edits.set(path, new)),
     };
 
@@ -448,6 +456,17 @@ fn add_edits(mut edits: Transaction, path: &str, old: Option<&Value>, new: &Valu
         };
     }
     Ok(edits)
+}
+
+fn type_noun(value: &Value) -> &'static str {
+    match value {
+        Value::Null => "null",
+        Value::Bool(_) => "a boolean",
+        Value::Number(_) => "a number",
+        Value::String(_) => "a string",
+        Value::Array(_) => "an array",
+        Value::Object(_) => "a map",
+    }
 }
 
 fn invalid_transaction(reason: &str) -> ClientError {
