@@ -21,7 +21,7 @@ pub use {
     agencysh_runtime::link::ScriptLine,
     agencysh_runtime::reference::NativeDoc,
     agencysh_runtime::script::{ScriptError, abort},
-    agencysh_store::path::{absolute_path, segments},
+    agencysh_store::path::{absolute_path, index_of, segments},
 };
 
 pub use crate::host::{

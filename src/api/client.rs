@@ -7,7 +7,6 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use agencysh_client::{Agent, ClientError, Outcome};
-use agencysh_store::path::absolute_path;
 use serde_json::Value;
 
 use crate::{HostError, InterruptHandle};
@@ -20,6 +19,7 @@ use crate::{HostError, InterruptHandle};
 /// whether a write was applied, the error has the kind `agency.unknown_outcome`. Other common kinds are
 /// `agency.unreachable`, `agency.no_leader`, `agency.timeout` and `agency.unauthorized`.
 ///
+/// A read finds an element of an array by its index, as in `Shop/queue/0`. The key `*` or `**` is `argument.invalid`.
 /// A write fails with `agency.type_error` if its path points into an array, or if its value has the wrong type, as a
 /// map has for [`Self::push`]. Only [`Self::write`] and [`Self::transact`] send whatever they are given.
 #[derive(Debug, Clone)]
@@ -47,8 +47,7 @@ impl AgencyClient {
     /// Reads several paths at one moment, and returns one tree that begins at the root of the agency.
     pub fn read(&self, paths: &[&str]) -> Result<Value, HostError> {
         let _secrets = self.0.control().services().credentials().enter();
-        let paths = Vec::from_iter(paths.iter().map(|path| absolute_path(path)));
-        Ok(self.0.read(&Vec::from_iter(paths.iter().map(String::as_str)))?)
+        Ok(self.0.find(paths)?)
     }
 
     /// Appends to the array at a path, and returns the log index of the write.

@@ -9,7 +9,6 @@
 
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
-import "<stdlib>/paths" as paths;
 
 // The keys of a condition (agency-protocol.md §4.1).
 const OPERATORS = [
@@ -29,7 +28,7 @@ const OPERATORS = [
 /// Option `timeout: seconds = 120`.
 /// Option `cluster: Cluster`: the current one by default.
 /// Errors: `agency.precondition_failed`, whose context lists the failed paths in `failed`; `agency.not_applied` if the
-/// agency rejects an operation; `argument.invalid` for a path that has an empty key or is given twice;
+/// agency rejects an operation; `argument.invalid` for a path that `agency::set` would refuse, or that is given twice;
 /// `agency.type_error` for a path that points into an array, and for an operator that does not suit its value; those of
 /// `agency::write`.
 /// arangosh equivalent: `agencyMgr.set(…)` followed by `agencyMgr.increaseVersion(…)`.
@@ -76,9 +75,8 @@ private fn check_paths(list) {
         if type_of(path) != "string" {
             throw errors::of_kind("argument.type", `a path must be a string, not ${term::compact(path)}`);
         }
-        paths::check_keys(path, "argument.invalid");
 
-        let absolute = paths::absolute(path);
+        let absolute = model::writable_path(path, "argument.invalid");
         if absolute in seen {
             throw errors::of_kind("argument.invalid", `the path '${path}' is given twice; leave out one of the two`);
         }

@@ -46,5 +46,7 @@ def result(agency: Any, method: str, value: Any) -> Any:
 
 def _subtree(tree: Any, prefix: str) -> Any:
     for key in filter(None, prefix.split("/")):
+        if isinstance(tree, list):
+            tree = {str(index): element for index, element in enumerate(tree)}
         tree = tree.get(key, {}) if isinstance(tree, dict) else {}
     return tree

@@ -2,7 +2,9 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::unstable::{AgencyClient, ClientError, RunControl, absolute_path, json_excerpt, lock, segments};
+use agencysh::unstable::{
+    AgencyClient, ClientError, RunControl, absolute_path, index_of, json_excerpt, lock, segments,
+};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -40,18 +42,28 @@ impl Agency {
         }
     }
 
+    /// Puts the prefix before a path of the user. Different paths stay different.
+    fn with_prefix(&self, path: &str) -> String {
+        if self.prefix.is_empty() {
+            return path.to_owned();
+        }
+        format!("{}/{path}", self.prefix)
+    }
+
     /// Converts a path of the user to an absolute one.
     fn path(&self, path: &str) -> String {
-        if self.prefix.is_empty() {
-            return absolute_path(path);
-        }
-
-        absolute_path(&format!("{}/{path}", self.prefix))
+        absolute_path(&self.with_prefix(path))
     }
 
     /// As [`Self::path`], but refuses an empty key, which that function would drop.
     fn writable_path(&self, py: Python<'_>, path: &str) -> PyResult<String> {
-        AgencyClient::writable_path(path).map_err(|error| errors::from_client(py, error))?;
+        // Below a prefix, no path begins at the root.
+        let slash = if self.prefix.is_empty() || path.starts_with('/') {
+            ""
+        } else {
+            "/"
+        };
+        AgencyClient::writable_path(&format!("{slash}{path}")).map_err(|error| errors::from_client(py, error))?;
         Ok(self.path(path))
     }
 
@@ -244,7 +256,7 @@ impl Agency {
         }
 
         let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
-        let tree = self.run(py, timeout, |client| client.read(&paths))?;
+        let tree = self.run(py, timeout, |client| client.find(&paths))?;
         subtree(py, &tree, &self.prefix)
     }
 
@@ -269,8 +281,8 @@ impl Agency {
         timeout: Option<f64>,
     ) -> PyResult<Vec<Bound<'py, PyAny>>> {
         let items = argument("transactions", transactions)?;
-        let items =
-            transactions::items(&items, |path| self.path(path)).map_err(|error| errors::from_client(py, error))?;
+        let items = transactions::items(&items, |path| self.with_prefix(path))
+            .map_err(|error| errors::from_client(py, error))?;
 
         let outcome = self.run(py, timeout, |client| transactions::run(client, &items))?;
 
@@ -383,8 +395,8 @@ impl Agency {
     fn _items<'py>(&self, items: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
         let py = items.py();
         let items = argument("transactions", items)?;
-        let items =
-            transactions::items(&items, |path| self.path(path)).map_err(|error| errors::from_client(py, error))?;
+        let items = transactions::items(&items, |path| self.with_prefix(path))
+            .map_err(|error| errors::from_client(py, error))?;
         from_json(py, &items.into())
     }
 
@@ -515,7 +527,10 @@ fn updated_value(function: &Bound<'_, PyAny>, old: Option<&Value>) -> Result<Opt
 
 /// Converts the part of a tree below `prefix` to Python; an empty dict if there is none.
 fn subtree<'py>(py: Python<'py>, tree: &Value, prefix: &str) -> PyResult<Bound<'py, PyAny>> {
-    match segments(prefix).try_fold(tree, |tree, step| tree.get(step)) {
+    match segments(prefix).try_fold(tree, |tree, step| match tree {
+        Value::Array(elements) => elements.get(index_of(step)?),
+        other => other.get(step),
+    }) {
         Some(subtree) => from_json(py, subtree),
         None => Ok(PyDict::new(py).into_any()),
     }

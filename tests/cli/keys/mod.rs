@@ -1,5 +1,6 @@
 //! The commands for keys: output in each format, exit codes, usage errors.
 
+mod paths;
 mod races;
 
 use agencysh_cluster::Cluster;

@@ -61,3 +61,50 @@ fn test_it_sees_what_a_new_leader_has_committed_while_the_old_one_is_cut_off() {
     cluster::heal();
     assert::equal(states, [0, 1]);
 }
+
+fn test_a_pattern_is_checked_for_each_match_that_changes() {
+    agency::set("T", #{ north: #{ state: "open" }, south: #{ state: "open" } });
+    let states = states_during("T/*/state", || {
+        agency::set("T/north/state", "closed");
+        agency::set("T/west", #{ state: "new" });
+        agency::set("T/west/owner", "Ada");
+        agency::remove("T/south");
+    });
+    assert::equal(states, ["open", "open", "closed", "new"]);
+
+    let reopen = || agency::set("T/west/state", "open");
+    let error = assert::throws(|| agency::always("T/*/state", |state| state != "open", reopen), "assert.always");
+    assert::equal(error.context.key, "/arango/T/west/state");
+}
+
+fn test_a_pattern_has_to_match_at_some_time() {
+    assert::throws(|| states_during("T/*/state", || agency::set("T/north/status", 1)), "agency.no_match");
+    assert::equal(states_during("T/*/state", || { agency::set("T/north/state", 1); agency::remove("T"); }), [1]);
+}
+
+fn test_it_follows_an_element_of_an_array() {
+    let states = states_during("T/queue/0", || {
+        agency::push("T/queue", "Ada");
+        agency::push("T/queue", "Bob");
+        agency::shift("T/queue");
+        agency::write([[#{ "T/queue/owner": 1 }]]);
+    });
+    assert::equal(states, [(), "Ada", "Bob", ()]);
+}
+
+fn test_the_predicate_sees_no_hidden_keys_as_get_does() {
+    let states = states_during("T", || {
+        agency::set("T", #{ ".lock": 1, list: [#{ ".kept": 1 }] });
+        agency::set("T/.lock", 2);
+    });
+    assert::equal(states, [(), agency::get("T")]);
+    assert::equal(states_during("T/.lock", || agency::increment("T/.lock")), [2, 3]);
+}
+
+fn test_the_predicate_cannot_send_a_request_even_if_it_hides_the_error() {
+    for request in [|| agency::set("T/x", 1), || agency::health(), || errors::attempt(|| agency::get("T"))] {
+        let error = assert::throws(|| agency::always("T", |value| { request.call(); true }, || ()), "argument.invalid");
+        assert::contains(error.message, "cannot send a request");
+    }
+    assert::equal(agency::get("T"), ());
+}

@@ -10,7 +10,9 @@ fn test_wildcards_match_whole_keys_and_each_path_once() {
     assert::equal(paths(tree.select("**/b")), ["a/a/b", "a/b", "b"]);
     assert::equal(paths(tree.select("/**/a/**/**")), ["/a", "/a/a", "/a/a/b", "/a/b"]);
     assert::equal(tree.select("a/a/b"), [#{ path: "a/a/b", value: 1 }]);
-    assert::equal(tree.select("a/b/*"), []);
+    assert::equal(tree.select("a/b/*"), [#{ path: "a/b/0", value: #{ b: 2 } }]);
+    assert::equal(paths(tree.select("**/0/b")), ["a/b/0/b"]);
+    assert::equal(paths(tree.select("a/b/**")), ["a/b"]);
     assert::throws(|| tree.select("a/b*"), "argument.invalid");
 }
 

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::rc::Rc;
 use std::time::SystemTime;
 
+use agencysh_store::path::begins_at_root;
 use agencysh_store::{Object, Value, absolute_path, from_value, segments};
 
 use crate::timestamp::parse_timestamp;
@@ -31,7 +32,7 @@ struct Trail<'a> {
 impl<'a> Node<'a> {
     /// The node at a path, which is relative to `/arango` unless it begins with a slash.
     pub(crate) fn new(tree: &'a Tree, path: Cow<'a, str>) -> Self {
-        let start = if path.starts_with('/') {
+        let start = if begins_at_root(&path) {
             Some(tree.root())
         } else {
             tree.root().get("arango")

@@ -202,6 +202,24 @@ pub fn short(path: &str) -> &str {
     path.strip_prefix("/arango/").unwrap_or(path)
 }
 
+/// Returns whether ArangoDB keeps jobs, collections, views or logs by their numeric ids at an absolute path.
+pub fn is_keyed_by_id(path: &str) -> bool {
+    let Some(path) = path.strip_prefix("/arango/") else {
+        return false;
+    };
+    matches!(
+        Vec::from_iter(path.split('/'))[..],
+        [
+            "Target",
+            "ToDo" | "Pending" | "Finished" | "Failed" | "ReturnLeadership"
+        ] | [
+            "Target" | "Plan" | "Current",
+            "Collections" | "CollectionGroups" | "ReplicatedLogs" | "Views",
+            _
+        ]
+    )
+}
+
 /// The paths above an absolute path, the nearest first, without the root.
 pub fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     path.rmatch_indices('/')

@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use crate::Value;
+
 /// The keys of a path. Leading, trailing and repeated slashes are ignored; the root has no segments.
 pub fn segments(mut path: &str) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || take_segment(&mut path))
@@ -30,12 +32,46 @@ fn take_segment<'a>(path: &mut &'a str) -> Option<&'a str> {
     Some(key)
 }
 
-/// The absolute path; relative ones start at `/arango`. Removes repeated and trailing slashes.
+/// The key below which relative paths begin.
+pub const ROOT_KEY: &str = "arango";
+
+/// Returns whether a path begins at the root: with a slash, or with the key `arango`.
+pub fn begins_at_root(path: &str) -> bool {
+    path.starts_with('/') || segments(path).next() == Some(ROOT_KEY)
+}
+
+/// The absolute path; one that does not [begin at the root](begins_at_root) starts at `/arango`. Removes repeated and
+/// trailing slashes.
 pub fn absolute_path(path: &str) -> String {
-    let root = if path.starts_with('/') { "" } else { "/arango" };
+    let root = if begins_at_root(path) { "" } else { "/arango" };
     let start = String::with_capacity(root.len() + 1 + path.len()) + root;
     let full = segments(path).fold(start, |path, key| path + "/" + key);
     if full.is_empty() { "/".to_owned() } else { full }
+}
+
+/// Returns whether a key of a pattern stands for other keys.
+pub fn is_wildcard(key: &str) -> bool {
+    key == "*" || key == "**"
+}
+
+/// Returns the position in an array that a key can stand for. Each position has one spelling, so `01` is none.
+pub fn index_of(key: &str) -> Option<usize> {
+    let is_canonical = key == "0" || key.starts_with(|first| matches!(first, '1'..='9'));
+    if is_canonical { key.parse().ok() } else { None }
+}
+
+/// Returns the beginning of an absolute path that leads to an array of `tree`, if the path goes on into that array.
+pub fn array_above<'a>(tree: &Value, path: &'a str) -> Option<&'a str> {
+    let mut node = tree;
+    let mut rest = path;
+    loop {
+        let passed = &path[..path.len() - rest.len()];
+        let key = take_segment(&mut rest)?;
+        if node.as_array().is_some() {
+            return Some(passed);
+        }
+        node = node.get(key)?;
+    }
 }
 
 /// Returns whether one path contains the other.
@@ -96,10 +132,25 @@ mod tests {
     }
 
     #[test]
+    fn a_path_enters_an_array_by_the_plain_digits_of_an_index() {
+        let tree = Value::from(serde_json::json!({"a": {"list": [[7], 8], "0": 9}}));
+        assert_eq!(tree.at("/a/list/0/0"), Some(&Value::from(7)));
+        assert_eq!(tree.at("a/0"), Some(&Value::from(9)));
+        for key in ["2", "01", "+1", "-1", "1.0", "x", "99999999999999999999999"] {
+            assert_eq!(tree.at(&format!("a/list/{key}")), None, "{key}");
+        }
+
+        assert_eq!(array_above(&tree, "/a/list/0/0"), Some("/a/list"));
+        assert_eq!([array_above(&tree, "/a/list"), array_above(&tree, "/a/0/0")], [None; 2]);
+    }
+
+    #[test]
     fn relative_paths_start_at_arango() {
         for (path, full) in [
             ("Plan/Version", "/arango/Plan/Version"),
             ("/a//b/", "/a/b"),
+            ("arango/Plan", "/arango/Plan"),
+            ("arangodb", "/arango/arangodb"),
             ("", "/arango"),
             ("/", "/"),
             ("///", "/"),

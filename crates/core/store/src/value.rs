@@ -66,6 +66,19 @@ impl Value {
         self.as_object()?.get(key)
     }
 
+    /// The descendant at a path from this value. Unlike the agency's reads, an index enters an array.
+    pub fn at(&self, path: &str) -> Option<&Value> {
+        crate::segments(path).try_fold(self, Self::child)
+    }
+
+    /// The member with this key, or the element whose index it is.
+    pub fn child(&self, key: &str) -> Option<&Value> {
+        match self.as_array() {
+            Some(elements) => elements.get(crate::path::index_of(key)?),
+            None => self.get(key),
+        }
+    }
+
     /// Replaces any other type by an empty object; returns the object.
     pub fn ensure_object(&mut self) -> &mut Object {
         if !matches!(self, Self::Object(_)) {

@@ -40,7 +40,8 @@ fn main(args) {
 
     let operation = if replacement == () { #{ op: "delete" } } else { #{ op: "set", "new": replacement } };
     // No precondition holds for both a missing key and null. The agency treats a missing key as equal to `{}`.
-    let condition = if old == () && !agency.exists(args.path) {
+    let exists = paths::read_to_change(agency, args.path).exists;
+    let condition = if old == () && !exists {
         #{ oldEmpty: true }
     } else {
         #{ old: old, oldEmpty: false }

@@ -35,12 +35,11 @@ fn main(args) {
     let agency = agency::current();
     let operations = #{};
     for path in args.path {
-        paths::check_keys(path, "usage.path");
-        if !agency.exists(path) {
+        if !paths::read_to_change(agency, path).exists {
             term::note(`key not found: '${path}'`);
             return 1;
         }
-        operations[path] = #{ "op": "delete" };
+        operations[paths::absolute(path)] = #{ "op": "delete" };
     }
 
     let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };

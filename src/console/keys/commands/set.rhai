@@ -44,6 +44,7 @@ fn main(args) {
     const WOULD_NOT_APPLY = 1;
     const PRECONDITION_FAILED = 6;
 
+    model::writable_path(args.path, "usage.path");
     let text = args.value;
     if text == "-" {
         text = term::read_to_end();

@@ -49,12 +49,18 @@ fn main(args) {
 
     let printed = 0;
     let code = 0;
-    let _has_ended = agency::watch(path, |value| {
+    let show = |value| {
         printed += 1;
         code = if program.is_empty() { print_line(value) } else { run(program, path, value) };
         // Returning true ends the watch. Without `--count`, `count` is `()` and is never reached.
         code != 0 || printed == count
-    }, #{ timeout: seconds });
+    };
+    try {
+        let _has_ended = agency::watch(path, show, #{ timeout: seconds });
+    } catch (error) {
+        if error.kind == "argument.invalid" && printed == 0 { throw errors::of_kind("usage.path", error.message); }
+        throw;
+    }
     code
 }
 

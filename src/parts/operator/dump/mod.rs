@@ -4,12 +4,13 @@ mod take;
 
 use std::path::{Path, PathBuf};
 
+use agencysh_client::AgencyClient;
 use agencysh_client::truncated;
 use agencysh_control::RunControl;
 use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, check_room_to_convert, dump_log_entries};
 use agencysh_model::Gap;
 use agencysh_natives::{escape_control_characters, with_causes};
-use agencysh_store::{TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
+use agencysh_store::{TreeChange, Value as Tree, diff_trees, timestamp};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
@@ -75,6 +76,7 @@ enum ReadCommand {
         /// The dump
         file: PathBuf,
         /// Only operations on this path; relative to /arango unless it starts with `/`
+        #[arg(value_parser = AgencyClient::literal_path)]
         path: Option<String>,
         #[command(flatten)]
         source: AgentOption,
@@ -138,8 +140,11 @@ fn show(options: &GlobalOptions, command: &ReadCommand, control: &RunControl) ->
             } else {
                 None
             };
-            let path = path.as_ref().map_or_else(|| "/".to_owned(), |path| absolute_path(path));
-            let code = show_log(options, &dump_log_entries(&log, &path), control)?;
+            let code = show_log(
+                options,
+                &dump_log_entries(&log, path.as_deref().unwrap_or("/")),
+                control,
+            )?;
             Ok(report_gaps(&gap, code, output::note))
         }
         ReadCommand::Agents { file } => Ok(show_agents(options, &open(file, control)?)),

@@ -4,6 +4,8 @@
 //! number, and a write to `servers/0` replaces the array `servers` by a map. So a checked write has preconditions on
 //! these types, which hold against other clients and need no request. The values are read only if the write fails.
 //!
+//! A precondition on `servers/0` takes the element for missing, so it is refused in the same way.
+//!
 //! No precondition holds for all numbers and no map. So a counter is read first, and must not change in between.
 
 use std::collections::BTreeSet;
@@ -12,6 +14,7 @@ use agencysh_model::paths::{self, ancestors};
 use agencysh_store::{Object, Store, Value};
 use serde_json::{Value as Json, json};
 
+use super::paths::index_parents;
 use super::{AgencyClient, ClientError, Result, Transaction, finish};
 
 /// The counters of the servers. These change all the time, so requiring their value would make most writes start over.
@@ -72,6 +75,8 @@ impl AgencyClient {
             client = self.with_remaining_time(&budget);
         }
 
+        check_condition_paths(transaction, &seen)?;
+
         let mut tries = 0;
         loop {
             check_types(transaction, &seen)?;
@@ -92,6 +97,7 @@ impl AgencyClient {
             // The response does not say which precondition has failed.
             let transactions = std::slice::from_ref(transaction);
             seen = self.with_remaining_time(&budget).read_affected(transactions)?;
+            check_condition_paths(transaction, &seen)?;
             match seen.check(&to_object(transaction.preconditions())) {
                 Ok(paths) if paths.is_empty() => client = self.with_remaining_time(&budget),
                 failed => {
@@ -126,6 +132,10 @@ pub(super) fn with_type_preconditions(transaction: &Transaction, seen: &Store) -
             (_, Some(value)) => ("old", json!(value)),
         };
         checked = also_require(checked, path, operator, argument);
+    }
+
+    for parent in transaction.preconditions().keys().flat_map(|path| index_parents(path)) {
+        checked = also_require(checked, parent, "isArray", json!(false));
     }
     checked
 }
@@ -168,6 +178,26 @@ fn counters_to_read(transaction: &Transaction) -> Vec<&str> {
         }
     }
     counters
+}
+
+/// Fails if a precondition points into an array: one in `seen`, or one that the transaction requires.
+fn check_condition_paths(transaction: &Transaction, seen: &Store) -> Result<()> {
+    let conditions = transaction.preconditions();
+    for path in conditions.keys() {
+        let is_array = |parent: &&str| {
+            let is_required = conditions
+                .get(*parent)
+                .is_some_and(|condition| condition["isArray"] == true);
+            is_required || matches!(seen.get(parent), Some(Value::Array(_)))
+        };
+        if let Some(array) = index_parents(path).find(is_array) {
+            return Err(ClientError::PathThroughArray {
+                path: path.clone(),
+                array: array.to_owned(),
+            });
+        }
+    }
+    Ok(())
 }
 
 /// Fails if a transaction would destroy one of the values in `seen`, or one that it writes itself.

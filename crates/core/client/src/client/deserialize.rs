@@ -3,22 +3,22 @@
 use agencysh_store::json;
 use serde::de::DeserializeSeed;
 
-use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
+use super::{AgencyClient, Result, WRONG_RESULT_COUNT};
 use crate::http::Response;
 
 impl AgencyClient {
-    /// As [`AgencyClient::read`], but deserializes the result with `seed`. Also returns the size of its JSON in bytes.
+    /// As [`AgencyClient::find`], but deserializes the result with `seed`. Also returns the size of its JSON in bytes.
     ///
     /// `seed` must limit the nesting depth: the parser does not.
     ///
     /// # Errors
-    /// As [`AgencyClient::read`]. If `seed` rejects the result, that counts as an invalid response.
-    pub fn read_into<T>(
+    /// As [`AgencyClient::find`]. If `seed` rejects the result, that counts as an invalid response.
+    pub fn find_into<T>(
         &self,
         paths: &[&str],
         seed: impl for<'de> DeserializeSeed<'de, Value = T>,
     ) -> Result<(T, usize)> {
-        let response = finish(self.send_read(paths, &self.budget()))?;
+        let response = self.send_find(paths)?;
         self.learn_servers(paths, &response);
 
         // The result is the only element of an array.

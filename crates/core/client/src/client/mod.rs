@@ -12,6 +12,7 @@
 //! * `silence`: leaves an agent that does not respond, once another one leads
 //! * `write`: transactions with client ids; `once`: applies each at most once, even after a lost response
 //! * `operations`: a method for each everyday operation; `checked_write`: keeps it from destroying an array or a map
+//! * `paths`: checks the paths that users give, and finds the elements of arrays
 //! * `deserialize`: reads of large values into the caller's type
 //! * `watch`: poll, watch, wait
 //! * `changes`: subscription to changes; `mirror`: keeps a large value up to date from the log
@@ -45,6 +46,7 @@ mod once;
 mod one_cluster;
 mod operations;
 mod options;
+mod paths;
 mod preview;
 mod replicas;
 mod request;
@@ -73,6 +75,7 @@ use asynchronous::Runtime;
 pub use blocking::finish;
 use endpoints::Endpoints;
 use operations::WRONG_RESULT_COUNT;
+pub use paths::{ValueReader, possible_array};
 use response::classify;
 use retry::RetryBudget;
 use watch::{MAX_POLL_TIMEOUT, may_have_changed};

@@ -1,18 +1,20 @@
 //! A method for each everyday operation.
 //!
 //! Paths are relative to `/arango` unless they begin with `/`. The methods that write refuse an empty key, and a
-//! path that passes through an array.
+//! path that passes through an array. `paths` has the rules.
 //!
 //! Most methods are a single read or a single transaction. Those whose write depends on the current value, such as
 //! `update` and `unique_id`, share the compare-and-swap loop in `swap_with_retries`. The parsers for transactions as
 //! scripts write them are here as well.
 
 use agencysh_model::{is_valid_key, paths};
+use agencysh_store::path::index_of;
 use agencysh_store::{Store, absolute_path, segments};
 use serde_json::{Map, Value, json};
 
 use super::checked_write::with_type_preconditions;
 use super::error::bad_argument;
+use super::paths::{check_root_spelling, has_index};
 use super::retry::MIN_ATTEMPT_TIMEOUT;
 use super::{AgencyClient, CheckedWrite, ClientError, Outcome, Result, RetryBudget, Transaction, finish};
 use crate::http::Response;
@@ -29,8 +31,12 @@ impl AgencyClient {
     }
 
     pub(super) async fn read_with_budget(&self, paths: &[&str], budget: &RetryBudget<'_>) -> Result<Value> {
-        let response = self.send_read(paths, budget).await?;
-        self.learn_servers(paths, &response);
+        self.json_tree_of(paths, &self.send_read(paths, budget).await?)
+    }
+
+    /// Parses the response to a read of these paths, and learns the addresses in it.
+    pub(super) fn json_tree_of(&self, paths: &[&str], response: &Response) -> Result<Value> {
+        self.learn_servers(paths, response);
         match response.json()? {
             Value::Array(mut trees) if trees.len() == 1 => Ok(trees.swap_remove(0)),
             _ => Err(response.rejected_or_invalid(WRONG_RESULT_COUNT)),
@@ -55,12 +61,28 @@ impl AgencyClient {
         Ok(value_at(self.read_with_budget(&[path], budget).await?, path))
     }
 
-    /// The value at a path; `None` if the key does not exist.
+    /// The value at a path, which may be an element of an array; `None` if it does not exist.
     ///
     /// # Errors
     /// [`ClientError`].
     pub fn get(&self, path: &str) -> Result<Option<Value>> {
-        finish(self.get_with_budget(&absolute_path(path), &self.budget()))
+        Ok(value_at(self.find(&[path])?, &absolute_path(path)))
+    }
+
+    /// As [`Self::get`], for an absolute path that is to be written.
+    fn get_to_change(&self, path: &str) -> Result<Option<Value>> {
+        let tree = self.find(&[path])?;
+        let is_array = |parent: &&str| {
+            let node = segments(parent).try_fold(&tree, |node, key| node.get(key));
+            node.is_some_and(Value::is_array)
+        };
+        if let Some(array) = paths::ancestors(path).find(is_array) {
+            return Err(ClientError::PathThroughArray {
+                path: path.to_owned(),
+                array: array.to_owned(),
+            });
+        }
+        Ok(value_at(tree, path))
     }
 
     /// Returns whether the key exists, even if its value is `null`, `{}` or `[]`.
@@ -69,20 +91,6 @@ impl AgencyClient {
     /// [`ClientError`].
     pub fn exists(&self, path: &str) -> Result<bool> {
         self.get(path).map(|value| value.is_some())
-    }
-
-    /// Returns the absolute form of a path that is to be written.
-    ///
-    /// # Errors
-    /// [`ClientError::BadArgument`] if a key is empty. Agents ignore such a key, so the write would hit its parent.
-    pub fn writable_path(path: &str) -> Result<String> {
-        let keys = path.strip_prefix('/').unwrap_or(path);
-        if keys.split('/').any(str::is_empty) {
-            return Err(bad_argument(format!(
-                "the path '{path}' has an empty key: name each key; is a variable unset?"
-            )));
-        }
-        Ok(absolute_path(path))
     }
 
     /// Replaces the value at a path; returns the log index.
@@ -206,7 +214,12 @@ impl AgencyClient {
         };
         let budget = self.budget();
         if old.is_some() {
-            return self.swap(path, old.as_ref(), change);
+            let is_swapped = self.swap(path, old.as_ref(), change)?;
+            // To the agency, an element of an array is missing, so false would not mean that it has another value.
+            if !is_swapped && has_index(path) {
+                self.with_remaining_time(&budget).get_to_change(path)?;
+            }
+            return Ok(is_swapped);
         }
 
         let creation = with_type_preconditions(&change.clone().when_missing(path), &Store::default());
@@ -284,7 +297,7 @@ impl AgencyClient {
         let mut last = None;
         loop {
             let have_conflicts_taken_most = tries > 0 && budget.elapsed() > budget.remaining();
-            last = match self.with_remaining_time(&budget).get(&path) {
+            last = match self.with_remaining_time(&budget).get_to_change(&path) {
                 Err(ClientError::Timeout { .. }) if have_conflicts_taken_most => {
                     return Err(ClientError::CasExhausted { path, tries, last }.into());
                 }
@@ -479,10 +492,14 @@ fn invalid_transaction(reason: &str) -> ClientError {
 fn parse_path_map(part: Option<&Value>, name: &str) -> Result<Map<String, Value>> {
     match part {
         None => Ok(Map::new()),
-        Some(Value::Object(members)) => Ok(members
-            .iter()
-            .map(|(path, value)| (absolute_path(path), value.clone()))
-            .collect()),
+        Some(Value::Object(members)) => {
+            let mut parsed = Map::new();
+            for (path, value) in members {
+                check_root_spelling(path)?;
+                parsed.insert(absolute_path(path), value.clone());
+            }
+            Ok(parsed)
+        }
         Some(_) => Err(invalid_transaction(&format!("{name} must be a map"))),
     }
 }
@@ -498,7 +515,10 @@ fn parse_path_list(element: &Value) -> Option<Vec<String>> {
 
 /// The value at an absolute path of a tree.
 fn value_at(mut tree: Value, path: &str) -> Option<Value> {
-    let node = segments(path).try_fold(&mut tree, |node, key| node.as_object_mut()?.get_mut(key));
+    let node = segments(path).try_fold(&mut tree, |node, key| match node {
+        Value::Array(elements) => elements.get_mut(index_of(key)?),
+        other => other.get_mut(key),
+    });
     node.map(Value::take)
 }
 

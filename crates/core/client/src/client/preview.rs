@@ -13,6 +13,7 @@ use agencysh_store::{Store, TreeChange, Value};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
+use super::paths::index_parents;
 use super::{AgencyClient, Result, Transaction};
 
 /// Counters that servers compare, and which therefore must never decrease.
@@ -115,8 +116,8 @@ impl AgencyClient {
     /// parents are added to the paths, and everything is read again, so that the result comes from a single request.
     pub(super) fn read_affected(&self, transactions: &[Transaction]) -> Result<Store> {
         let written = || transactions.iter().flat_map(Transaction::operations);
-        let checked = transactions.iter().flat_map(Transaction::preconditions);
-        let mut paths: BTreeSet<String> = written().chain(checked).map(|(path, _)| path.clone()).collect();
+        let checked = || transactions.iter().flat_map(Transaction::preconditions);
+        let mut paths: BTreeSet<String> = written().chain(checked()).map(|(path, _)| path.clone()).collect();
         paths.extend([paths::CLUSTER_ID, HIDDEN_PATH].map(str::to_owned));
 
         loop {
@@ -130,7 +131,8 @@ impl AgencyClient {
 
             // For a missing path, the agency returns `{}` at the last existing level, even for an array or a string.
             let mut unknown = Vec::new();
-            for parent in written().flat_map(|(path, _)| parents(path)) {
+            let of_conditions = checked().flat_map(|(path, _)| index_parents(path));
+            for parent in written().flat_map(|(path, _)| parents(path)).chain(of_conditions) {
                 let keys = store.get(parent).and_then(Value::as_object);
                 let is_empty = keys.is_some_and(|keys| keys.is_empty());
                 if is_empty && !paths.contains(parent) && !is_covered(parent) {

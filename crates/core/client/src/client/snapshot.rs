@@ -122,12 +122,17 @@ impl AgencyClient {
     /// As [`AgencyClient::read_value`], with the size of the response in bytes.
     pub(super) fn read_sized_value(&self, paths: &[&str], budget: &RetryBudget<'_>) -> Result<(Value, usize)> {
         let response = finish(self.send_read(paths, budget))?;
-        let results = self.parse_value(&response)?;
+        Ok((self.tree_of(&response)?, response.body.len()))
+    }
+
+    /// Parses the response to a read, and learns the addresses in it.
+    pub(super) fn tree_of(&self, response: &Response) -> Result<Value> {
+        let results = self.parse_value(response)?;
         let Some([tree]) = results.as_array() else {
             return Err(response.rejected_or_invalid(WRONG_RESULT_COUNT));
         };
         self.learn_servers_in(tree);
-        Ok((tree.clone(), response.body.len()))
+        Ok(tree.clone())
     }
 
     /// Parses a body that may be very large, and gives up if the run is stopped meanwhile.

@@ -8,7 +8,6 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use agencysh_logging::secrets::{MASK, mask_json};
-use agencysh_model::Scope;
 use agencysh_store::{absolute_path, overlap};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -16,7 +15,7 @@ use serde_json::Value;
 
 use super::response::{parse, truncated};
 use super::retry::ApiCall;
-use super::{AgencyClient, ClientError, Mirror, Result, RetryBudget, finish};
+use super::{AgencyClient, ClientError, Mirror, Result, RetryBudget, ValueReader, finish};
 use crate::log;
 
 /// Maximum duration of a long poll on an agent.
@@ -125,7 +124,7 @@ impl AgencyClient {
         timeout: Duration,
         mut changed: impl FnMut(Option<&Value>) -> Result<ControlFlow<()>, E>,
     ) -> Result<bool, E> {
-        let path = absolute_path(path);
+        let mut reader = ValueReader::new(path)?;
         let total = self.budget_for(timeout);
 
         // With a timeout of zero, the value still has to be read once.
@@ -137,28 +136,28 @@ impl AgencyClient {
         // The index is read before the value, so that no change between the two requests is missed.
         let start = match self.log_position(&self.watch_request_budget(&total, min_first_timeout)) {
             Err(ClientError::NotAnAgent { .. }) => {
-                return self.watch_by_reading(&path, &total, changed);
+                return self.watch_by_reading(reader, &total, changed);
             }
             position => position?,
         };
 
         let mut mirror = Mirror::default();
         let budget = self.watch_request_budget(&total, min_first_timeout);
-        let tree = mirror.download(self, &Scope::of([&path]), Some(start), &budget)?;
-        let value = tree.get(&path).map(Value::from);
+        let value = reader.read(|scope| mirror.download(self, scope, Some(start), &budget))?;
+        let value = value.map(Value::from);
         if changed(value.as_ref())?.is_break() {
             return Ok(true);
         }
 
         let next = start.commit_index.saturating_add(1);
-        self.watch_by_polling(&path, &total, mirror, next, value, changed)
+        self.watch_by_polling(reader, &total, mirror, next, value, changed)
     }
 
     /// Continues a watch from the log index `next` on. `value` is the one that `changed` has seen last, and `total` is
     /// the time of the whole watch.
     fn watch_by_polling<E: From<ClientError>>(
         &self,
-        path: &str,
+        mut reader: ValueReader,
         total: &RetryBudget<'_>,
         mut mirror: Mirror,
         mut next: u64,
@@ -174,7 +173,7 @@ impl AgencyClient {
             }
 
             let poll_timer = self.budget();
-            let poll = match self.poll_watched(path, total, next, left) {
+            let poll = match self.poll_watched(reader.path(), total, next, left) {
                 Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => return Ok(false),
                 polled => polled?,
             };
@@ -189,7 +188,7 @@ impl AgencyClient {
                 }
             }
 
-            let needs_read = may_have_changed(&poll, next, path) || mirror.is_outdated(self);
+            let needs_read = may_have_changed(&poll, next, reader.path()) || mirror.is_outdated(self);
             // The position moves only past entries that were received, or that the following read covers.
             if needs_read || poll.first_index.is_some() {
                 next = poll.commit_index.saturating_add(1);
@@ -199,7 +198,7 @@ impl AgencyClient {
             }
 
             let budget = || self.watch_request_budget(total, WATCH_GRACE);
-            let newer = match self.read_watched(path, total, &mut mirror, budget) {
+            let newer = match self.read_watched(&mut reader, total, &mut mirror, budget) {
                 Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => return Ok(false),
                 read => read?,
             };
@@ -216,7 +215,7 @@ impl AgencyClient {
     /// [`Self::watch`] at a coordinator, which has no poll.
     fn watch_by_reading<E: From<ClientError>>(
         &self,
-        path: &str,
+        mut reader: ValueReader,
         total: &RetryBudget<'_>,
         mut changed: impl FnMut(Option<&Value>) -> Result<ControlFlow<()>, E>,
     ) -> Result<bool, E> {
@@ -224,8 +223,8 @@ impl AgencyClient {
         loop {
             // A failure of the first read is an error. Only later reads wait for the agency to come back.
             let value = match last {
-                None => self.get(path)?,
-                Some(_) => self.read_watched(path, total, &mut Mirror::default(), || self.budget())?,
+                None => self.get(reader.path())?,
+                Some(_) => self.read_watched(&mut reader, total, &mut Mirror::default(), || self.budget())?,
             };
             if last.as_ref() != Some(&value) && changed(value.as_ref())?.is_break() {
                 return Ok(true);
@@ -265,15 +264,17 @@ impl AgencyClient {
     /// watch, and `budget` makes the budget of each read.
     fn read_watched<'a>(
         &self,
-        path: &str,
+        reader: &mut ValueReader,
         total: &RetryBudget<'_>,
         mirror: &mut Mirror,
         budget: impl Fn() -> RetryBudget<'a>,
     ) -> Result<Option<Value>> {
-        let scope = Scope::of([path]);
-        let first = mirror.read_within(self, &scope, &budget().without_retries());
-        let tree = self.regain_contact(path, total, first, || mirror.read_within(self, &scope, &budget()))?;
-        Ok(tree.get(path).map(Value::from))
+        let path = reader.path().to_owned();
+        let value = reader.read(|scope| {
+            let first = mirror.read_within(self, scope, &budget().without_retries());
+            self.regain_contact(&path, total, first, || mirror.read_within(self, scope, &budget()))
+        })?;
+        Ok(value.map(Value::from))
     }
 
     /// Returns `result`, unless it says that contact with the agency is lost. Then `retry` is called until it succeeds

@@ -196,6 +196,12 @@ pub(super) fn recorded(
     send: impl FnOnce(Request) -> Result<Response>,
 ) -> Result<Response> {
     control.check().map_err(HttpError::Stopped)?;
+    if !control.admit_request() {
+        return Err(HttpError::BadRequest {
+            url: request.url,
+            reason: "no request is allowed here".to_owned(),
+        });
+    }
     control.delay_request().map_err(HttpError::Stopped)?;
     let _wait = control.services().begin_request(|| {
         let (endpoint, target) = Endpoint::split_url(&request.url).ok()?;

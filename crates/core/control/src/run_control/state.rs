@@ -1,6 +1,8 @@
 //! The deadlines of a run and of its tasks, and the decision whether one of them has to end. `deadlines` explains them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use crate::{Stop, TIMEOUT_REASON, Task};
@@ -84,6 +86,8 @@ pub(super) struct TaskLimits {
     pub(super) shields: usize,
     /// See [`super::RunControl::note_outcome`].
     pub(super) unknown_outcome: Option<String>,
+    /// While [requests are refused](super::RunControl::without_requests), whether there has been one.
+    pub(super) refused_request: Option<Arc<AtomicBool>>,
 }
 
 impl TaskLimits {

@@ -1,5 +1,7 @@
 //! The tasks of a run: their limits, their cancellation, and the delays with which a simulation varies their order.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use agencysh_os::{fiber, lock};
@@ -99,6 +101,32 @@ impl RunControl {
     pub fn alarm_count(&self) -> u64 {
         let state = lock(&self.inner.state);
         state.alarms + u64::from(state.stopped.is_some())
+    }
+
+    /// Runs `work`, and refuses the requests of the current task meanwhile. Returns `None` if there has been one, even
+    /// if `work` has handled the error.
+    pub fn without_requests<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        let has_refused = Arc::new(AtomicBool::new(false));
+        let flag = Arc::clone(&has_refused);
+        let outer = lock(&self.inner.state).own_mut().refused_request.replace(flag);
+        let result = work();
+        lock(&self.inner.state).own_mut().refused_request = outer;
+
+        if has_refused.load(Ordering::Relaxed) {
+            None
+        } else {
+            Some(result)
+        }
+    }
+
+    /// Returns whether a request may be sent now. [`Self::without_requests`] learns of one that may not.
+    pub fn admit_request(&self) -> bool {
+        let state = lock(&self.inner.state);
+        let Some(has_refused) = &state.own().refused_request else {
+            return true;
+        };
+        has_refused.store(true, Ordering::Relaxed);
+        false
     }
 
     /// In a simulated task, sometimes delays the request that is about to be sent, so that others overtake it.

@@ -5,87 +5,138 @@ use agencysh_dump::is_secret_path;
 use agencysh_logging::secrets::{MASK, mask_json};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::script_value;
+use agencysh_runtime::tree_pattern::TreePattern;
 use agencysh_store::{Object, Store, Value, absolute_path, overlap};
 
-use super::reading::note_if_secret;
+use super::reading::{WITH_HIDDEN_KEYS, note_if_secret};
 use super::{During, to_int, within_timeout};
 
-/// A predicate that has to hold for the value at an absolute path.
+/// A predicate that has to hold for the values that match an absolute pattern.
 struct Invariant<'a> {
     ctx: &'a Call<'a>,
     run: &'a Run,
     path: &'a str,
+    pattern: TreePattern<'a>,
     predicate: &'a FnPtr,
+    /// The part of the tree that has the matches, as of the last entry that was checked.
+    store: Store,
+    /// Whether the predicate has been called.
+    has_checked: bool,
+}
+
+/// The place of a state in the log.
+#[derive(Clone, Copy)]
+struct Moment<'a> {
+    index: u64,
+    /// What has led to it, unless it is the state at the start.
+    transaction: Option<&'a Value>,
 }
 
 impl Invariant<'_> {
-    /// Checks the value at a log index. `transaction` has written it, unless it is the value at the start.
-    fn check(&self, value: Option<&Value>, index: u64, transaction: Option<&Value>) -> Result<()> {
-        note_if_secret(self.run, self.path);
+    /// Checks the values that differ from those in the tree `before`, or else all of them.
+    fn check_changes(&mut self, before: Option<&Value>, moment: Moment<'_>) -> Result<()> {
+        let after = self.store.root();
+        let mut has_checked = false;
+        self.pattern.visit_changes(self.run, before, after, |path, value| {
+            has_checked = true;
+            self.check(path, Some(value), moment)
+        })?;
+
+        // A path names its value even if that is missing, whereas a pattern stands only for its matches.
+        let is_missing = !self.pattern.has_wildcard() && after.at(self.path).is_none();
+        if is_missing && before.is_none_or(|before| before.at(self.path).is_some()) {
+            has_checked = true;
+            self.check(self.path, None, moment)?;
+        }
+        self.has_checked |= has_checked;
+        Ok(())
+    }
+
+    fn check(&self, path: &str, value: Option<&Value>, moment: Moment<'_>) -> Result<()> {
+        note_if_secret(self.run, path);
         let argument = value.map_or(Ok(Dynamic::UNIT), |value| script_value(self.run, value))?;
-        let verdict: Dynamic = self.predicate.call_within_context(self.ctx, (argument,))?;
-        match verdict.as_bool() {
+        let call = || self.predicate.call_within_context::<Dynamic>(self.ctx, (argument,));
+        let Some(verdict) = self.run.control.without_requests(call) else {
+            bail!(
+                "the predicate of always cannot send a request: it runs after the body, and would see only the final \
+                 state; give always a path that has all the values that the predicate needs"
+            );
+        };
+
+        match verdict?.as_bool() {
             Ok(true) => Ok(()),
-            Ok(false) => Err(self.violation(value, index, transaction)),
+            Ok(false) => Err(violation(path, value, moment)),
             Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
         }
     }
 
-    /// Applies entries to the tree in `store`, and checks each change of the value.
-    fn check_entries(&self, mut store: Store, entries: &[PollEntry<Value>]) -> Result<()> {
+    /// Applies entries to the tree, and checks each change of a value.
+    fn check_entries(&mut self, entries: &[PollEntry<Value>]) -> Result<()> {
+        let scope = self.pattern.enclosing_map();
         for entry in entries {
             self.run.control.check()?;
-            let before = store.get(self.path).cloned();
-            let relevant = self.relevant_operations(entry);
-            if relevant.is_none_or(|operations| store.apply(&operations).is_err()) {
-                let message = format!("cannot apply the log entry {} to '{}'", entry.index, self.path);
+            let before = self.store.root().clone();
+            let relevant = operations_on(&scope, entry);
+            if relevant.is_none_or(|operations| self.store.apply(&operations).is_err()) {
+                let message = format!("cannot apply the log entry {} to '{scope}'", entry.index);
                 return Err(NativeError::plain("agency.bad_response", message));
             }
 
-            let after = store.get(self.path);
-            if after != before.as_ref() {
-                self.check(after, entry.index, Some(&entry.operations))?;
-            }
+            let moment = Moment {
+                index: entry.index,
+                transaction: Some(&entry.operations),
+            };
+            self.check_changes(Some(&before), moment)?;
         }
         Ok(())
     }
 
-    fn relevant_operations(&self, entry: &PollEntry<Value>) -> Option<Object> {
-        let mut relevant = Object::new();
-        for (path, operation) in entry.operations.as_object()?.iter() {
-            if overlap(self.path, path) {
-                relevant.insert(path.clone(), operation.clone());
-            }
+    fn require_match(&self) -> Result<()> {
+        if self.has_checked {
+            return Ok(());
         }
-        Some(relevant)
+        let message = format!("the pattern '{}' has never matched, so nothing was checked", self.path);
+        let error = NativeError::plain("agency.no_match", message);
+        Err(error
+            .with_context("key", self.path.to_owned())
+            .with_context("mistake", true))
     }
+}
 
-    fn violation(&self, value: Option<&Value>, index: u64, transaction: Option<&Value>) -> NativeError {
-        let path = self.path;
-        let value = value.map(|value| masked(path, value));
-        let transaction = transaction.and_then(Value::as_object).map(|operations| {
-            let members = operations
-                .iter()
-                .map(|(path, value)| (path.to_string(), masked(path, value)));
-            serde_json::Value::Object(members.collect())
-        });
-
-        let shown = value
-            .as_ref()
-            .map_or("()".to_owned(), |value| json_excerpt(path, value));
-        let when = match &transaction {
-            Some(transaction) => format!("after log entry {index}, {}", json_excerpt("", transaction)),
-            None => format!("at the start, at log index {index}"),
-        };
-        NativeError::plain(
-            "assert.always",
-            format!("the predicate fails for '{path}' = {shown} {when}"),
-        )
-        .with_context("key", path.to_owned())
-        .with_context("index", to_int(index))
-        .with_context("transaction", transaction.map_or(Dynamic::UNIT, from_json))
-        .with_context("value", value.map_or(Dynamic::UNIT, from_json))
+fn operations_on(scope: &str, entry: &PollEntry<Value>) -> Option<Object> {
+    let mut relevant = Object::new();
+    for (path, operation) in entry.operations.as_object()?.iter() {
+        if overlap(scope, path) {
+            relevant.insert(path.clone(), operation.clone());
+        }
     }
+    Some(relevant)
+}
+
+fn violation(path: &str, value: Option<&Value>, Moment { index, transaction }: Moment<'_>) -> NativeError {
+    let value = value.map(|value| masked(path, value));
+    let transaction = transaction.and_then(Value::as_object).map(|operations| {
+        let members = operations
+            .iter()
+            .map(|(path, value)| (path.to_string(), masked(path, value)));
+        serde_json::Value::Object(members.collect())
+    });
+
+    let shown = value
+        .as_ref()
+        .map_or("()".to_owned(), |value| json_excerpt(path, value));
+    let when = match &transaction {
+        Some(transaction) => format!("after log entry {index}, {}", json_excerpt("", transaction)),
+        None => format!("at the start, at log index {index}"),
+    };
+    NativeError::plain(
+        "assert.always",
+        format!("the predicate fails for '{path}' = {shown} {when}"),
+    )
+    .with_context("key", path.to_owned())
+    .with_context("index", to_int(index))
+    .with_context("transaction", transaction.map_or(Dynamic::UNIT, from_json))
+    .with_context("value", value.map_or(Dynamic::UNIT, from_json))
 }
 
 /// Returns the value or the operation for a path, without secrets.
@@ -104,13 +155,15 @@ pub mod natives {
     ///
     /// `agency.always(path: string, predicate: function, body: function, options?: map) -> any`
     ///
-    /// `predicate` receives the value (`()` if there is none) and returns a boolean. It is called for the value at the
-    /// start, and after the body for each change in the agency's log. So it sees a state that has lasted for a single
-    /// entry, whoever has written it. If it fails at the start, the body is not called.
+    /// `predicate` receives the value as from `get`, and returns a boolean. It is called for the value at the start,
+    /// and after the body for each change in the agency's log. So it sees a state that has lasted for a single entry,
+    /// whoever has written it, and it cannot send requests. If it fails at the start, the body is not called.
+    /// The path may be a pattern as for `select`. The predicate then gets each match, and no `()` for a removed one.
     /// This needs an agent, and downloads the whole tree once. The transient store and expiry by `ttl` are not logged.
     /// Option `timeout: seconds`: for the requests before the body, and again for those after it.
     /// Errors: that of `body`, which takes precedence; `assert.always`, with `key`, `index`, `transaction` and `value`
-    /// in the context; `agency.compacted` if the agency has dropped some of the entries; as for `get`; errors of
+    /// in the context; `agency.no_match` for a pattern that has never matched; `argument.invalid` (10) for a request in
+    /// `predicate`; `agency.compacted` if the agency has dropped some of the entries; as for `get`; errors of
     /// `predicate`.
     ///
     /// ```rhai
@@ -127,25 +180,34 @@ pub mod natives {
         body: FnPtr,
         options: CallOptions,
     ) -> Result<Dynamic> {
-        let invariant = Invariant {
-            ctx,
-            run,
-            path: &absolute_path(path),
-            predicate: &predicate,
-        };
-
+        let absolute = absolute_path(path);
+        let pattern = TreePattern::parse(&absolute)?;
         let (start, tree) = within_timeout(agency, &options, |agency| {
             agency.committed_tree().during("always", path)
         })?;
-        let store = Store::from_value(Store::from_value(tree).read(&[invariant.path]));
-        invariant.check(store.get(invariant.path), start, None)?;
+        let part = Store::from_value(tree).read(&[&pattern.enclosing_map(), WITH_HIDDEN_KEYS]);
+        let mut invariant = Invariant {
+            ctx,
+            run,
+            path: &absolute,
+            pattern,
+            predicate: &predicate,
+            store: Store::from_value(part),
+            has_checked: false,
+        };
+        let first = Moment {
+            index: start,
+            transaction: None,
+        };
+        invariant.check_changes(None, first)?;
 
         let result = body.call_within_context(ctx, ())?;
 
         let entries = within_timeout(agency, &options, |agency| {
             agency.committed_entries(start).during("always", path)
         })?;
-        invariant.check_entries(store, &entries)?;
+        invariant.check_entries(&entries)?;
+        invariant.require_match()?;
         Ok(result)
     }
 }

@@ -9,12 +9,16 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::tree_pattern::TreePattern;
-use agencysh_store::{Value, absolute_path, segments};
+use agencysh_store::path::index_of;
+use agencysh_store::{absolute_path, segments};
 
 use super::{During, response_parser, strings, within_timeout};
 
 /// Responses of this size or more trigger the advice to use a tree.
 const LARGE_RESPONSE_BYTES: usize = 4 << 20;
+
+/// A path that makes a read return the hidden keys at its other paths. It has no value, and no pattern leads to it.
+pub(super) const WITH_HIDDEN_KEYS: &str = "/.agencysh";
 
 /// Whether that advice has already been given on this host.
 #[derive(Default)]
@@ -30,7 +34,7 @@ impl TreeAdvised {
 
 /// Reads paths into nested Rhai maps. Since Rhai copies maps, the first large response logs the advice to use a tree.
 fn read_maps(run: &Run, agency: &AgencyClient, paths: &[&str]) -> Result<Dynamic> {
-    let (tree, bytes) = agency.read_into(paths, &response_parser(run))?;
+    let (tree, bytes) = agency.find_into(paths, &response_parser(run))?;
 
     if bytes >= LARGE_RESPONSE_BYTES && run.extension::<TreeAdvised>().claim() {
         let advice = format!(
@@ -43,9 +47,12 @@ fn read_maps(run: &Run, agency: &AgencyClient, paths: &[&str]) -> Result<Dynamic
     Ok(tree)
 }
 
-/// Moves a member out of a map, so that a large value is not copied.
-fn take_member(map: Dynamic, key: &str) -> Option<Dynamic> {
-    map.try_cast::<Map>()?.remove(key)
+/// Moves a member out of a map, or an element out of an array, so that a large value is not copied.
+fn take_child(parent: Dynamic, key: &str) -> Option<Dynamic> {
+    match parent.try_cast_result::<Map>() {
+        Ok(mut map) => map.remove(key),
+        Err(other) => other.try_cast::<Array>()?.into_iter().nth(index_of(key)?),
+    }
 }
 
 /// Tells a wait or an assertion that it takes a secret out of the tree, which has the only name for it.
@@ -62,8 +69,8 @@ pub mod natives {
     ///
     /// `agency.read(paths: string | array, options?: map) -> map`
     ///
-    /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
-    /// (11).
+    /// Paths are as for `get`. For one that points into an array, the tree has the whole array.
+    /// Errors: as for `get`.
     /// arangosh equivalent: `agencyMgr.getFromPlan`, `/_api/agency/read`.
     ///
     /// ```rhai
@@ -82,12 +89,15 @@ pub mod natives {
     ///
     /// `agency.get(path: string, options?: map) -> any`
     ///
-    /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`. With a leading `/` it begins at the
-    /// root, so that `/Plan/Version` has no value.
+    /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`, and so is `arango/Plan/Version`. With a
+    /// leading `/` it begins at the root, so that `/Plan/Version` has no value.
+    /// An index leads to an element of an array, as in `Shop/queue/0`. The agency calls that missing, so a missing
+    /// number costs a read of its parent, except for the ids of ArangoDB's jobs, collections and logs.
     /// For a value that grows with the cluster, such as the Plan, use `agency::tree` unless you want to change it: Rhai
     /// copies a map whenever it is passed to a function or compared.
-    /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
-    /// (11). Their context has the operation as `op`, and the absolute path as `key`.
+    /// Errors: `argument.invalid` (10) for the key `*` or `**`, which only `select` and `always` take;
+    /// `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized` (11). Their
+    /// context has the operation as `op`, and the absolute path as `key`.
     /// arangosh equivalent: `agencyMgr.get`, `agencyMgr.getAt`, `agencyMgr.unWrapQueriedItem`, `readAgencyValueAt`.
     ///
     /// ```rhai
@@ -100,7 +110,7 @@ pub mod natives {
         note_if_secret(run, path);
         within_timeout(agency, &options, |agency| {
             let tree = read_maps(run, agency, &[path]).during("get", path)?;
-            let value = segments(&absolute_path(path)).try_fold(tree, take_member);
+            let value = segments(&absolute_path(path)).try_fold(tree, take_child);
             Ok(value.unwrap_or_default())
         })
     }
@@ -119,10 +129,8 @@ pub mod natives {
     fn tree(run: &Run, agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         note_if_secret(run, path);
         within_timeout(agency, &options, |agency| {
-            let value = agency.read_value(&[path]).during("tree", path)?;
-            let absolute = absolute_path(path);
-            let subtree = segments(&absolute).try_fold(&value, Value::get);
-            Ok(subtree.map(to_tree).unwrap_or_default())
+            let tree = agency.find_value(&[path]).during("tree", path)?;
+            Ok(tree.at(&absolute_path(path)).map(to_tree).unwrap_or_default())
         })
     }
 
@@ -141,7 +149,7 @@ pub mod natives {
         within_timeout(agency, &options, |agency| {
             let paths = strings(&paths, "each path")?;
             let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-            Ok(to_tree(&agency.read_value(&paths).during("read_tree", None)?))
+            Ok(to_tree(&agency.find_value(&paths).during("read_tree", None)?))
         })
     }
 
@@ -149,9 +157,10 @@ pub mod natives {
     ///
     /// `agency.select(pattern: string, options?: map) -> array`
     ///
-    /// The pattern is a path as for `get`, in which `*` stands for one key, and `**` for any number, including none.
-    /// Only the subtree above the first wildcard is read, and arrays are not entered. Each match is a map with `path`,
-    /// which is relative if the pattern is, and `value`, as from `agency::tree`. Maps and trees have this method, too.
+    /// The pattern is a path as for `get`, in which `*` stands for one key, and `**` for any number, including none. An
+    /// index or `*` enters an array, and `**` does not. Only the subtree above the first wildcard is read.
+    /// Each match is a map with `path`, which is relative if the pattern is, and `value`, as from `agency::tree`. Maps
+    /// and trees have this method, too.
     /// Errors: as for `get`; `argument.invalid` (10) for a wildcard in a part of a key.
     ///
     /// ```rhai
@@ -162,8 +171,12 @@ pub mod natives {
     fn select(run: &Run, agency: &mut AgencyClient, pattern: &str, options: CallOptions) -> Result<Array> {
         let pattern = TreePattern::parse(pattern)?.with_secrets(|path| is_secret_path(&absolute_path(path)));
         let subtree = pattern.subtree();
+        let mut paths = vec![subtree.as_str()];
+        if pattern.has_hidden_key() {
+            paths.push(WITH_HIDDEN_KEYS);
+        }
         let tree = within_timeout(agency, &options, |agency| {
-            agency.read_value(&[&subtree]).during("select", subtree.as_str())
+            agency.find_value(&paths).during("select", subtree.as_str())
         })?;
         pattern.select_in_agency(run, &tree)
     }

@@ -3,11 +3,9 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, Mirror, PollResult};
-use agencysh_model::Scope;
+use agencysh_client::{AgencyClient, Mirror, PollResult, ValueReader};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::{script_value, to_tree};
-use agencysh_store::absolute_path;
 
 use super::reading::note_if_secret;
 use super::{During, call_with, to_int};
@@ -117,14 +115,13 @@ pub mod natives {
         predicate: FnPtr,
         options: CallOptions,
     ) -> Result<Dynamic> {
-        let mut wait = Wait::new(run, &format!("a value of '{}'", absolute_path(path)), &options)?;
+        let mut reader = ValueReader::new(path).during("wait_until", path)?;
+        let mut wait = Wait::new(run, &format!("a value of '{}'", reader.path()), &options)?;
         wait.changes = Some(agency.subscribe(&[path]));
 
-        let scope = Scope::of([path]);
         let mut mirror = Mirror::default();
         let value = wait.until(run, || {
-            let tree = mirror.read(agency, &scope)?;
-            let stored = tree.node(path).value().cloned();
+            let stored = reader.read(|scope| mirror.read(agency, scope))?;
             let argument = || match &stored {
                 Some(value) => script_value(run, value),
                 None => Ok(Dynamic::UNIT),

@@ -158,9 +158,9 @@ pub mod natives {
     /// As for `get`, a path is relative to `/arango` unless it starts with `/`. A value never expires: the agency of
     /// ArangoDB 3.12 ignores a `ttl`.
     /// A map is replaced together with its hidden keys, which begin with a dot.
-    /// Errors: `argument.invalid` (10) for a path with an empty key, such as "Shop/"; `agency.type_error` (17) for one
-    /// that points into an array, such as "Shop/queue/0"; `agency.forbidden` (11), `agency.operation_failed` (10),
-    /// `agency.unknown_outcome` (2003), and as for `get`.
+    /// Errors: `argument.invalid` (10) for a path with an empty key, such as "Shop/", or with `arango` in place of
+    /// `/arango`; `agency.type_error` (17) for one that points into an array, such as "Shop/queue/0";
+    /// `agency.forbidden` (11), `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for `get`.
     /// arangosh equivalent: `agencyMgr.set`.
     ///
     /// ```rhai

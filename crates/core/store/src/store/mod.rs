@@ -21,6 +21,7 @@ use operation::ProtocolVersion;
 
 pub use equality::equal;
 pub use precondition::PreconditionError;
+pub use read::without_hidden;
 
 /// The key-value tree of an agency.
 #[derive(Clone, Debug, PartialEq)]

@@ -42,7 +42,7 @@ fn copy(root: &Value, path: &str, result: &mut Value) {
 }
 
 /// The node without hidden keys at any depth; `None` if it has none. Keys in arrays stay.
-fn without_hidden(node: &Value) -> Option<Value> {
+pub fn without_hidden(node: &Value) -> Option<Value> {
     let children = node.as_object()?;
     // The object is copied on the first change, so that subtrees without hidden keys stay shared.
     let mut visible: Option<Object> = None;

@@ -123,7 +123,7 @@ fn the_response_to_a_redirected_request_has_the_same_limits() {
 fn agency_responses_have_a_size_limit() {
     let calls: [fn(&AgencyClient) -> ClientError; 4] = [
         |client| client.get("x").unwrap_err(),
-        |client| client.read_into(&["x"], PhantomData::<serde_json::Value>).unwrap_err(),
+        |client| client.find_into(&["x"], PhantomData::<serde_json::Value>).unwrap_err(),
         |client| client.state(None).unwrap_err(),
         |client| client.health().unwrap_err(),
     ];

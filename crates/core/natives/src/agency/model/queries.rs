@@ -2,11 +2,12 @@
 
 use std::time::SystemTime;
 
+use agencysh_client::AgencyClient;
 use agencysh_model::{Transaction, Tree, paths};
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
-use agencysh_store::absolute_path;
+use agencysh_store::path::array_above;
 use serde_json::json;
 
 use super::rows;
@@ -21,15 +22,21 @@ pub mod natives {
     ///
     /// `model.get(path: string) -> any`
     ///
-    /// `path` is relative to `/arango` unless it begins with `/`. A map or an array is a `Tree`, see `json::tree`.
-    /// Errors: `model.not_read`.
+    /// `path` is as for `agency::get`. A map or an array is a `Tree`, see `json::tree`.
+    /// Errors: `model.not_read`; `argument.invalid` (10) for a wildcard.
     ///
     /// ```rhai
     /// assert::equal(model::read(#{ arango: #{ Plan: #{ Version: 7 } } }).get("Plan/Version"), 7);
     /// ```
     fn get(run: &Run, model: &mut Model, path: &str) -> Result<Dynamic> {
         note_if_secret(run, path);
-        model.evaluate(|tree| tree.get(&absolute_path(path)).map(to_tree).unwrap_or_default())
+        let path = AgencyClient::literal_path(path)?;
+        model.evaluate(|tree| {
+            // No precondition reaches into an array, so the answer rests on all of it.
+            let holder = array_above(tree.root(), &path).unwrap_or(&path);
+            let value = tree.get(holder).and_then(|value| value.at(&path[holder.len()..]));
+            value.map(to_tree).unwrap_or_default()
+        })
     }
 
     /// Returns the preconditions under which all answers that the model has given so far still hold.

@@ -25,6 +25,12 @@ fn with_servers(wanted: &[ImmutableString]) -> Scope {
     Scope::of(wanted.iter().map(ImmutableString::as_str).chain(paths::SERVER_STATE))
 }
 
+/// Checks the paths that a script has given, and ends each at the array that it points into, if any.
+fn paths_to_read(agency: &AgencyClient, paths: &[ImmutableString]) -> Result<Vec<ImmutableString>> {
+    let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
+    Ok(agency.paths_to_read(&paths)?.into_iter().map(Into::into).collect())
+}
+
 /// Reads an agency. A follower's copy does not stand in for the tree of a leader that exists.
 fn snapshot_of_agency(agency: &AgencyClient, wanted: &[&str]) -> Result<Snapshot> {
     let read = || Source::Live(agency.clone()).snapshot_of(wanted).map_err(source_error);
@@ -140,10 +146,14 @@ pub mod natives {
         };
 
         let model = if let Some(agency) = source.read_lock::<AgencyClient>() {
-            within_timeout(&agency, &options, |agency| model_of_agency(agency, &paths))?
+            within_timeout(&agency, &options, |agency| {
+                model_of_agency(agency, &paths_to_read(agency, &paths)?)
+            })?
         } else if let Some(cluster) = source.read_lock::<Cluster>() {
             let agency = cluster.agency().map_err(cluster_error)?;
-            within_timeout(&agency, &options, |agency| model_of_cluster(&cluster, agency, &paths))?
+            within_timeout(&agency, &options, |agency| {
+                model_of_cluster(&cluster, agency, &paths_to_read(agency, &paths)?)
+            })?
         } else if let Some(dump) = source.read_lock::<Dump>() {
             let mut snapshot = read_part(run, |cancel| dump.snapshot(cancel))?;
             let source = Source::of_dump(dump.clone(), None, run.control.clone());

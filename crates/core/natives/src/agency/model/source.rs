@@ -2,10 +2,13 @@
 
 use std::sync::{Arc, OnceLock};
 
+use agencysh_client::{AgencyClient, ClientError, possible_array};
 use agencysh_dump::source::{Moment, Source, SourceError};
+use agencysh_model::Gap;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
+use agencysh_store::Value;
 
 use crate::agency::dump::open_dump;
 use crate::agency::{current_client, within_timeout};
@@ -60,8 +63,37 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
     Ok(Source::of_dump(dump, at, run.control.clone()))
 }
 
+fn path_error(error: ClientError) -> NativeError {
+    NativeError::plain("usage.path", error.to_string())
+}
+
+/// Reads absolute paths, and the arrays that they may point into. Without a leader, an agent's own copy has to do.
+fn read_live(agency: &AgencyClient, paths: &[String]) -> Result<(Value, Option<Gap>)> {
+    let read = |paths: &[&str]| Source::Live(agency.clone()).read(paths).map_err(source_error);
+    let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
+    let (tree, gap) = read(&paths)?;
+
+    let wider = Vec::from_iter(paths.iter().map(|path| possible_array(&tree, path).unwrap_or(path)));
+    if wider == paths { Ok((tree, gap)) } else { read(&wider) }
+}
+
 #[natives("model")]
 pub mod natives {
+    /// Returns the absolute form of a path, or throws an error of this `kind` if `agency::set` would refuse it.
+    ///
+    /// `model::writable_path(path: string, kind: string) -> string`
+    ///
+    /// Internal: `state::update` and the commands for keys use it.
+    /// Errors: that of `kind`.
+    ///
+    /// ```rhai
+    /// assert::equal(model::writable_path("Shop/open", "usage.path"), "/arango/Shop/open");
+    /// ```
+    fn writable_path(path: &str, kind: &str) -> Result<String> {
+        AgencyClient::writable_path(path)
+            .map_err(|error| NativeError::plain(kind, error.to_string()).with_context("path", path.to_owned()))
+    }
+
     /// Reads the paths on a command line as `get` does: from a dump, or else through an agent or a coordinator.
     ///
     /// `model::read_paths(arguments: array, options?: map) -> map`
@@ -74,7 +106,7 @@ pub mod natives {
     /// Option `agent: string`: whose tree to read from the dump; the leader's by default.
     /// Option `fallback: string = "/"`: the path to read if none is given.
     /// Option `timeout: seconds`: defaults to the client's timeout.
-    /// Errors: `usage.dump`, `usage.at`, `usage.agent`; those of `agency::read`.
+    /// Errors: `usage.dump`, `usage.at`, `usage.agent`, `usage.path`; those of `agency::read`.
     ///
     /// ```rhai
     /// let read = model::read_paths(["Plan/Version"]);
@@ -94,6 +126,11 @@ pub mod natives {
             paths.push(options.string("fallback")?.unwrap_or_default());
         }
 
+        let absolute = paths
+            .iter()
+            .map(|path| AgencyClient::literal_path(path).map_err(path_error));
+        let absolute = absolute.collect::<Result<Vec<_>>>()?;
+
         let agent = options.string("agent")?;
         if agent.is_some() && dump.is_none() {
             return Err(NativeError::plain(
@@ -104,11 +141,7 @@ pub mod natives {
 
         let (tree, gap) = match open_source(run, dump.as_deref(), at)? {
             Source::Dump(dump) => dump.tree(agent.as_deref()).map_err(source_error)?,
-            Source::Live(agency) => within_timeout(&agency, &options, |agency| {
-                Source::Live(agency.clone())
-                    .read(&paths.iter().map(String::as_str).collect::<Vec<_>>())
-                    .map_err(source_error)
-            })?,
+            Source::Live(agency) => within_timeout(&agency, &options, |agency| read_live(agency, &absolute))?,
         };
         Ok(Map::from([
             ("paths".into(), paths.into()),
