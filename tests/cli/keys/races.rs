@@ -144,3 +144,25 @@ fn a_failure_leaves_an_undo_file_only_if_the_change_may_have_applied() {
     assert!(lost.stderr.contains("agency.unknown_outcome"), "{lost:?}");
     assert!(std::fs::read_to_string(&undo).unwrap().contains("theirs"));
 }
+
+#[test]
+fn two_entries_for_one_key_are_refused_before_anything_is_sent() {
+    let (servers, folder) = start();
+    for (second, message) in [
+        (r#"[{"T/b": 1}, {"T/b": {"old": 5}, "T/b": {"old": 0}}]"#, "T/b"),
+        (r#"[{"T/b": 1}, {"T/b": {"old": 5, "old": 0}}]"#, "old"),
+        (
+            r#"[{"T/b": 1}, {"T/b": 5, "/arango/T/b": 0}]"#,
+            "two entries for '/arango/T/b'",
+        ),
+        (r#"[{"T/b": 1, "/arango/T/b": 2}]"#, "two entries for '/arango/T/b'"),
+    ] {
+        let batch = folder.file("twice.json", format!(r#"[[{{"T/a": 1}}], {second}]"#));
+        assert_output(&servers.run(&["txn", &batch]), 2, "", message);
+        assert_eq!(servers.json(&["get", "T"]), json!({"a": 0, "b": 0}));
+    }
+
+    let script = r#"agency::transact([[#{ "T/a": 1, "T//a/": 2 }]])"#;
+    assert_output(&servers.run(&["eval", script]), 1, "", "two entries");
+    assert_eq!(servers.run(&["rm", "T/a", "/arango/T/a"]).code, Some(0));
+}

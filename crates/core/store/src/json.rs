@@ -90,13 +90,30 @@ pub(crate) const MAX_LENIENT_DEPTH: usize = 500;
 /// # Errors
 /// [`LenientParseError`].
 pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, LenientParseError> {
+    parse_with(text, RepeatedKeys::KeepLast, cancel)
+}
+
+/// What becomes of an object that has a key twice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RepeatedKeys {
+    /// The last value wins.
+    KeepLast,
+    /// The text is malformed, as it is to the agency.
+    Refuse,
+}
+
+/// As [`parse_lenient`], with a choice for repeated keys.
+///
+/// # Errors
+/// [`LenientParseError`].
+pub fn parse_with(text: &[u8], repeated: RepeatedKeys, cancel: CancelCheck<'_>) -> Result<Value, LenientParseError> {
     let memory = MemoryGuard::default();
     memory.check_copies(text)?;
 
     let recent = RecentContainers::default();
     let visitor = ValueVisitor {
         max_depth: MAX_LENIENT_DEPTH,
-        unique_keys: false,
+        unique_keys: repeated == RepeatedKeys::Refuse,
         cancel: Some(cancel),
         recent: Some(&recent),
         memory: &memory,

@@ -31,7 +31,14 @@ fn main(args) {
 
     let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
     // Each transaction stays a tree, which keeps large integers exact.
-    let response = transactions::send(agency, [] + transactions, options);
+    let response = ();
+    try {
+        response = transactions::send(agency, [] + transactions, options);
+    } catch (error) {
+        // All transactions are parsed before the first one is sent.
+        if error.kind == "argument.invalid" { throw errors::of_kind("usage.transactions", error.message, #{}); }
+        throw;
+    }
     if args.dry_run { return if response.applied { 0 } else { 6 }; }
 
     let rows = [];
@@ -59,7 +66,7 @@ fn main(args) {
 fn parse_transactions(text) {
     let transactions = ();
     try {
-        transactions = json::tree(text);
+        transactions = json::tree(text, #{ unique_keys: true });
     } catch (error) {
         throw errors::of_kind("usage.transactions", `the input is not JSON: ${error.message}`, #{});
     }

@@ -351,7 +351,8 @@ impl AgencyClient {
     /// Parses a transaction as scripts write it; makes its paths absolute.
     ///
     /// # Errors
-    /// [`ClientError::BadArgument`] for anything but `[operations, preconditions?, id?]`.
+    /// [`ClientError::BadArgument`] for anything but `[operations, preconditions?, id?]`, and for two spellings of
+    /// one key.
     pub fn parse_transaction(element: &Value) -> Result<Transaction> {
         let parts = match element {
             Value::Array(parts) if matches!(parts.len(), 1..=3) => parts,
@@ -496,7 +497,14 @@ fn parse_path_map(part: Option<&Value>, name: &str) -> Result<Map<String, Value>
             let mut parsed = Map::new();
             for (path, value) in members {
                 check_root_spelling(path)?;
-                parsed.insert(absolute_path(path), value.clone());
+                let absolute = absolute_path(path);
+                if parsed.contains_key(&absolute) {
+                    return Err(bad_argument(format!(
+                        "the {name} of a transaction have two entries for '{absolute}', and one would be lost: \
+                         join them, or leave one out"
+                    )));
+                }
+                parsed.insert(absolute, value.clone());
             }
             Ok(parsed)
         }

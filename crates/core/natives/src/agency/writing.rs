@@ -57,7 +57,8 @@ pub mod natives {
     /// Each transaction is `[operations, preconditions?, client id?]`; client ids are generated if absent. Returns
     /// `code` (200; 412 when a precondition failed), `applied` (whether all were), `results`
     /// (a log index for each, 0 if not applied) and `client_ids`.
-    /// Errors: `argument.invalid` (10), `agency.unknown_outcome` (2003), and as for `get`.
+    /// Errors: `argument.invalid` (10), also for two spellings of one key; `agency.unknown_outcome` (2003), and as for
+    /// `get`.
     /// arangosh equivalent: `agencyMgr.write`, `/_api/agency/write`, `writeTransaction`.
     ///
     /// ```rhai

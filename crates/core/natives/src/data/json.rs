@@ -8,9 +8,10 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::stop_error;
 use agencysh_runtime::tree::open_tree;
+use agencysh_store::json::RepeatedKeys;
 use serde::Serialize;
 
-use crate::data::json_parsing::{parse_text, parse_tree, read_text};
+use crate::data::json_parsing::{parse_text, parse_tree, parse_tree_with, read_text};
 
 /// Maximum path length of `json::set`, which is recursive.
 const MAX_PATH_LENGTH: usize = 256;
@@ -134,20 +135,24 @@ pub(crate) mod natives {
 
     /// Parses a JSON string as a read-only tree, for large inputs.
     ///
-    /// `json::tree(text: string) -> Tree | any`
+    /// `json::tree(text: string, options?: map) -> Tree | any`
     ///
     /// Rhai copies a map or an array whenever it is passed on; a `Tree`, and each part of it, is passed in constant
     /// time. `type_of` reports it as a map or an array, and it is read like one: members, indexes, `in`, `for` (over
     /// the keys of a map), `==`, printing, and all methods that change nothing. `to_map()` and `to_array()`
     /// return a mutable copy. `select(pattern)` of a map finds paths as `agency::select` does: from its top, or below
     /// `arango` in the whole tree of an agency.
+    /// Option `unique_keys: boolean = false`: a repeated key is an error, as for the agency. Otherwise the last wins.
     /// Errors: `json.malformed` (number 37) with line and column; `tree.read_only` for a change of the tree.
     ///
     /// ```rhai
     /// let plan = json::tree(`{"s1": ["DB1", "DB2"], "s2": ["DB2"]}`);
     /// assert::equal(plan.values().filter(|servers| "DB1" in servers).len(), 1);
     /// ```
-    fn tree(run: &Run, text: &str) -> Result<Dynamic> {
+    fn tree(run: &Run, text: &str, options: CallOptions) -> Result<Dynamic> {
+        if options.is_set("unique_keys")? {
+            return parse_tree_with(run, text, RepeatedKeys::Refuse);
+        }
         parse_tree(run, text)
     }
 

@@ -5,7 +5,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{JsonParser, stop_error};
 use agencysh_store::LenientParseError;
-use agencysh_store::json::parse_lenient;
+use agencysh_store::json::{RepeatedKeys, parse_with};
 
 use crate::system::fs::read_blob;
 
@@ -39,7 +39,11 @@ pub(crate) fn parse_text(run: &Run, text: &str) -> Result<Dynamic> {
 
 /// Parses JSON into a read-only tree.
 pub(crate) fn parse_tree(run: &Run, text: &str) -> Result<Dynamic> {
-    match parse_lenient(text.as_bytes(), &run.control.cancel_check()) {
+    parse_tree_with(run, text, RepeatedKeys::KeepLast)
+}
+
+pub(super) fn parse_tree_with(run: &Run, text: &str, repeated: RepeatedKeys) -> Result<Dynamic> {
+    match parse_with(text.as_bytes(), repeated, &run.control.cancel_check()) {
         Ok(value) => Ok(to_tree(&value)),
         Err(LenientParseError::Cancelled) => Err(stop_error(run)),
         Err(LenientParseError::OutOfMemory(error)) => Err(error.into()),
