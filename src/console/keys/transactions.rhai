@@ -46,7 +46,7 @@ fn change_lines(changes) {
 /// `transactions::send(agency: Agency, transactions: array, options?: map) -> map`
 ///
 /// Each transaction is only applied to the values that were examined; if another client changes them, they are
-/// examined again. An error after the first transaction says how far the call has got.
+/// examined again. An error after the first transaction says how far the call has got, and a note does after a stop.
 /// Returns `applied`, and without `dry_run` also `results` and `client_ids` as `agency.write` does.
 /// Option `dry_run: boolean = false`: prints the changes and writes nothing.
 /// Option `force: boolean = false`: accepts the losses that `agency.preview` finds.
@@ -87,34 +87,69 @@ fn send(agency, transactions, options) {
     // The later transactions of a long batch are examined only when it is their turn, so check them beforehand, too.
     if transactions.len() > global::MAX_STEPS { examine(agency, transactions, options.force); }
 
-    // `undo` has what undoes the applied transactions, in their order, and `unsure` what undoes the one under way.
-    let progress = #{ results: [], client_ids: [], undo: [], unsure: (), file: options.undo, saved: () };
-    try {
-        let conflicts = 0;
-        while progress.results.len() < transactions.len() && conflicts < global::MAX_CONFLICTS {
-            let done = progress.results.len();
-            progress.send_until_conflict(agency, transactions.extract(done, global::MAX_STEPS), options.force);
-            conflicts = if progress.results.len() == done { conflicts + 1 } else { 0 };
-        }
-        progress.save_undo(progress.undo);
-    } catch (error) {
-        let may_have_applied = error.kind == "agency.unknown_outcome" || error.kind.starts_with("deadline.");
-        // If this fails, the file stays as it was saved beforehand, which undoes these changes, too.
-        try { progress.save_undo(progress.undo + if may_have_applied { [progress.unsure] } else { [] }); } catch {}
+    // A stop can come between any two statements, so each member is always changed in one step. `sent` counts the
+    // transaction that is under way, too. For `undo`, see `undo_of`.
+    let progress = #{
+        outcomes: [], sent: 0, undo: #{ earlier: [], start: 0, steps: [] }, file: options.undo, saved: (),
+        has_ended: false,
+    };
+    errors::finally(|| progress.send_all(agency, transactions, options.force), || progress.report_stop());
 
-        let applied = progress.results.filter(|index| index > 0).len();
-        if applied == 0 { throw; }
-        error.message += `; ${applied} of the first ${progress.results.len()} transactions were applied`;
-        throw error;
-    }
-
-    progress.results.pad(transactions.len(), 0);
-    progress.client_ids.pad(transactions.len(), ());
-    let applied = progress.results.all(|index| index > 0);
+    let outcomes = progress.outcomes;
+    outcomes.pad(transactions.len(), #{ index: 0, client_id: () });
+    let applied = outcomes.all(|outcome| outcome.index > 0);
     if applied && progress.file != () && progress.saved == () {
         term::note(`nothing has changed, so '${progress.file}' is not written`);
     }
-    #{ applied: applied, results: progress.results, client_ids: progress.client_ids }
+    #{ applied: applied, results: outcomes.map(|it| it.index), client_ids: outcomes.map(|it| it.client_id) }
+}
+
+/// Sends all transactions. An error says how far that has got. `this` is the progress.
+private fn send_all(agency, transactions, force) {
+    try {
+        let conflicts = 0;
+        while this.outcomes.len() < transactions.len() && conflicts < global::MAX_CONFLICTS {
+            let done = this.outcomes.len();
+            this.send_until_conflict(agency, transactions.extract(done, global::MAX_STEPS), force);
+            conflicts = if this.outcomes.len() == done { conflicts + 1 } else { 0 };
+        }
+        this.save_undo(this.undo_of(this.sent));
+        this.has_ended = true;
+    } catch (error) {
+        let may_have_applied = error.kind == "agency.unknown_outcome" || error.kind.starts_with("deadline.");
+        if !may_have_applied { this.sent = this.outcomes.len(); }
+        this.shorten_undo();
+
+        let applied = this.applied_count();
+        error.message += `; ${applied} of the first ${this.outcomes.len()} transactions were applied`;
+        this.has_ended = true;
+        if applied == 0 { throw; }
+        throw error;
+    }
+}
+
+/// Says how far a run has got that a signal or a deadline has stopped, which no `catch` sees. `this` is the progress.
+private fn report_stop() {
+    if this.has_ended { return; }
+
+    let done = this.outcomes.len();
+    let parts = [];
+    if done > 0 { parts.push(`${this.applied_count()} of the first ${done} transactions were applied`); }
+    if this.sent > done { parts.push(`transaction ${this.sent} may have been applied`); }
+    term::note(`note: ${if parts.is_empty() { "no transaction was applied" } else { parts.join(", and ") }}`);
+    this.shorten_undo();
+}
+
+private fn applied_count() { this.outcomes.filter(|outcome| outcome.index > 0).len() }
+
+/// Returns what undoes the first `count` transactions, in their order. `this` is the progress, whose `undo` has the
+/// `steps` for those from `start` on, and what undoes all `earlier` ones.
+private fn undo_of(count) { this.undo.earlier + this.undo.steps.extract(0, count - this.undo.start) }
+
+/// Takes the transactions that were not sent out of the undo file. `this` is the progress.
+private fn shorten_undo() {
+    // If this fails, the file stays as it was saved beforehand, which undoes the applied changes, too.
+    try { this.save_undo(this.undo_of(this.sent)); } catch {}
 }
 
 /// Returns the preview of transactions, unless they must not be sent.
@@ -133,28 +168,28 @@ private fn send_until_conflict(agency, transactions, force) {
     let preview = examine(agency, transactions, force);
 
     // The file is saved first, so that it also exists if the run is killed.
-    let earlier = this.undo;
-    this.save_undo(earlier + preview.steps.map(|step| step.undo));
+    let earlier = this.undo_of(this.sent);
+    this.undo = #{ earlier: earlier, start: this.sent, steps: preview.steps.map(|step| step.undo) };
+    this.save_undo(this.undo_of(this.sent + preview.steps.len()));
 
     for (step, position) in preview.steps {
         if step.guarded == () {
-            this.results.push(0);
-            this.client_ids.push(transactions[position].get(2));
+            this.outcomes.push(#{ index: 0, client_id: transactions[position].get(2) });
+            this.sent += 1;
             continue;
         }
 
-        this.unsure = step.undo;
+        this.sent += 1;
         let response = agency.write([step.guarded]);
-        this.unsure = ();
-        if !response.applied { return check_rejections(preview.rejected); }
-
-        this.results += response.results;
-        this.client_ids += response.client_ids;
-        this.undo.push(step.undo);
+        if !response.applied {
+            this.sent -= 1;
+            return check_rejections(preview.rejected);
+        }
+        this.outcomes.push(#{ index: response.results[0], client_id: response.client_ids[0] });
     }
 
     // One transaction undoes either all of them or none.
-    this.undo = earlier + [preview.undo];
+    this.undo = #{ earlier: earlier + [preview.undo], start: this.sent, steps: [] };
 }
 
 /// Prints a preview in the format of `--format`, and returns whether all transactions would be `applied`.

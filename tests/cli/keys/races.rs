@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::{Servers, assert_output};
 use crate::server::{MockResponse, MockServer};
-use crate::support::{Folder, ProgramOutput, agencysh};
+use crate::support::{Folder, ProgramOutput, agencysh, with_enough_time};
 
 /// Runs a command, and calls `intervene` before its write with this number. That may respond in the agent's place.
 fn run_with_intervention(
@@ -165,4 +165,29 @@ fn two_entries_for_one_key_are_refused_before_anything_is_sent() {
     let script = r#"agency::transact([[#{ "T/a": 1, "T//a/": 2 }]])"#;
     assert_output(&servers.run(&["eval", script]), 1, "", "two entries");
     assert_eq!(servers.run(&["rm", "T/a", "/arango/T/a"]).code, Some(0));
+}
+
+#[test]
+fn a_stopped_batch_says_how_far_it_has_got_and_can_be_undone() {
+    // The agent applies the second transaction, and the response never arrives.
+    let lose_response = |agency: &AgencyClient| {
+        agency.set("T/b", json!(2)).unwrap();
+        Some(MockResponse::Hang)
+    };
+    let run = |seconds: &str| {
+        let (servers, folder) = start();
+        let [batch, undo] = ["batch.json", "undo.json"].map(|name| folder.path_of(name));
+        let args = ["txn", &batch, "--undo", &undo, "--deadline", seconds];
+        (
+            run_with_intervention(&servers, &args, 2, lose_response),
+            servers,
+            folder,
+        )
+    };
+    let (result, servers, folder) = with_enough_time(2.0, run, |(_, servers, _)| servers.json(&["get", "T/b"]) == 2);
+
+    let note = "1 of the first 1 transactions were applied, and transaction 2 may have been applied";
+    assert_output(&result, 124, "", note);
+    assert_eq!(servers.run(&["txn", &folder.path_of("undo.json")]).code, Some(0));
+    assert_eq!(servers.json(&["get", "T"]), json!({"a": 0, "b": 0}));
 }
