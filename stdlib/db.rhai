@@ -3,8 +3,9 @@
 //! In place of an agent, a coordinator of the run's cluster is used; without one, the error is `arango.no_coordinator`.
 //! `arango::reconnect` selects another server. Properties and definitions use ArangoDB's names; options use snake_case.
 //! An error of the server has the kind `arango.error`, its number as `error_num`, and the HTTP status as `code`. A
-//! request waits for up to `arango::timeout()`, even during a failover, and is never repeated. After
-//! `arango.timeout`, a change may or may not have been made. ArangoDB chooses the defaults that are not stated.
+//! request waits for up to `arango::timeout()`, even during a failover, and is never repeated. If the response to a
+//! change is lost or late, the error is `arango.unknown_outcome`, and the change may or may not have been made. A query
+//! counts as a change if it has a keyword such as `INSERT`. ArangoDB chooses the defaults that are not stated.
 //!
 //! A collection, cursor or transaction stays with its cluster. It follows a reconnect to another server there, and
 //! keeps its connection after one to a server that is not known to belong to that cluster.
@@ -248,7 +249,7 @@ fn explain(text) { explain(text, #{}) }
 fn explain(text, bind_vars) { explain(text, bind_vars, #{}) }
 fn explain(text, bind_vars, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the bind_vars");
-    support::without_status(send("POST", "/_api/explain", #{ query: text, bindVars: bind_vars }, options))
+    support::without_status(ask("/_api/explain", #{ query: text, bindVars: bind_vars }, options))
 }
 
 /// Checks the syntax of a query, and returns `bindVars`, `collections` and `ast`.
@@ -257,7 +258,7 @@ fn explain(text, bind_vars, options) {
 fn parse(text) { parse(text, #{}) }
 fn parse(text, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
-    support::without_status(send("POST", "/_api/query", #{ query: text }, options))
+    support::without_status(ask("/_api/query", #{ query: text }, options))
 }
 
 /// Begins a stream transaction; its methods are in `db/transaction`.
@@ -275,7 +276,7 @@ fn begin(collections, options) {
     let options = errors::check_options(options, global::TRANSACTION_OPTIONS);
     let body = transaction_body(collections, options);
     support::with_origin(options, |origin| {
-        let id = send("POST", "/_api/transaction/begin", body, #{}).result.id;
+        let id = ask("/_api/transaction/begin", body, #{}).result.id;
         let state = cell::create(#{ has_ended: false });
         new_handle("Transaction", `transaction ${id}`, #{ id: id, _origin: origin, _database: name(), _state: state })
     })
@@ -344,6 +345,9 @@ fn drop_user(name, options) {
 
 /// Sends a request to the current database. `limit` has the caller's options, of which only `timeout` counts.
 private fn send(method, path, body, limit) { support::send(method, path, body, #{}, limit) }
+
+/// Posts a request that changes no data.
+private fn ask(path, body, limit) { support::send("POST", path, body, support::NO_CHANGE, limit) }
 
 private fn get_body(path, limit) { send("GET", path, (), limit) }
 

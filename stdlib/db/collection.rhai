@@ -228,7 +228,8 @@ fn Collection.shard_of(document) { this.shard_of(document, #{}) }
 fn Collection.shard_of(document, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let body = if type_of(document) in ["string", "i64"] { #{ _key: `${document}` } } else { document };
-    send(this, "PUT", "/responsibleShard", body, options).shardId
+    let parts = scope_of(this) + support::NO_CHANGE;
+    support::send("PUT", collection_path(this) + "/responsibleShard", body, parts, options).shardId
 }
 
 /// Starts writing documents in the background; `writer.anomalies()` then checks that none was lost.
@@ -379,7 +380,7 @@ private fn read(collection, selector, unless, limit) {
         selector.check_belong_to(collection.name);
         // The selectors go in the body, so ArangoDB takes this read as a PUT with `onlyget`.
         parts.query = #{ onlyget: true, ignoreRevs: false };
-        return support::send("PUT", documents_path(collection), take(selector), parts, limit);
+        return support::send("PUT", documents_path(collection), take(selector), parts + support::NO_CHANGE, limit);
     }
 
     parts.headers = precondition(selector);

@@ -71,7 +71,7 @@ fn Cursor.close(options) {
 
     let id = id_on_server(this);
     if id != () {
-        support::send("DELETE", `/_api/cursor/${id}`, (), scope_of(this), options);
+        support::send("DELETE", `/_api/cursor/${id}`, (), scope_of(this) + support::NO_CHANGE, options);
         mark_closed(this);
     }
 }

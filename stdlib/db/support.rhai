@@ -25,6 +25,9 @@ export const FIXED_PROPERTIES = [
 
 export const REQUEST_OPTIONS = #{ timeout: "seconds" };
 
+// Marks a request that changes no data, whatever its method. Without a response, others have an unknown outcome.
+export const NO_CHANGE = #{ changes_nothing: true };
+
 export const QUERY_OPTIONS = REQUEST_OPTIONS + #{
     batch_size: "integer",
     count: "boolean",
@@ -154,7 +157,17 @@ fn first_batch(scope, text, bind_vars, given) {
     if sent?.allowDirtyReads == true {
         scope.headers = #{ "x-arango-allow-dirty-read": true };
     }
+    scope.changes_nothing = !may_write(`${body.query}`);
     send("POST", "/_api/cursor", take(body), scope, given)
+}
+
+/// Returns whether a query has one of the keywords without which AQL cannot write.
+private fn may_write(query) {
+    const KEYWORD = "(?i)(^|[^a-z_.@])(insert|remove|replace|update|upsert)\\b";
+    // Strings, quoted names and comments.
+    const TEXT = #"(?s)"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|`(\\.|[^`\\])*`|´(\\.|[^´\\])*´|//[^\r\n]*|/\*.*?\*/"#;
+
+    regex::is_match(query, KEYWORD) && regex::is_match(regex::replace(query, TEXT, " "), KEYWORD)
 }
 
 /// Throws `usage.target` for the handle of a collection outside of `scope`, which may have one of that name too.
@@ -174,7 +187,9 @@ fn check_collection(scope, collection) {
 /// Requests the next batch of a cursor.
 ///
 /// `support::next_batch(scope: map, id: string) -> map`
-fn next_batch(scope, id) { send("POST", `/_api/cursor/${id}`, (), members(scope, ["origin", "database"]), #{}) }
+fn next_batch(scope, id) {
+    send("POST", `/_api/cursor/${id}`, (), members(scope, ["origin", "database"]) + global::NO_CHANGE, #{})
+}
 
 /// Like `first_batch`, but returns all rows; the timeout covers all batches.
 ///

@@ -76,6 +76,8 @@ fn Transaction.abort(options) {
 
 private fn send(transaction, method, limit) {
     let scope = #{ origin: transaction._origin, database: transaction._database };
+    // Only a commit changes data.
+    scope.changes_nothing = method != "PUT";
     support::send(method, `/_api/transaction/${transaction.id}`, (), scope, limit)
 }
 

@@ -88,7 +88,8 @@ class DeadlineExceeded(AgencyshError, TimeoutError):
 class ConnectionFailed(AgencyshError, ConnectionError):
     """No agent could be reached, there is no leader, or a connection was lost.
 
-    With the kind ``agency.unknown_outcome`` a write may have been applied; with all others it was not.
+    With the kinds ``agency.unknown_outcome`` and ``arango.unknown_outcome`` a write may have been applied. With all
+    others, a write to the agency was not.
     """
 
 
@@ -213,6 +214,7 @@ _BY_KIND: dict[str, type[AgencyshError]] = {
     "agency.reset": ConnectionFailed,
     "agency.unknown_outcome": ConnectionTimedOut,
     "agency.unreachable": ConnectionTimedOut,
+    "arango.unknown_outcome": ConnectionTimedOut,
     "http.broken": ConnectionFailed,
     "http.closed": ConnectionFailed,
     "http.resolve": ConnectionFailed,

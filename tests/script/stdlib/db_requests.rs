@@ -513,3 +513,45 @@ fn a_document_keeps_the_order_of_its_attributes_for_javascript() {
     let keys = ["name", "b", "a"];
     assert_eq!(run(&network, &server, script), value!([keys, keys]));
 }
+
+#[test]
+fn a_change_without_a_response_has_an_unknown_outcome_and_is_not_retried() {
+    for (hangs, of_read) in [(false, "arango.unreachable"), (true, "arango.timeout")] {
+        let network = MockNetwork::new();
+        let server = serve(&network, move |request| {
+            if request.method == "GET" && request.target.ends_with("/_api/collection/orders") {
+                return json(200, r#"{"name": "orders", "id": "1", "type": 2}"#);
+            }
+            if hangs { MockResponse::Hang } else { MockResponse::Reset }
+        });
+        let kind_of = |call: &str| {
+            let script = format!("let orders = plain::collection(`orders`); errors::attempt(|| {call}).error.kind");
+            run(&network, &server, &script)
+        };
+
+        for change in [
+            "wait::retry(|| orders.insert(#{}))",
+            "orders.remove(`a`, #{ timeout: 5 })",
+            "orders.truncate()",
+            "plain::create(`new`)",
+            "plain::query(`for n in 1..2 insert {} into orders`)",
+            r#"plain::query(`LET url = "http://a/'" INSERT { url, other: "'" } INTO orders`)"#,
+        ] {
+            assert_eq!(kind_of(change), "arango.unknown_outcome", "{change}");
+        }
+        let inserts = server
+            .requests()
+            .into_iter()
+            .filter(|request| request.target.contains("/document/orders"));
+        assert_eq!(inserts.filter(|request| request.method == "POST").count(), 1);
+
+        for read in [
+            "orders.count()",
+            "orders.get([`a`])",
+            "plain::query(`FOR order IN orders RETURN order.lastUpdate`)",
+            r#"plain::query(`FOR o IN orders /* insert */ FILTER o.op IN ["update", 'remove'] RETURN o // upsert`)"#,
+        ] {
+            assert_eq!(kind_of(read), of_read, "{read}");
+        }
+    }
+}

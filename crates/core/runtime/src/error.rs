@@ -358,7 +358,7 @@ fn raise_from_call(mut error: NativeError, call: &Call, func: &str) -> Box<EvalA
 /// Gives an error the kind of the script's deadline if that deadline has cut a request short. The request itself can
 /// only tell that it got no response in time.
 fn attribute_to_deadline(error: NativeError, control: &RunControl) -> NativeError {
-    let is_unanswered = is_temporary(error.kind(), None) || error.kind() == "agency.unknown_outcome";
+    let is_unanswered = is_temporary(error.kind(), None) || error.kind().ends_with(".unknown_outcome");
     if !is_unanswered || control.script_overdue().is_none() {
         return error;
     }

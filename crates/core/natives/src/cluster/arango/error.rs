@@ -2,6 +2,7 @@
 
 use agencysh_client::connection::ConnectionError;
 use agencysh_client::http::HttpError;
+use agencysh_control::Stop;
 use agencysh_runtime::prelude::*;
 
 use crate::system::http::transport::TransportError;
@@ -61,4 +62,22 @@ pub(super) fn to_script_error(error: ConnectionError, path: &str, code: Option<E
         }
         other => NativeError::arango(other.kind(), ErrorCode::BadParameter, with_causes(&other)),
     }
+}
+
+/// As [`to_script_error`], for a request that changes data. If that may have arrived, the error must not look as if
+/// the request could be sent again.
+pub(super) fn to_write_error(error: ConnectionError, path: &str) -> NativeError {
+    let lost = match &error {
+        ConnectionError::Http(HttpError::Stopped(Stop::Timeout)) => Some("http.timeout"),
+        ConnectionError::Http(HttpError::Stopped(_)) => None,
+        ConnectionError::Http(error) if error.may_have_arrived() => Some(error.kind()),
+        _ => None,
+    };
+    let cause = to_script_error(error, path, None);
+    let Some(transport) = lost else { return cause };
+
+    let message = format!("unknown outcome of a write: {}", cause.message());
+    NativeError::arango("arango.unknown_outcome", ErrorCode::SimpleClientCouldNotRead, message)
+        .with_context("transport", transport)
+        .with_context("outcome", "unknown")
 }

@@ -11,7 +11,7 @@ use agencysh_store::json::MAX_EXACT_INTEGER;
 use agencysh_store::vpack::{self, Document};
 use serde_json::Value;
 
-use super::error::to_script_error;
+use super::error::{to_script_error, to_write_error};
 use super::origin::Origin;
 use super::{ArangoTarget, data_server};
 use crate::LIBRARY;
@@ -38,10 +38,18 @@ impl Recipient {
     }
 }
 
+/// What the caller knows about the effect of a request.
+#[derive(Clone, Copy, PartialEq)]
+enum Effect {
+    /// It changes data, so its outcome is unknown if the response is lost.
+    Write,
+    Unstated,
+}
+
 /// Sends a request to the server that its options select, and fails if there is no response.
 fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerResponse> {
     let request = build_request(method, path, body, options)?;
-    send(run, request, &Recipient::from_options(options)?)
+    send(run, request, &Recipient::from_options(options)?, Effect::Unstated)
 }
 
 fn build_request(method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerRequest> {
@@ -73,7 +81,7 @@ fn build_request(method: &str, path: &str, body: &Dynamic, options: &CallOptions
     Ok(request)
 }
 
-fn send(run: &Run, mut request: ServerRequest, recipient: &Recipient) -> Result<ServerResponse> {
+fn send(run: &Run, mut request: ServerRequest, recipient: &Recipient, effect: Effect) -> Result<ServerResponse> {
     let head = request.head();
     run.check_request(&head, Destination::PathOnServer)?;
     run.control.check()?;
@@ -94,7 +102,10 @@ fn send(run: &Run, mut request: ServerRequest, recipient: &Recipient) -> Result<
         if let Recipient::Of(origin) = recipient {
             origin.forget_foreign();
         }
-        to_script_error(error, &head.url, None)
+        match effect {
+            Effect::Write => to_write_error(error, &head.url),
+            Effect::Unstated => to_script_error(error, &head.url, None),
+        }
     })
 }
 
@@ -359,7 +370,8 @@ pub mod natives {
     /// Internal: `db` sends its requests with it.
     /// With `()` as `origin`, this is `arango::request` with the option `avoid_agents`.
     /// Options of `request` except `avoid_agents`.
-    /// Errors: as for `arango::request`.
+    /// Option `changes_nothing: boolean = false`: as is assumed for `GET` and `HEAD`.
+    /// Errors: as for `arango::request`; `arango.unknown_outcome` if the response to a change is lost.
     ///
     /// ```rhai
     /// assert::equal(arango::request_to(arango::origin(), "GET", "/_api/version", ()).server, "arango");
@@ -377,7 +389,13 @@ pub mod natives {
         } else {
             Recipient::Of(Origin::from_argument(&origin)?)
         };
-        let response = send(run, build_request(method, path, &body, &options)?, &recipient)?;
+        let changes_nothing = matches!(method, "GET" | "HEAD") || options.is_set("changes_nothing")?;
+        let effect = if changes_nothing {
+            Effect::Unstated
+        } else {
+            Effect::Write
+        };
+        let response = send(run, build_request(method, path, &body, &options)?, &recipient, effect)?;
         reject_unreadable(&response)?;
         checked_body(run, response, &options)
     }

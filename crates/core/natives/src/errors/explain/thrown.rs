@@ -85,6 +85,7 @@ pub fn hint_for(kind: &str) -> Option<&'static str> {
         "agency.no_leader" => "is a majority of the agents running? agency::health() shows each of them",
         "agency.unauthorized" => "connect with the agents' JWT secret",
         "agency.unknown_outcome" => "agency::inquire(ids) returns the outcome once the agency is available again",
+        "arango.unknown_outcome" => "read the data to see whether it was changed, before you repeat the call",
         "agency.operation_failed" => {
             "does the operation match the type of the value at the path? keys must not contain '/'"
         }
