@@ -1,5 +1,6 @@
 //! Tests that end without an error, but have not checked what they seem to check.
 
+use agencysh_natives::testing::unused_function;
 use agencysh_runtime::script::ScriptError;
 use rhai::Dynamic;
 
@@ -13,10 +14,12 @@ pub(crate) fn error_of(test: &str, value: &Dynamic) -> Option<ScriptError> {
         ));
     }
 
-    if value.is_fnptr() {
-        let message = format!("{test} returned a function, which nothing has called");
-        let error = ScriptError::new("test.unused_predicate", message);
-        return Some(error.with_hint("a predicate checks nothing by itself; pass it to `wait::poll`"));
-    }
-    None
+    let error = ScriptError::new(unused_function::KIND, unused_function::problem(test, value)?);
+    Some(error.with_hint("a predicate checks nothing by itself; pass it to `wait::poll`"))
+}
+
+/// The error for a deferred function that has returned `value`. It may well end with a call that gives `false`.
+pub(crate) fn error_of_deferred(function: &str, value: &Dynamic) -> Option<ScriptError> {
+    let error = ScriptError::new(unused_function::KIND, unused_function::problem(function, value)?);
+    Some(error.with_hint("pass that function itself to `test::defer`"))
 }

@@ -372,6 +372,7 @@ impl FileHost<'_> {
 
         let recorded_before = self.test_host.failures().count();
         let error = match self.test_host.call(function, code, self.settings) {
+            Ok(value) if phase == Phase::Defer => false_passes::error_of_deferred(function, &value),
             // jsunity and mocha ignore the value of a test.
             Ok(_) if phase != Phase::Test || self.script.is_ported => None,
             // A failed soft check returns false, which becomes the value of a test that ends with it.

@@ -117,3 +117,13 @@ fn the_error_that_ends_a_run_is_in_its_log_file_once() {
         assert_contains(record["message"].as_str().unwrap(), error);
     }
 }
+
+#[test]
+fn an_exit_in_the_body_of_always_hides_no_violation() {
+    let run = |value: u8| {
+        let script = format!("agency::always(`n`, |n| n != 2, || {{ agency::set(`n`, {value}); exit(0); }})");
+        crate::support::agencysh(&["--simulated=1", "eval", &script])
+    };
+    assert_eq!(run(1).code, Some(0));
+    crate::support::assert_exit(&run(2), 1, "the predicate fails for '/arango/n' = 2");
+}

@@ -108,3 +108,13 @@ fn test_the_predicate_cannot_send_a_request_even_if_it_hides_the_error() {
     }
     assert::equal(agency::get("T"), ());
 }
+
+fn test_a_body_that_only_returns_its_work_fails() {
+    assert::throws(|| agency::always("T", |value| true, || || agency::set("T", 1)), "test.unused_predicate");
+}
+
+fn test_a_skip_in_the_body_hides_no_violation() {
+    let skip_after = |value| || { agency::set("T/n", value); test::skip("enough"); };
+    assert::throws(|| agency::always("T/n", |n| n != 2, skip_after.call(1)), "test.skipped");
+    assert::throws(|| agency::always("T/n", |n| n != 2, skip_after.call(2)), "assert.always");
+}

@@ -221,3 +221,10 @@ fn test_a_sleep_of_zero_lets_others_run() {
     let is_set = cell::create(false);
     task::all([|| while !is_set.get() { time::sleep(0); }, || is_set.set(true)]);
 }
+
+fn test_a_task_that_only_returns_its_work_fails() {
+    let client = |name| || agency::push("T/owners", name);
+    let error = assert::throws(|| task::all([|| 1, || client.call("Ada")]), "test.unused_predicate");
+    assert::equal(error.context.task, 2);
+    assert::equal(task::all([|| [client]])[0].len(), 1);
+}

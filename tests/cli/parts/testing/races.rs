@@ -94,3 +94,13 @@ fn a_push_that_breaks_an_invariant_is_named() {
         }";
     assert_contains(&report(script, &[]), "added its own change without a precondition (:2)");
 }
+
+#[test]
+fn a_deferred_function_that_only_returns_its_work_fails_its_test() {
+    let script = "fn cluster() { #{ agents: 1 } }
+        fn test_false() { test::defer(|| false); }
+        fn test_function() { test::defer(|| || agency::remove(`n`)); }";
+    let report = report(script, &[]);
+    assert_contains(&report, "a deferred function returned a function");
+    assert_contains(&report, "1 passed, 1 failed");
+}

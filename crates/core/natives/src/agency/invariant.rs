@@ -4,12 +4,15 @@ use agencysh_client::{AgencyClient, PollEntry, json_excerpt};
 use agencysh_dump::is_secret_path;
 use agencysh_logging::secrets::{MASK, mask_json};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::script::{ExitRequest, abort};
 use agencysh_runtime::tree::script_value;
 use agencysh_runtime::tree_pattern::TreePattern;
 use agencysh_store::{Object, Store, Value, absolute_path, overlap};
 
 use super::reading::{WITH_HIDDEN_KEYS, note_if_secret};
 use super::{During, to_int, within_timeout};
+use crate::errors::caught::CaughtError;
+use crate::testing::unused_function;
 
 /// A predicate that has to hold for the values that match an absolute pattern.
 struct Invariant<'a> {
@@ -139,6 +142,25 @@ fn violation(path: &str, value: Option<&Value>, Moment { index, transaction }: M
     .with_context("value", value.map_or(Dynamic::UNIT, from_json))
 }
 
+/// Returns the error for a body that has ended with `error`. A skip and `exit(0)` are no failures, so they must not
+/// hide a violation that has happened before.
+fn after_early_end(ctx: &Call, run: &Run, error: NativeError, check_log: impl FnOnce() -> Result<()>) -> NativeError {
+    let exit = run.extension::<ExitRequest>();
+    if exit.exit_code() == Some(0) {
+        let checked = exit.postponed(true, check_log).map_err(CaughtError::catch);
+        return match checked {
+            Err(Ok(failure)) => abort(ctx, &failure.kind(), &failure.message()).into(),
+            _ => error,
+        };
+    }
+
+    match CaughtError::catch(error) {
+        Ok(skip) if skip.kind() == "test.skipped" => check_log().err().unwrap_or_else(|| skip.into()),
+        Ok(failure) => failure.into(),
+        Err(uncatchable) => uncatchable,
+    }
+}
+
 /// Returns the value or the operation for a path, without secrets.
 fn masked(path: &str, value: &Value) -> serde_json::Value {
     if is_secret_path(path) {
@@ -161,10 +183,10 @@ pub mod natives {
     /// The path may be a pattern as for `select`. The predicate then gets each match, and no `()` for a removed one.
     /// This needs an agent, and downloads the whole tree once. The transient store and expiry by `ttl` are not logged.
     /// Option `timeout: seconds`: for the requests before the body, and again for those after it.
-    /// Errors: that of `body`, which takes precedence; `assert.always`, with `key`, `index`, `transaction` and `value`
-    /// in the context; `agency.no_match` for a pattern that has never matched; `argument.invalid` (10) for a request in
-    /// `predicate`; `agency.compacted` if the agency has dropped some of the entries; as for `get`; errors of
-    /// `predicate`.
+    /// Errors: that of `body`, which takes precedence unless it is a skip or `exit(0)`; `assert.always`, with `key`,
+    /// `index`, `transaction` and `value` in the context; `agency.no_match` for a pattern that has never matched;
+    /// `test.unused_predicate` if `body` returns a function; `argument.invalid` (10) for a request in `predicate`;
+    /// `agency.compacted` if the agency has dropped some of the entries; as for `get`; errors of `predicate`.
     ///
     /// ```rhai
     /// agency::set("Shop/stock", 1);
@@ -201,12 +223,19 @@ pub mod natives {
         };
         invariant.check_changes(None, first)?;
 
-        let result = body.call_within_context(ctx, ())?;
+        let result = body.call_within_context::<Dynamic>(ctx, ());
 
-        let entries = within_timeout(agency, &options, |agency| {
-            agency.committed_entries(start).during("always", path)
-        })?;
-        invariant.check_entries(&entries)?;
+        let mut check_log = || {
+            let entries = within_timeout(agency, &options, |agency| {
+                agency.committed_entries(start).during("always", path)
+            })?;
+            invariant.check_entries(&entries)
+        };
+        let result = match result {
+            Ok(result) => unused_function::checked("the body of always", result)?,
+            Err(error) => return Err(after_early_end(ctx, run, error.into(), check_log)),
+        };
+        check_log()?;
         invariant.require_match()?;
         Ok(result)
     }

@@ -16,6 +16,7 @@ use agencysh_runtime::script::interpreter::Interpreter;
 use super::captures;
 use super::failure::{TaskError, TaskFailures};
 use super::state::TaskState;
+use crate::testing::unused_function;
 
 /// The most tasks that a run can have at a time. Each stack takes two of the 65,530 mappings that Linux allows.
 const MAX_TASKS: usize = 5000;
@@ -82,7 +83,8 @@ fn spawn(ctx: &Call, run: &Run, closures: Array) -> Result<FiberGroup<TaskResult
             let waited = if delay.is_zero() { Ok(()) } else { control.sleep(delay) };
             let may_begin = waited.and_then(|()| control.check_run());
             may_begin.map_err(|stop| NativeError::from(stop).into_engine_error(position))?;
-            caller.call(&interpreter.engine, &closure, Vec::new())
+            let result = caller.call(&interpreter.engine, &closure, Vec::new())?;
+            unused_function::checked("the task", result).map_err(|error| error.into_engine_error(position))
         };
         fibers.spawn(SCRIPT_STACK_BYTES, work).map_err(no_resources)?;
     }

@@ -2,3 +2,4 @@
 
 pub(crate) mod assertions;
 pub mod test;
+pub mod unused_function;
