@@ -126,3 +126,23 @@ fn test_the_operands_of_a_wait_do_not_reveal_a_secret() {
         assert(!assert::throws(waiting, "wait.timeout").message.contains("hunter2"));
     }
 }
+
+fn test_a_member_of_a_missing_value_means_not_yet() {
+    let conditions = [
+        |job| job.state == "done", |job| job["state"] == "done", |job| job.len() == 1, |job| "state" in job,
+    ];
+    for condition in conditions {
+        agency::remove("Test/job");
+        let finish = || { sleep(1); agency::set("Test/job", #{ state: "done" }); };
+        let poll = || wait::poll(|| condition.call(agency::get("Test/job")));
+        task::all([finish, poll, || agency::wait_until("Test/job", condition)]);
+    }
+    agency::remove("Test/job");
+}
+
+fn test_a_value_that_never_comes_fails_the_wait_with_the_error_of_its_member() {
+    let start = time::monotonic();
+    let wait = || wait::poll(|| agency::get("Test/nothing").state == "done", #{ timeout: 2 });
+    assert::contains(assert::throws(wait, "script.failed").message, "state");
+    assert(time::monotonic() - start >= 2);
+}

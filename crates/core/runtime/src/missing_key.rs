@@ -43,6 +43,19 @@ pub fn error(key: &str) -> NativeError {
     .to_error()
 }
 
+/// Returns whether the message of one of Rhai's errors is about a member, an element or a method of `()`.
+///
+/// Rhai has the type only in its messages.
+pub fn is_member_of_unit(message: &str) -> bool {
+    let is_method = |signature: &str| {
+        let (name, parameters) = signature.split_once(" (").unwrap_or_default();
+        rhai::is_valid_identifier(name) && parameters.starts_with("()")
+    };
+    (message.starts_with("Unknown property '") && message.contains("for type '()'"))
+        || message.starts_with("Indexer unavailable: () [")
+        || message.strip_prefix("Function not found: ").is_some_and(is_method)
+}
+
 /// Returns the keys of a map or a tree among which a similar one is looked for.
 pub(crate) fn first_keys(container: &Dynamic) -> Option<Vec<String>> {
     if let Ok(map) = container.as_map_ref() {

@@ -42,7 +42,7 @@ pub(crate) enum WaitAttempt<T> {
     NotYet(Dynamic),
     /// As [`Self::NotYet`], with a description of the comparisons that have failed in the condition.
     Compared(Dynamic, String),
-    /// The condition has read a key that does not exist, or not yet.
+    /// The condition has read a key that does not exist, or not yet, or a member of a value that is still `()`.
     MissingKey(CaughtError),
 }
 
@@ -50,7 +50,8 @@ pub(crate) enum WaitAttempt<T> {
 ///
 /// A missing key may yet be written, or it may be misspelt, and only time can tell. So it ends just this attempt. If it
 /// also ends the last one, the wait fails with the original error: a script that expects a timeout would otherwise take
-/// its own mistake for proof that the condition never held.
+/// its own mistake for proof that the condition never held. A member of `()` is treated alike, since that is what a
+/// missing path gives.
 ///
 /// If the attempt reads a secret's name, all its values are masked.
 pub(crate) fn condition<T>(
@@ -79,7 +80,7 @@ pub(crate) fn condition<T>(
         Ok(outcome) => return Ok(outcome),
         Err(error) => CaughtError::catch(error)?,
     };
-    if error.kind() == missing_key::KIND {
+    if error.kind() == missing_key::KIND || missing_key::is_member_of_unit(&error.message()) {
         Ok(WaitAttempt::MissingKey(error))
     } else {
         Err(error.into())

@@ -83,8 +83,8 @@ pub mod natives {
     ///
     /// If `check` ends in a comparison, a timeout shows both operands. Otherwise it should return the observed state
     /// until then, such as a value or a description. A temporary error, such as a missing leader, an unreachable server
-    /// or status 503, also means "not yet", and so does a missing key. If a call reads something under the name of a
-    /// secret, such as `password`, all its values are masked.
+    /// or status 503, also means "not yet", and so does a missing key, or a member of `()`. If a call reads something
+    /// under the name of a secret, such as `password`, all its values are masked.
     /// Option `timeout: seconds = 120`: it also limits the requests and pauses of the function.
     /// Option `label: string`: completes "waiting for …" in errors.
     /// Option `attempts: integer`: the maximum number of calls; no limit by default.
@@ -94,8 +94,8 @@ pub mod natives {
     /// Option `agency: Agency`: in which to watch them; the current one by default.
     /// Errors: `wait.timeout`, or the kind of the temporary error that has lasted until the timeout, or
     /// `deadline.script`, each with `label`, `elapsed` and `reason` (what was seen last) in its context. If the last
-    /// call has read a missing key, the wait fails with that `script.unknown_key` instead. Other errors of `check` are
-    /// passed on at once, and so is any error in the last of `attempts`.
+    /// call has read a missing key or a member of `()`, the wait fails with that error instead. Other errors of `check`
+    /// are passed on at once, and so is any error in the last of `attempts`.
     /// arangosh equivalent: `agencyMgr.waitFor(check, maxTries, onError)`.
     ///
     /// ```rhai
