@@ -197,3 +197,21 @@ fn test_not_equal_compares_content() {
         assert::throws(|| assert::not_equal(pair[0], pair[1]), "assert.not_equal");
     }
 }
+
+fn test_attempt_gives_the_result_or_the_error_as_a_value() {
+    assert::equal(errors::attempt(|| 7), #{ ok: true, value: 7, error: () });
+    assert::equal(errors::attempt(|| ()), #{ ok: true, value: (), error: () });
+
+    let closed = errors::attempt(|| throw errors::of_kind("shop.closed", "closed", #{ day: "Sunday" }));
+    assert::equal([closed.ok, closed.value, closed.error.kind], [false, (), "shop.closed"]);
+    assert::equal(closed.error.context.day, "Sunday");
+    assert::equal(errors::attempt(|| throw "retry").error.message, "retry");
+    assert::equal(errors::attempt(|| parse_int("seven")).ok, false);
+}
+
+fn test_attempt_does_not_catch_the_mistakes_of_the_script() {
+    assert::throws(|| errors::attempt(|| no_such_function()), "script.unknown_function");
+    assert::throws(|| errors::attempt(|| #{ a: 1 }.b), "script.unknown_key");
+    assert::throws(|| errors::attempt(|| assert::equal(1, 2)), "assert.equal");
+    assert::throws(|| errors::attempt(|| test::skip("no")), "test.skipped");
+}

@@ -3,6 +3,7 @@
 //! `caught` and `conversion` turn the errors of callbacks, clusters and dumps into such maps, and [`explain`] reports
 //! the error that has ended a run.
 
+pub(crate) mod attempt;
 pub(crate) mod caught;
 pub(crate) mod conversion;
 pub mod explain;
@@ -242,6 +243,24 @@ pub(super) mod natives {
     fn add_note(run: &Run, text: &str) -> Result<()> {
         FailureNotes::add(run, text);
         Ok(())
+    }
+
+    /// Calls a function, and returns its result or its error as a value, which `try` cannot.
+    ///
+    /// `errors::attempt(action: function) -> map`
+    ///
+    /// Returns `ok`, `value` and `error`. The error is as from `errors::normalize`, and the member that does not apply
+    /// is `()`.
+    /// Errors: those that `assert::throws` does not accept either: a failed assertion, a skip, and a mistake in the
+    /// script, such as an unknown function, option or key.
+    ///
+    /// ```rhai
+    /// let read = errors::attempt(|| fs::read("/no/such/file"));
+    /// assert::equal([read.ok, read.error.kind], [false, "fs.not_found"]);
+    /// assert::equal(errors::attempt(|| parse_int("8531")).value ?? 8529, 8531);
+    /// ```
+    fn attempt(ctx: &Call, action: FnPtr) -> Result<Map> {
+        attempt::outcome_of(ctx, &action)
     }
 
     /// Calls `action` and returns its result, and calls `cleanup` whether or not the action succeeds.

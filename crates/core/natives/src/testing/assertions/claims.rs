@@ -1,31 +1,20 @@
 //! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
 //!
 //! A claim that does not hold yields a `FailedClaim`. An `Err` means that it could not be checked, for example because
-//! an argument has the wrong type. The second half of the file calls script functions and classifies their errors, for
-//! `assert::throws` and `assert::soft`.
+//! an argument has the wrong type.
 
 use agencysh_logging::secrets::MASK;
 use agencysh_runtime::argument::as_float;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
-use agencysh_runtime::failures::{ErrorId, Failures};
+use agencysh_runtime::failures::Failures;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::{CONVERSION, FailedComparison, Operands, SecretReads, differ_only_in_form};
-use agencysh_runtime::{EngineError, into_plain, nearest, to_plain};
-use rhai::EvalAltResult;
+use agencysh_runtime::{nearest, to_plain};
 
 use super::{FailedClaim, is_called_by_user};
 use crate::data::regex::cached_regex;
-use crate::errors::error_map;
+use crate::errors::attempt::{ActionError, attempt};
 use crate::handle::HandleType;
-
-/// The beginnings of the kinds of thrown errors that `assert::throws` accepts only if it names them.
-const MISTAKES: [&str; 5] = [
-    "argument.type",
-    "assert.",
-    "script.unknown_",
-    "script.unlike_values",
-    "test.skipped",
-];
 
 /// Formats a value that is shown on a line of its own.
 fn shown(value: &Dynamic) -> String {
@@ -242,91 +231,6 @@ pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Opti
     let problem = format!("does not match {}", without_middle(pattern, LONG_VALUE_CHARS));
     let failure = reject_unless(actual, cached_regex(run, pattern)?.is_match(&text), &problem);
     Ok(failure.map(|failure| failure.with("pattern", &pattern.into())))
-}
-
-/// The error of a script function.
-pub(super) struct ActionError {
-    /// The error in the form that `errors::normalize` returns.
-    map: Map,
-    id: Option<ErrorId>,
-    /// True if it shows a mistake in the script or a failed assertion, rather than an operation that has failed.
-    is_mistake: bool,
-}
-
-impl ActionError {
-    /// Classifies a value that a script or a built-in function has thrown.
-    fn from_value(value: &Dynamic) -> Self {
-        let map = error_map(into_plain(value.flatten_clone()));
-        let kind = map.get("kind").map(ToString::to_string).unwrap_or_default();
-        let context = map.get("context").and_then(|context| context.read_lock::<Map>());
-        // The error concerns an option, or the embedding program has classified it.
-        let is_marked =
-            context.is_some_and(|context| context.contains_key("option") || context.contains_key("mistake"));
-
-        // Once one of Rhai's errors has been caught and thrown again, its cause is no longer known.
-        let is_rethrown = kind == "script.failed" && map.get("error_num").is_none_or(Dynamic::is_unit);
-        let is_engine_error = EngineError::from_caught(value).is_some() || is_rethrown;
-        let is_mistake = is_marked || is_engine_error || MISTAKES.iter().any(|start| kind.starts_with(start));
-        Self {
-            map,
-            id: ErrorId::of(value),
-            is_mistake,
-        }
-    }
-
-    /// Classifies an error that Rhai itself has raised, and builds the map that `catch` would produce for it.
-    fn from_engine_error(ctx: &Call, error: &mut EvalAltResult) -> Self {
-        // These can happen in a correct script, as when a string is not a number.
-        let depends_on_data = matches!(
-            error.unwrap_inner(),
-            EvalAltResult::ErrorArithmetic(..)
-                | EvalAltResult::ErrorArrayBounds(..)
-                | EvalAltResult::ErrorStringBounds(..)
-                | EvalAltResult::ErrorBitFieldBounds(..)
-        );
-
-        // The debug output starts with the name of the variant, as in `ErrorArithmetic(…)`.
-        let debug_output = format!("{:?}", error.unwrap_inner());
-        let variant = debug_output.split('(').next().unwrap_or_default();
-        // Taking the position out first keeps it out of the message.
-        let position = error.take_position();
-        let caught = map_of([
-            ("error", variant.into()),
-            ("message", error.to_string().into()),
-            ("source", ctx.call_source().map_or(Dynamic::UNIT, Into::into)),
-            ("line", int_or_zero(position.line())),
-            ("position", int_or_zero(position.position())),
-        ]);
-        Self {
-            map: error_map(caught.into()),
-            id: None,
-            is_mistake: !depends_on_data,
-        }
-    }
-
-    pub(super) fn into_value(self) -> Dynamic {
-        ErrorId::attach(self.id, self.map)
-    }
-}
-
-/// Calls a script function. Returns its result or its error.
-///
-/// # Errors
-/// The run has been stopped, which scripts cannot catch.
-pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, ActionError>> {
-    let mut error = match action.call_within_context::<Dynamic>(ctx, ()) {
-        Ok(value) => return Ok(Ok(value)),
-        Err(error) if !error.unwrap_inner().is_catchable() => return Err(error.into()),
-        Err(error) => error,
-    };
-    if let EvalAltResult::ErrorRuntime(value, _) = error.unwrap_inner() {
-        return Ok(Err(ActionError::from_value(value)));
-    }
-    Ok(Err(ActionError::from_engine_error(ctx, &mut error)))
-}
-
-fn int_or_zero(number: Option<usize>) -> Dynamic {
-    INT::try_from(number.unwrap_or(0)).unwrap_or(0).into()
 }
 
 /// Returns the error that `action` throws if it is of this kind, or else the failure.

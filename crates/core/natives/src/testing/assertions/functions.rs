@@ -4,6 +4,7 @@ use agencysh_runtime::failures::Failures;
 use agencysh_runtime::prelude::*;
 
 use super::{FailedClaim, Message, claims, conclude, is_called_by_user};
+use crate::errors::attempt::attempt;
 use crate::testing::test::record_failure;
 
 #[natives("assert")]
@@ -140,7 +141,7 @@ pub(crate) mod natives {
         let failures = run.extension::<Failures>();
         let recorded_before = failures.count();
 
-        let error = match claims::attempt(ctx, &action)? {
+        let error = match attempt(ctx, &action)? {
             Ok(result) if result.as_bool() == Ok(false) => {
                 // The action may end with a soft check of its own, whose failure must not count twice.
                 if failures.count() > recorded_before {
