@@ -3,6 +3,12 @@
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::semantic::{Node, NodeKind};
 
+/// The methods that store an argument in their receiver. `set` is that of an array, a map or a cell.
+const STORING_METHODS: &[&str] = &["append", "fill_with", "insert", "mixin", "pad", "push", "set", "splice"];
+
+/// The built-in functions that keep a closure and call it later.
+const KEEPING_FUNCTIONS: &[(&str, &str)] = &[("test", "add_suite"), ("test", "defer")];
+
 pub(super) fn check(closure: Node<'_>) -> Option<Diagnostic> {
     if !matches!(closure.kind(), NodeKind::Function { name: None }) {
         return None;
@@ -34,31 +40,44 @@ fn is_shared_loop_variable(node: Node<'_>, closure: Node<'_>) -> bool {
     *for_loop.kind() == NodeKind::For && for_loop.contains(closure) && outlives_iteration(closure, for_loop)
 }
 
-/// Returns whether a value is stored in a variable declared outside the loop, and the loop then continues.
+/// Returns whether a value is kept by something outside the loop, and the loop then continues.
 ///
-/// The value is followed through literals and local variables, as in `let job = #{ run: || name }; jobs.push(job);`.
+/// The value is followed through literals, sums and local variables, as in
+/// `let job = #{ run: || name }; jobs = jobs + [job];`.
 fn outlives_iteration(value: Node<'_>, for_loop: Node<'_>) -> bool {
     let Some(parent) = value.parent() else { return false };
 
     match parent.kind() {
         NodeKind::Array | NodeKind::Map(_) => outlives_iteration(parent, for_loop),
+        NodeKind::Operator(name) if name == "+" => outlives_iteration(parent, for_loop),
+        NodeKind::Block if parent.children().next_back() == Some(value) => outlives_iteration(parent, for_loop),
+        NodeKind::If if !value.is_first_child() => outlives_iteration(parent, for_loop),
         NodeKind::Let => {
             let mut uses = parent.declared().flat_map(|variable| variable.uses());
             uses.any(|usage| outlives_iteration(usage, for_loop))
         }
-        NodeKind::Assignment { .. } | NodeKind::Method(_) if !value.is_first_child() => {
-            let root = parent.child(0).root();
-            // An assignment always stores its value, but only a few methods store their argument.
-            let stores = parent
-                .method()
-                .is_none_or(|name| matches!(name, "append" | "insert" | "push"));
-            let is_outside = match root.variable() {
-                Some(variable) => !for_loop.child(1).contains(variable.declaration()),
-                None => *root.kind() == NodeKind::This,
+        NodeKind::Call { .. } => {
+            let keeps = |(namespace, name)| {
+                KEEPING_FUNCTIONS
+                    .iter()
+                    .any(|it| Some(it.0) == namespace && it.1 == name)
             };
-            stores && is_outside && !is_last_iteration(parent)
+            parent.built_in_call().is_some_and(keeps) && !is_last_iteration(parent)
+        }
+        NodeKind::Assignment { .. } | NodeKind::Method(_) if !value.is_first_child() => {
+            // An assignment always stores its value, but only a few methods store their argument.
+            let stores = parent.method().is_none_or(|name| STORING_METHODS.contains(&name));
+            stores && is_outside(parent.child(0).root(), for_loop) && !is_last_iteration(parent)
         }
         _ => false,
+    }
+}
+
+/// Returns whether the value with which a chain begins lives longer than an iteration.
+fn is_outside(root: Node<'_>, for_loop: Node<'_>) -> bool {
+    match root.variable() {
+        Some(variable) => !for_loop.child(1).contains(variable.declaration()),
+        None => matches!(root.kind(), NodeKind::This | NodeKind::ModuleVariable { .. }),
     }
 }
 
@@ -85,6 +104,13 @@ mod tests {
                 "let all = #{}; for (x, i) in [1, 2] { all[`${x}`] = #{ run: || i }; }",
                 "let all = []; for x in 0..2 { let f = |y| x + y; all += f; }",
                 "let all = []; for x in 0..2 { for y in 0..2 { all.push(|| x); } }",
+                "let all = []; for x in 0..2 { all = all + [|| x]; }",
+                "let all = []; for x in 0..2 { let own = [|| x] + all; all = own; }",
+                "let all = []; for x in 0..2 { all += if x > 0 { [|| x] } else { [] }; }",
+                "let last = cell::create(()); for x in 0..2 { last.set(|| x); }",
+                "const all = cell::create([]); fn f() { for x in 0..2 { global::all.modify(|| this.push(|| x)); } }",
+                "fn f() { for x in 0..2 { test::defer(|| print(x)); } }",
+                "for x in 0..2 { test::add_suite(`s${x}`, [[`test_a`, || print(x)]], #{}); }",
             ],
         );
     }
@@ -96,6 +122,9 @@ mod tests {
             "let all = []; for x in 0..2 { let twice = x * 2; all.push(|| twice); }",
             "for x in 0..2 { let own = []; own.push(|| x); print(own); }",
             "let found = (); for x in 0..2 { if x == 1 { found = || x; break; } }",
+            "let others = []; for x in 0..2 { task::all(others + [|| x]); }",
+            "fn f() { for x in 0..2 { let x = x; test::defer(|| print(x)); } }",
+            "fn f() { for x in 0..2 { if x == 1 { test::defer(|| print(x)); break; } } }",
             "let all = []; all.push(|| { for x in 0..2 { print(x); } });",
         ]);
     }
