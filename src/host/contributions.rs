@@ -31,7 +31,8 @@ pub(crate) trait Checker: Sync {
         Ok(())
     }
 
-    /// Reports the warnings for a script and its imports, unless they have been reported before.
+    /// Reports the warnings for a script and its imports, unless they have been reported before. Rejects one with an
+    /// update of the agency that would destroy its value, as the next two methods do.
     fn report_warnings(&self, _host: &Host, _name: &str, _text: &str) -> Result<(), HostError> {
         Ok(())
     }

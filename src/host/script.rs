@@ -46,7 +46,7 @@ pub(crate) enum ScriptKind {
     JavaScript,
     /// The text of [`Script::text`] only gets warnings.
     Text,
-    /// Code to evaluate is not checked.
+    /// Code to evaluate gets no warnings. Like the others, it does not start if an update would destroy its value.
     Snippet,
 }
 

@@ -20,12 +20,20 @@ fn catches_errors(text: &str) -> bool {
         .any(|token| matches!(token.text(text), "try" | "throws"))
 }
 
+fn not_started(mut error: ScriptError) -> ScriptError {
+    error.message.push_str("; the script was not started");
+    error.prevented_start = true;
+    error
+}
+
 /// The linter, as the checker of all hosts.
 pub(in crate::parts) struct Lint;
 
 impl Checker for Lint {
     fn check_before_run(&self, host: &Host, kind: ScriptKind, name: &str, text: &str) -> Result<(), HostError> {
-        if kind != ScriptKind::Snippet {
+        if kind == ScriptKind::Snippet {
+            host.refuse_lost_update_in(vec![(name.to_owned(), text.to_owned())])?;
+        } else {
             self.report_warnings(host, name, text)?;
         }
         if !matches!(kind, ScriptKind::Text | ScriptKind::Snippet) {
@@ -35,6 +43,7 @@ impl Checker for Lint {
     }
 
     fn report_warnings(&self, host: &Host, name: &str, text: &str) -> Result<(), HostError> {
+        host.refuse_lost_update(name, text)?;
         let Some(sink) = &host.builder.warnings else {
             return Ok(());
         };
@@ -64,8 +73,13 @@ impl Checker for Lint {
         let warnings = host.run_on_script_stack(move |interpreter| {
             Linter::new(interpreter).entry_warnings(&name, &text, &lock(&scope), &declarations)
         })?;
+
+        let (warnings, errors): (Vec<_>, Vec<_>) = warnings.into_iter().partition(ScriptError::is_warning);
         host.send_warnings(warnings);
-        Ok(())
+        errors
+            .into_iter()
+            .next()
+            .map_or(Ok(()), |error| Err(not_started(error).into()))
     }
 
     fn has_function(&self, host: &Host, name: &str) -> bool {
@@ -169,11 +183,27 @@ impl Host {
         let text = text.to_owned();
         let error =
             self.run_on_script_stack(move |interpreter| Linter::new(interpreter).certain_error(&name, &text))?;
-        let Some(mut error) = error else { return Ok(()) };
+        error.map_or(Ok(()), |error| {
+            Err(sources.with_original_locations(not_started(error)).into())
+        })
+    }
 
-        error.message.push_str("; the script was not started");
-        error.prevented_start = true;
-        Err(HostError::from(sources.with_original_locations(error)))
+    /// Fails if a script, or a file that it imports, has an update of the agency that would destroy its value.
+    pub(crate) fn refuse_lost_update(&self, name: &str, text: &str) -> Result<(), HostError> {
+        let mut files = vec![(name.to_owned(), text.to_owned())];
+        if !self.interpreter.sources.is_translated(name) {
+            files.extend(self.linter().imported_files(name, text));
+        }
+        self.refuse_lost_update_in(files)
+    }
+
+    fn refuse_lost_update_in(&self, mut files: Vec<(String, String)>) -> Result<(), HostError> {
+        files.retain(|(name, _)| !self.interpreter.sources.is_translated(name));
+        let error = self.run_on_script_stack(move |interpreter| {
+            let linter = Linter::new(interpreter);
+            files.iter().find_map(|(name, text)| linter.lost_update(name, text))
+        })?;
+        error.map_or(Ok(()), |error| Err(not_started(error).into()))
     }
 
     fn send_warnings(&self, warnings: Vec<ScriptError>) {

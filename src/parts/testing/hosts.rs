@@ -206,6 +206,9 @@ impl ScriptHost for RecordingHost {
         #[cfg(not(feature = "cli"))]
         let is_debugged = false;
 
+        let refused = self.host.refuse_lost_update(&file.to_string_lossy(), text);
+        refused.map_err(to_script_error)?;
+
         let every_file = |_name: &str, _text: &str| true;
         let warnings = self.host.warnings(&file.to_string_lossy(), text, every_file);
         let mut warnings = warnings.map_err(to_script_error)?;

@@ -410,3 +410,33 @@ fn a_run_says_once_what_the_emulator_does_not_support() {
     assert_contains(&create("--simulated").stderr, "--embedded=3,3,1 starts one");
     assert_eq!(create("--simulated=3,3,1").stdout, "orders\n");
 }
+
+#[test]
+fn a_script_whose_update_would_lose_its_change_does_not_start() {
+    const UPDATE: &str = "fn finish(id) { agency::update(`Jobs`, |jobs| jobs.remove(id)) }";
+    let folder = Folder::new();
+    folder.file("jobs.rhai", UPDATE);
+    folder.file("own.rhai", format!("{UPDATE} print(`star` + `ted`);"));
+    folder.file("importer.rhai", r#"import "./jobs" as jobs; print(`star` + `ted`);"#);
+    folder.file(
+        "jobs_test.rhai",
+        format!("{UPDATE} fn test_a() {{ print(`star` + `ted`); }}"),
+    );
+
+    for args in [
+        &["run", "own.rhai"][..],
+        &["run", "--no-warnings", "importer.rhai"],
+        &["eval", &folder.read("own.rhai")],
+        &["eval", &folder.read("importer.rhai")],
+        &["test", "--show-output", "jobs_test.rhai"],
+    ] {
+        let result = crate::support::agencysh_in(&folder, args);
+        let output = format!("{}{}", result.stdout, result.stderr);
+        assert_eq!(result.code, Some(1), "{args:?}: {output}");
+        assert!(output.contains("script.lost_change"), "{args:?}: {output}");
+        assert!(
+            !output.lines().any(|line| line.trim() == "started"),
+            "{args:?}: {output}"
+        );
+    }
+}

@@ -15,6 +15,7 @@ use rhai::{EvalAltResult, Position, Scope};
 
 use crate::diagnostic::{Diagnostic, IndexedSource};
 use crate::names::KnownNames;
+use crate::rules::lost_change;
 use crate::semantic::{AnalyzedScript, Node, NodeKind};
 use crate::{Linter, hints, recovery, rules};
 
@@ -61,10 +62,27 @@ impl Linter<'_> {
         sort_and_suppress(diagnostics, text)
             .into_iter()
             .map(|diagnostic| diagnostic.error)
+            .filter(ScriptError::is_warning)
             .collect()
     }
 
-    /// Returns the warnings about an entry of the REPL. `scope` has the variables of the session.
+    /// Returns the first update of the agency in a script that would store something else than it has changed.
+    pub fn lost_update(&self, name: &str, text: &str) -> Option<ScriptError> {
+        // Most scripts need not be parsed again.
+        if !text.contains("update") {
+            return None;
+        }
+        let ast = self.parse(text).ok()?;
+        let source = IndexedSource::new(name, text);
+        let script = AnalyzedScript::new(self.catalogue(), &source, &ast);
+
+        let lost = script.nodes().filter_map(lost_change::check);
+        let errors = lost.filter(|diagnostic| !diagnostic.error.is_warning()).collect();
+        Some(sort_and_suppress(errors, text).into_iter().next()?.error)
+    }
+
+    /// Returns the warnings about an entry of the REPL, and the error of [`Self::lost_update`]. `scope` has the
+    /// variables of the session.
     ///
     /// The rules learn about a value from its declaration. So `declarations` is one line of code that stands for the
     /// earlier entries, and that is analyzed before the entry.
@@ -198,7 +216,12 @@ fn sort_and_suppress(mut diagnostics: Vec<Diagnostic>, text: &str) -> Vec<Diagno
 
 /// Returns whether a comment names the kind of a warning, and starts on the same line.
 fn suppresses(comment: &Token, diagnostic: &Diagnostic, text: &str) -> bool {
-    if !diagnostic.error.is_warning() || !comment.text(text).contains(&diagnostic.error.kind) {
+    let kind = match diagnostic.error.kind.as_str() {
+        lost_change::ERROR_KIND => lost_change::WARNING_KIND,
+        kind if diagnostic.error.is_warning() => kind,
+        _ => return false,
+    };
+    if !comment.text(text).contains(kind) {
         return false;
     }
 

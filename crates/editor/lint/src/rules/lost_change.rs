@@ -10,7 +10,12 @@ use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
 pub(super) const CELL_HINT: &str =
     "change `this` itself, as in modify(|| this.push(x)) or modify(|| this[i].n = 1), or store the copy with set";
 
-pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
+pub(crate) const WARNING_KIND: &str = "warning.lost_change";
+
+/// In the closure of `agency::update` it is an error, since that would store something else in place of the value.
+pub(crate) const ERROR_KIND: &str = "script.lost_change";
+
+pub(crate) fn check(usage: Node<'_>) -> Option<Diagnostic> {
     let variable = usage.variable()?;
     let change = usage.change()?;
     let (original, hint) = describe_original(variable, change)?;
@@ -26,12 +31,24 @@ pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    let message = format!("'{}' is a copy: this does not change {original}", variable.name());
-    Some(
-        usage
-            .diagnostic("warning.lost_change", message)
-            .with_hint(Hint::new(hint)),
-    )
+    let name = variable.name();
+    let diagnostic = if is_stored_value(variable) {
+        let message = format!("'{name}' is a copy: 'update' stores what the closure returns, and not this change");
+        usage.diagnostic(ERROR_KIND, message)
+    } else {
+        usage.diagnostic(
+            WARNING_KIND,
+            format!("'{name}' is a copy: this does not change {original}"),
+        )
+    };
+    Some(diagnostic.with_hint(Hint::new(hint)))
+}
+
+/// Returns whether a variable is the parameter of a closure that is passed to the agency's `update`.
+fn is_stored_value(variable: Variable<'_>) -> bool {
+    let closure = variable.declaration();
+    let is_of_update = |call: Node<'_>| call.built_in_call() == Some((None, "update")) && call.method().is_some();
+    *closure.kind() == (NodeKind::Function { name: None }) && closure.parent().is_some_and(is_of_update)
 }
 
 /// Describes the value that a variable is a copy of, and how to change the original instead.
@@ -227,7 +244,6 @@ mod tests {
                 "let m = #{ a: #{} }; for k in m.keys() { m[k] = #{ k: k, b: () }; } for x in m.values() { x.n = 1; }",
                 "let m = #{ a: #{ n: 0 } }; for k in m.keys() { m[k].n += k; } for x in m.values() { x.n = 1; }",
                 "const s = cell::create(#{ a: [] }); fn f() { let list = global::s.get().a; list.push(1); }",
-                r#"agency::current().update("Shop", |shop| { shop.coins = 5; });"#,
                 r#"print(["a"].reduce(|counts, key| { counts[key] = 1; }, #{}));"#,
                 "print([#{ n: 1 }].map(|server| { server.n = 0; }));",
                 "for i in 0..9 { if i == 1 { i += 1; print(i); } }",
@@ -235,6 +251,26 @@ mod tests {
                 r#"let plan = json::parse("{}"); let shards = plan.shards; shards.s1 = []; print(plan);"#,
             ],
         );
+    }
+
+    #[test]
+    fn a_lost_change_in_an_update_is_an_error() {
+        assert_reported(
+            "script.lost_change",
+            &[
+                r#"agency::current().update("Shop", |shop| { shop.coins = 5; });"#,
+                r#"agency::update("Jobs", |jobs| jobs.remove("7"));"#,
+                r#"fn take(agency) { agency.update("Queue", |queue| queue.shift(), #{ timeout: 5 }) }"#,
+            ],
+        );
+        assert_reported(
+            "warning.lost_change",
+            &[r#"agency::update("Jobs", |jobs| { for job in jobs.values() { job.n = 1; } jobs });"#],
+        );
+        assert_silent(&[
+            r#"agency::update("Jobs", |jobs| { jobs.remove("7"); jobs });"#,
+            r#"agency::update("Job", |job| job.remove("next")); // warning.lost_change: it replaces the job"#,
+        ]);
     }
 
     #[test]

@@ -14,7 +14,7 @@ mod hidden_variable;
 mod impossible_state;
 mod integer_division;
 mod loop_closure;
-mod lost_change;
+pub(crate) mod lost_change;
 mod lost_in_cell;
 mod lost_in_module;
 mod other_cluster;
