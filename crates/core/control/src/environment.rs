@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use agencysh_os::fiber::{self, Clock, THREAD_POLL_INTERVAL};
 
-use crate::{RunControl, Task};
+use crate::{RunControl, Task, helper_thread};
 
 /// The clock and the randomness of a simulation. The clock advances only during the methods that wait.
 pub trait Simulation: Any + Send + Sync {
@@ -119,9 +119,12 @@ impl Environment {
         // Credentials, cancel tokens and the task belong to a thread, so each new one takes over those of the caller.
         let credentials = agencysh_logging::credentials::Credentials::current();
         let inherit_tokens = crate::cancel::inherit_tokens();
+        let items = Vec::from_iter(items);
+        let become_helper = helper_thread::inherit(items.len() > 1);
         let task = Task::current();
         let work = |item| {
             inherit_tokens();
+            become_helper();
             Task::replace_current(task.clone());
             let _secrets = credentials.enter();
             work(item)

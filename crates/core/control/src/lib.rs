@@ -7,6 +7,7 @@
 mod backoff;
 mod cancel;
 mod environment;
+mod helper_thread;
 mod run_control;
 mod run_lock;
 mod seconds;

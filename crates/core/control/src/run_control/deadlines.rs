@@ -126,24 +126,26 @@ impl RunControl {
     /// Requests and waits give up by themselves, with an error that names the cause. Anything else that is still
     /// waiting 0.4 s after the timeout fails with [`Stop::Timeout`].
     pub fn with_timeout<T>(&self, timeout: Duration, work: impl FnOnce() -> T) -> T {
-        let outer = lock(&self.inner.state).own().operation_end;
-        self.update_own(|limits| limits.operation_end = earlier(outer, self.deadline_after(Some(timeout))));
+        let outer = self.update(|state| {
+            let end = earlier(state.operation_end(), self.deadline_after(Some(timeout)));
+            state.replace_operation_end(end)
+        });
 
         let result = work();
 
-        self.update_own(|limits| limits.operation_end = outer);
+        self.update(|state| state.replace_operation_end(outer));
         result
     }
 
     /// Time until the [timeout](Self::with_timeout) of the current operation; `None` outside operations.
     pub fn operation_remaining(&self) -> Option<Duration> {
-        let end = lock(&self.inner.state).own().operation_end?;
+        let end = lock(&self.inner.state).operation_end()?;
         Some(end.saturating_duration_since(self.now()))
     }
 
     /// Shortens the timeout of a request so that it ends with the current [operation](Self::with_timeout).
     pub fn request_timeout(&self, timeout: Duration) -> Duration {
-        let end = lock(&self.inner.state).own().timeout_plus(REQUEST_OVERRUN);
+        let end = lock(&self.inner.state).timeout_plus(REQUEST_OVERRUN);
         end.map_or(timeout, |end| end.saturating_duration_since(self.now()).min(timeout))
     }
 

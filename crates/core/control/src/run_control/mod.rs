@@ -314,6 +314,33 @@ mod tests {
         assert_eq!(control.clamp(Duration::from_secs(7)), Duration::from_secs(7));
     }
 
+    #[test]
+    fn threads_that_share_a_call_have_timeouts_of_their_own() {
+        let control = RunControl::default();
+        let hour = Duration::from_secs(3600);
+        let all_inside = std::sync::Barrier::new(3);
+        let hours_left = || {
+            control
+                .operation_remaining()
+                .map(|left| left.div_duration_f64(hour).round() as u32)
+        };
+
+        let seen = control.with_timeout(hour * 3, || {
+            let seen = control.environment().map_concurrently([1, 2, 4], |hours| {
+                control.with_timeout(hour * hours, || {
+                    all_inside.wait();
+                    let inner = control.environment().map_concurrently([(); 2], |()| hours_left());
+                    all_inside.wait();
+                    inner[0]
+                })
+            });
+            assert_eq!(hours_left(), Some(3));
+            seen
+        });
+        assert_eq!(seen, [Some(1), Some(2), Some(3)]);
+        assert_eq!(hours_left(), None);
+    }
+
     /// Spec: M9
     #[test]
     fn a_deadline_within_another_never_extends_it_and_gives_it_back() {

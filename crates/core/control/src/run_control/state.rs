@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use crate::{Stop, TIMEOUT_REASON, Task};
+use crate::{Stop, TIMEOUT_REASON, Task, helper_thread};
 
 /// How long requests may go on after the timeout of their operation. This allows for a last attempt, or an inquiry.
 pub(super) const REQUEST_OVERRUN: Duration = Duration::from_millis(200);
@@ -102,11 +102,6 @@ impl TaskLimits {
         self.script_end = Some(if has_grace { now + GRACE_PERIOD } else { now });
         self.reason = Some(reason);
     }
-
-    /// The instant that lies `overrun` after the timeout of the current operation; `None` outside operations.
-    pub(super) fn timeout_plus(&self, overrun: Duration) -> Option<Instant> {
-        self.operation_end?.checked_add(overrun)
-    }
 }
 
 /// The deadlines of the current run, and its reason to stop.
@@ -126,6 +121,8 @@ pub(super) struct RunState {
     pub(super) tasks: BTreeMap<u64, TaskLimits>,
     /// How many of those have been cancelled.
     pub(super) cancelled_tasks: usize,
+    /// The earliest timeout of the operations that each [helper thread](helper_thread) has under way.
+    pub(super) helper_ends: BTreeMap<u64, Instant>,
     /// How often deadlines have been moved forward from outside.
     pub(super) alarms: u64,
 }
@@ -147,6 +144,32 @@ impl RunState {
     pub(super) fn own_mut(&mut self) -> &mut TaskLimits {
         let task = self.own_id().and_then(|id| self.tasks.get_mut(&id));
         task.unwrap_or(&mut self.main)
+    }
+
+    /// The earliest timeout of the operations that this thread is in.
+    pub(super) fn operation_end(&self) -> Option<Instant> {
+        let of_task = self.own().operation_end;
+        if self.helper_ends.is_empty() {
+            return of_task;
+        }
+        earlier(
+            of_task,
+            helper_thread::with_lineage(|ids| ids.iter().filter_map(|id| self.helper_ends.get(id)).min().copied()),
+        )
+    }
+
+    /// The instant that lies `overrun` after the timeout of the current operation; `None` outside operations.
+    pub(super) fn timeout_plus(&self, overrun: Duration) -> Option<Instant> {
+        self.operation_end()?.checked_add(overrun)
+    }
+
+    /// Sets the timeout of this thread's operation, and returns the one that it has replaced.
+    pub(super) fn replace_operation_end(&mut self, end: Option<Instant>) -> Option<Instant> {
+        match (helper_thread::with_lineage(|ids| ids.last().copied()), end) {
+            (None, _) => std::mem::replace(&mut self.own_mut().operation_end, end),
+            (Some(id), Some(end)) => self.helper_ends.insert(id, end),
+            (Some(id), None) => self.helper_ends.remove(&id),
+        }
     }
 
     fn all_limits(&mut self) -> impl Iterator<Item = &mut TaskLimits> {
@@ -231,7 +254,7 @@ impl RunState {
             let reason = limits.reason();
             return Err(Stop::ScriptDeadline { reason });
         }
-        if limits.timeout_plus(OPERATION_OVERRUN).is_some_and(|end| end <= now) {
+        if self.timeout_plus(OPERATION_OVERRUN).is_some_and(|end| end <= now) {
             return Err(Stop::Timeout);
         }
         Ok(())
@@ -240,7 +263,7 @@ impl RunState {
     /// Time until [`Self::check`] fails.
     pub(super) fn remaining(&self, now: Instant) -> Option<Duration> {
         let limits = self.own();
-        let catchable = earlier(limits.script_end, limits.timeout_plus(OPERATION_OVERRUN));
+        let catchable = earlier(limits.script_end, self.timeout_plus(OPERATION_OVERRUN));
         let run_end = match (limits.cleanup_start, self.grace) {
             (Some(start), Grace::NotBegun) => Postponement::of(self.run_end, start, None).map(|late| late.end),
             (Some(_), Grace::Until { end, .. }) => Some(end),
