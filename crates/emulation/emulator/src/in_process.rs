@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use crate::agent::{self, AgentConfig, AgentGuard, Storage, SupervisionHandle};
 use crate::environment::{self, Address, Environment, ServerNode};
 use crate::member::{self, MemberConfig, MemberError, MemberHandle, ShutdownMode};
-use crate::web::{BoxFuture, Listener};
+use crate::web::{BoxFuture, Listener, LogControl};
 use crate::{initial_tree, lock, supervision};
 
 /// Timeout until a member is registered in the agency.
@@ -55,6 +55,13 @@ impl ServerConfig {
             Self::Member(config) => &config.storage,
         }
     }
+
+    fn log(&self) -> &LogControl {
+        match self {
+            Self::Agent(config) => &config.log,
+            Self::Member(config) => &config.log,
+        }
+    }
 }
 
 /// A running server of any role.
@@ -67,7 +74,10 @@ impl RunningServer {
     /// Starts a server of the configured role.
     async fn start(listener: Listener, config: ServerConfig) -> Result<Self, StartError> {
         match config {
-            ServerConfig::Agent(config) => Ok(Self::Agent(agent::start(listener, *config).await?)),
+            ServerConfig::Agent(config) => {
+                log_info!("agent {} serves at {}", config.id, config.endpoint);
+                Ok(Self::Agent(agent::start(listener, *config).await?))
+            }
             ServerConfig::Member(config) => Self::start_member(listener, *config).await,
         }
     }
@@ -148,6 +158,7 @@ impl InProcessServer {
     pub async fn start(environment: &Environment, address: &Address, config: ServerConfig) -> Result<Self, StartError> {
         let listener = environment.listen(address).map_err(StartError::Port)?;
         let node = ServerNode::new(environment.clone(), address.port());
+        node.log.get_or_init(|| config.log().clone());
         let storage = config.storage().clone();
 
         let starting = Starting(Some(Arc::clone(&node)));

@@ -17,6 +17,10 @@
 
 use tokio::runtime::{Builder, Runtime};
 
+// The other modules use its macros.
+#[macro_use]
+mod server_log;
+
 pub mod agent;
 mod coordinator;
 mod dbserver;

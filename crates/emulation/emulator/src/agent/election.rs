@@ -130,7 +130,7 @@ async fn prepare(agent: &Arc<Agent>, term: u64) {
     };
     match agent.raft.client_write(command).await {
         Ok(_) => agent.start_serving(term),
-        Err(error) => tracing::debug!(%error, term, "leadership was not logged"),
+        Err(error) => log_debug!("leadership was not logged error={error} term={term:?}"),
     }
 }
 
@@ -147,6 +147,6 @@ async fn step_down(agent: &Agent, term: u64) {
         last_log_id: Some(beyond_any_log),
     };
     if let Err(error) = agent.raft.vote(request).await {
-        tracing::debug!(%error, term, "leadership was not given up");
+        log_debug!("leadership was not given up error={error} term={term:?}");
     }
 }

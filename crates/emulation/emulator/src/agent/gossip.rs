@@ -245,7 +245,7 @@ async fn find_agents(state: &GossipState, peers: &[String]) {
             } else {
                 outcomes.join("; ")
             };
-            tracing::warn!("waiting for the other agents, {known} of {size} are known ({outcomes})");
+            log_warn!("waiting for the other agents, {known} of {size} are known ({outcomes})");
         }
 
         tokio::time::sleep(ROUND_INTERVAL).await;
@@ -262,7 +262,7 @@ async fn gossip_with(state: &GossipState, client: &PeerClient, url: &str, messag
         Ok(GossipReply::Status(StatusCode::FORBIDDEN)) => {
             let was_rejected = state.is_rejected.swap(true, Ordering::Relaxed);
             if !was_rejected {
-                tracing::error!(
+                log_error!(
                     "the agency of {url} is complete and does not know this agent, {}; to restart one of its \
                      agents, use that agent's data directory, or if that is lost, \
                      --agency.disaster-recovery-id with that agent's id",

@@ -239,7 +239,7 @@ impl Agent {
         self.role.send_if_modified(|role| {
             let is_preparing = *role == RaftRole::Preparing { term };
             if is_preparing {
-                tracing::info!(term, "agent {} is the leader", self.config.id);
+                log_info!("agent {} is the leader term={term:?}", self.config.id);
                 *spearhead = Spearhead::new(term, store, last.index);
                 *role = RaftRole::Leader { term };
             }
@@ -464,7 +464,7 @@ async fn initialize_agency(agent: Arc<Agent>) {
         (node_id(id), node)
     });
     if let Err(error) = agent.raft.initialize(members.collect::<BTreeMap<_, _>>()).await {
-        tracing::debug!(%error, "the agency is already initialized");
+        log_debug!("the agency is already initialized error={error}");
     }
 }
 
@@ -525,7 +525,7 @@ impl AgentGuard {
     pub async fn shutdown(self) {
         self.begin_shutdown();
         if let Err(error) = self.agent.raft.shutdown().await {
-            tracing::debug!(%error, "raft ended abnormally");
+            log_debug!("raft ended abnormally error={error}");
         }
         self.agent.tasks.join_or_abort(SHUTDOWN_TIMEOUT).await;
         close_storage(self.agent.machine.clone(), &self.agent.raft_log).await;

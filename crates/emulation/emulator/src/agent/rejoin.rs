@@ -74,7 +74,7 @@ impl Agent {
             // Acknowledgements from before the loss get the duration of a lease to reach the leader.
             let first = *lock(&self.rejoin.first_contact).get_or_insert_with(Instant::now);
             if first.elapsed() >= self.config.lease() {
-                tracing::info!("agent {} has caught up after the loss of its data", self.config.id);
+                log_info!("agent {} has caught up after the loss of its data", self.config.id);
                 self.raft.runtime_config().elect(true);
                 self.rejoin.finished.send_replace(true);
             }

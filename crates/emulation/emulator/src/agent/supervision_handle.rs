@@ -74,7 +74,7 @@ impl AgencyAccess for Leadership {
                 }
                 Err(ApiError::LeadershipLost) => return Err(LeadershipLost),
                 Err(error) => {
-                    tracing::error!(%error, "malformed transaction of the supervision");
+                    log_error!("malformed transaction of the supervision error={error}");
                     applied.resize(applied.len() + chunk.len(), false);
                 }
             }

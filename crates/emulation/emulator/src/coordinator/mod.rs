@@ -194,7 +194,7 @@ impl Coordinator {
         let request = async {
             let index = self.backend.commit_index().await;
             index
-                .inspect_err(|error| tracing::debug!(%error, "using a possibly stale tree"))
+                .inspect_err(|error| log_debug!("using a possibly stale tree error={error}"))
                 .ok()
         };
         if let Some(index) = self.commit_index.read(request).await {

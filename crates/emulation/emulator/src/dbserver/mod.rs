@@ -79,7 +79,7 @@ impl DbServer {
         };
         result.inspect_err(|error| {
             let error: &dyn std::error::Error = error;
-            tracing::error!(error, "the server stops: cannot store changes");
+            log_error!("the server stops: cannot store changes error={error:?}");
         })
     }
 

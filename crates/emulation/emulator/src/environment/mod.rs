@@ -43,7 +43,7 @@ use rand::rngs::StdRng;
 use tokio::runtime::{Handle, Runtime};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
-use crate::web::Listener;
+use crate::web::{Listener, LogControl};
 use simulation::World;
 
 pub use disk::EmulatedDisk;
@@ -95,6 +95,11 @@ fn with_world<T>(read: impl FnOnce(&World) -> T) -> Option<T> {
     ServerNode::with_current(|node| node.environment().world.as_deref().map(read)).flatten()
 }
 
+/// Calls `write` with the log of the current server, unless that has a process of its own.
+pub(crate) fn with_own_log(write: impl FnOnce(&LogControl)) {
+    ServerNode::with_current(|node| node.log.get().map(write));
+}
+
 /// Set in a process that runs a single server, like `arangod`.
 static IS_SERVER_PROCESS: AtomicBool = AtomicBool::new(false);
 
@@ -139,10 +144,15 @@ pub(crate) fn spawn_in<T: Send + 'static>(
 /// Starts work that blocks or computes for long. In a simulation it takes no time, so that it needs no thread.
 pub(crate) fn spawn_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
     if is_simulated() {
-        spawn(async { work() })
-    } else {
-        tokio::task::spawn_blocking(work)
+        return spawn(async { work() });
     }
+
+    // The work may log.
+    let node = ServerNode::current();
+    tokio::task::spawn_blocking(move || match node {
+        Some(node) => node.enter(work),
+        None => work(),
+    })
 }
 
 /// Starts hyper's tasks as tasks of the current server.

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use std::task::{Context, Poll, Waker};
 
 use tokio::sync::watch;
@@ -19,6 +19,7 @@ use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
 use super::Environment;
 use crate::lock;
+use crate::web::LogControl;
 
 tokio::task_local! {
     static CURRENT: Arc<ServerNode>;
@@ -29,6 +30,8 @@ pub(crate) struct ServerNode {
     environment: Environment,
     /// Identifies the server in the network; `None` for a client, which is not affected by partitions.
     port: Option<u16>,
+    /// Keeps the messages of the server.
+    pub(crate) log: OnceLock<LogControl>,
     tasks: Mutex<Tasks>,
     next_task: AtomicU64,
     /// Each task holds a read lock while it is polled, so taking the write lock waits for all polls in progress.
@@ -65,6 +68,7 @@ impl ServerNode {
         Arc::new(Self {
             environment,
             port,
+            log: OnceLock::new(),
             tasks: Mutex::default(),
             next_task: AtomicU64::default(),
             running: RwLock::default(),
@@ -230,7 +234,7 @@ impl ServerNode {
 
     /// Calls `step` with this node as the current one. In a simulation, the wake-ups that `step` causes are held back
     /// until it returns, and then delivered in a reproducible order.
-    fn enter<T>(self: &Arc<Self>, step: impl FnOnce() -> T) -> T {
+    pub(super) fn enter<T>(self: &Arc<Self>, step: impl FnOnce() -> T) -> T {
         let _ordered = self.environment.world.as_ref().map(|world| world.wakes.collect());
         CURRENT.sync_scope(Arc::clone(self), step)
     }

@@ -171,7 +171,7 @@ impl ErrorBackoff {
         if self.last_warning.is_none_or(|at| at.elapsed() > WARNING_INTERVAL) {
             self.last_warning = Some(Instant::now());
             let error: &dyn std::error::Error = &*error;
-            tracing::warn!(error, "waiting for the agency at {}", self.agency);
+            log_warn!("waiting for the agency at {} error={error:?}", self.agency);
         }
         tokio::time::sleep(RETRY_DELAY).await;
         Ok(())

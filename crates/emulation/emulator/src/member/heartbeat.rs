@@ -54,7 +54,7 @@ impl HeartbeatSender {
         let items = vec![json!([{ path: { "op": "set", "new": beat } }])];
         if let Err(error) = self.client.lock().await.transient(&items).await {
             let error: &dyn std::error::Error = &error;
-            tracing::debug!(error, "heartbeat failed");
+            log_debug!("heartbeat failed error={error:?}");
             self.failures.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -86,7 +86,7 @@ pub(super) async fn watch_tree(member: Arc<Member>) {
         {
             // Another coordinator may win, which the tree then shows.
             if let Err(error) = member.agency.write(claim).await {
-                tracing::debug!(%error, "claiming the Foxxmaster role failed");
+                log_debug!("claiming the Foxxmaster role failed error={error}");
             }
         }
 

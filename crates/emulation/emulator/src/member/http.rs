@@ -255,7 +255,7 @@ impl RunningMember {
     /// Requests the shutdown, which begins after this response.
     fn shut_down(&self, request: &ApiRequest) -> Response {
         let leave = request.flag("remove_from_cluster", false);
-        tracing::info!(leave, "shutdown of {} requested", self.id);
+        log_info!("shutdown of {} requested leave={leave:?}", self.id);
         let mode = if leave {
             ShutdownMode::RemoveFromCluster
         } else {

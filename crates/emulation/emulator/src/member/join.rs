@@ -27,7 +27,7 @@ pub(super) async fn join_cluster(
 ) -> Result<Duration> {
     let mut agency = RetryingAgency::new(&member.agency);
     if agency.write(&write_initial_tree(&initial_tree())).await?.is_some() {
-        tracing::info!("initialized the agency");
+        log_info!("initialized the agency");
     }
 
     let role = member.role;

@@ -72,7 +72,7 @@ async fn listen(listener: Listener, running: Arc<RunningMember>) {
 async fn join_and_report(running: Arc<RunningMember>, identity: Arc<MemberIdentity>) {
     let result = join_and_serve(&running, &identity).await;
     if result.is_ok() {
-        tracing::info!("{} serves at {}", identity.id, running.config.endpoint);
+        log_info!("{} serves at {}", identity.id, running.config.endpoint);
     }
 
     // The task of `spawn_service` may have published an error already, which must not be overwritten.
@@ -209,7 +209,7 @@ impl MemberHandle {
                 .await
                 .is_err()
         {
-            tracing::warn!(
+            log_warn!(
                 "{} shuts down without unregistering: no response from the agency",
                 identity.id
             );
@@ -236,6 +236,6 @@ async fn unregister(registered: &RegisteredMember, mode: ShutdownMode) {
         ShutdownMode::RemoveFromCluster => registration::remove_permanently(role, id),
     };
     if let Err(error) = RetryingAgency::new(&member.agency).write(&transaction).await {
-        tracing::debug!(%error, "unregistering failed");
+        log_debug!("unregistering failed error={error}");
     }
 }

@@ -81,7 +81,7 @@ impl AgencyView {
             match client.poll(next, POLL_TIMEOUT).await {
                 Ok(poll) => self.apply(poll, next),
                 Err(error) => {
-                    tracing::debug!(%error, "polling the agency failed");
+                    log_debug!("polling the agency failed error={error}");
                     tokio::time::sleep(RETRY_DELAY).await;
                 }
             }
@@ -110,7 +110,7 @@ impl AgencyView {
                 if let Value::Object(operations) = item.operations
                     && let Err(error) = store.apply(&operations)
                 {
-                    tracing::error!(%error, "cannot apply an entry of the agency's log");
+                    log_error!("cannot apply an entry of the agency's log error={error}");
                 }
             }
             last.max(poll.commit_index)

@@ -73,7 +73,7 @@ impl AgentProcess {
             () = agent.raft_stopped() => Err(ServerProcessError::RaftStopped),
         };
 
-        tracing::info!("agent {} shuts down", agent.id());
+        log_info!("agent {} shuts down", agent.id());
         agent.shutdown().await;
         result
     }
@@ -95,7 +95,7 @@ impl AgentProcess {
         };
 
         if let Some(ignored) = recovery_id.filter(|id| *id != self.config.id) {
-            tracing::warn!(
+            log_warn!(
                 "--agency.disaster-recovery-id {ignored} is ignored: the data directory is that of {}",
                 self.config.id
             );
@@ -128,7 +128,7 @@ impl AgentProcess {
             None
         };
         let agent = agent::start(listener, config).await?;
-        tracing::info!("agent {} serves at {}", agent.id(), agent.url());
+        log_info!("agent {} serves at {}", agent.id(), agent.url());
         Ok((agent, announcement))
     }
 }
@@ -171,9 +171,10 @@ impl ResumableTask {
         if path.exists()
             && let Err(error) = std::fs::remove_file(&path)
         {
-            tracing::warn!(
-                path = %path.display(), %error,
-                "cannot delete the marker file of a finished task; the next start repeats the task"
+            log_warn!(
+                "cannot delete the marker file of a finished task; the next start repeats the task \
+                 path={} error={error}",
+                path.display()
             );
         }
     }
@@ -225,7 +226,7 @@ async fn keep_pool_saved(directory: Option<&Path>, mut changes: watch::Receiver<
             && let Err(error) = write_pool(directory, &pool)
         {
             let error: &dyn std::error::Error = &error;
-            tracing::error!(error, "cannot save the new pool");
+            log_error!("cannot save the new pool error={error:?}");
         }
     }
 }
@@ -250,7 +251,7 @@ async fn determine_pool(
 
     let discovered = discover(listener, config, peers, size).await?;
     if discovered.is_in_use {
-        tracing::warn!(
+        log_warn!(
             "agent {} rejoins its agency and gets the data from the others",
             config.id
         );
@@ -270,7 +271,7 @@ fn update_own_endpoint(config: &mut AgentConfig) -> bool {
         return false;
     }
 
-    tracing::info!("agent {} has moved from {known} to {}", config.id, config.endpoint);
+    log_info!("agent {} has moved from {known} to {}", config.id, config.endpoint);
     known.clone_from(&config.endpoint);
     true
 }

@@ -90,7 +90,7 @@ impl MemberProcess {
         let listener = tokio_listener(self.listener)?;
         let member = member::start(listener.into(), self.config).await;
         let member = member.map_err(|error| ServerProcessError::Member(Arc::new(error)))?;
-        tracing::info!("{} listens at {}", member.id(), member.url());
+        log_info!("{} listens at {}", member.id(), member.url());
 
         let failed = member.failed();
         let shutdown_requested = member.shutdown_requested();
@@ -103,7 +103,7 @@ impl MemberProcess {
             }
         };
 
-        tracing::info!("{} shuts down", member.id());
+        log_info!("{} shuts down", member.id());
         member.shutdown(mode).await;
         Ok(())
     }

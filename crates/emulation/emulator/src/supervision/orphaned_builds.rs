@@ -55,7 +55,7 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, worklist: &mut Wor
         return Ok(());
     }
 
-    tracing::debug!(?transactions, "cleaning up after a failed coordinator");
+    log_debug!("cleaning up after a failed coordinator transactions={transactions:?}");
     round.apply_all(&transactions)
 }
 

@@ -121,7 +121,7 @@ impl IdPool {
         let Some(end) = end else {
             if !self.error_logged {
                 self.error_logged = true;
-                tracing::error!("cannot reserve ids: {LATEST_ID} is not a valid number");
+                log_error!("cannot reserve ids: {LATEST_ID} is not a valid number");
             }
             return Ok(false);
         };

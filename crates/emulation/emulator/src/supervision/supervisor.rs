@@ -70,14 +70,14 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
             (supervisor, random) = match task.await {
                 Ok(result) => result?,
                 Err(error) => {
-                    tracing::error!(%error, "a round of the supervision panicked");
+                    log_error!("a round of the supervision panicked error={error}");
                     tokio::time::sleep(RESTART_DELAY).await;
                     // The supervisor was lost in the panic. `run` starts a new one, as it does for a new leadership.
                     return Err(LeadershipLost);
                 }
             };
             leadership.wait_for_commit().await?;
-            tracing::trace!(took = ?started.elapsed(), "round of the supervision");
+            log_trace!("round of the supervision took={:?}", started.elapsed());
         }
 
         wait(&leadership, &before, delay(&settings, started.elapsed())).await?;

@@ -65,7 +65,7 @@ pub(super) fn routes<S: MonitoredServer>() -> Routes<S> {
         // The emulator has no race control, so there is none to reset.
         .delete("/_admin/debug/raceControl", async |_, _| respond_true())
         .put("/_admin/debug/crash", async |server, _| {
-            tracing::warn!("{} crashes, as a client has requested", server.info().id);
+            log_warn!("{} crashes, as a client has requested", server.info().id);
             environment::crash().await;
 
             let message = "this server cannot crash without ending the program that it is a part of";
@@ -87,7 +87,7 @@ fn set(server: &impl MonitoredServer, request: &ApiRequest) -> ApiResult {
     // Tests often set a point on all servers, so a point for DB-servers is no problem on the other roles.
     if !DB_SERVER_POINTS.contains(&name.as_str()) {
         info.unsupported.activate(&unsupported_entry(&name));
-        tracing::warn!(
+        log_warn!(
             "the failure point {name:?} has no effect on the emulated server {}",
             info.id
         );

@@ -43,8 +43,6 @@ pub struct LogControl {
     on_change: Arc<dyn Fn(&TopicLevels) + Send + Sync>,
     #[debug(skip)]
     messages: LogMessages,
-    /// True if the owner of the process adds all events of `tracing` to `messages`.
-    has_process_log: bool,
 }
 
 impl LogControl {
@@ -56,11 +54,10 @@ impl LogControl {
             levels: Arc::new(Mutex::new(levels)),
             on_change: Arc::new(on_change),
             messages: LogMessages::default(),
-            has_process_log: false,
         }
     }
 
-    /// The last messages, which the owner of the process adds.
+    /// The last messages.
     pub fn messages(&self) -> &LogMessages {
         &self.messages
     }
@@ -68,28 +65,12 @@ impl LogControl {
     /// Uses a message buffer that already receives the log of the process.
     #[must_use]
     pub fn with_messages(self, messages: LogMessages) -> Self {
-        Self {
-            messages,
-            has_process_log: true,
-            ..self
-        }
+        Self { messages, ..self }
     }
 
     /// Returns whether the topic `agency` has at least this level.
     pub(crate) fn is_agency_enabled(&self, level: LogLevel) -> bool {
         level as u8 <= self.agency_level.load(Ordering::Relaxed)
-    }
-
-    /// Logs a message of the topic `agency` at the level `Debug` or `Trace`, and keeps it for clients.
-    pub(crate) fn log_agency_detail(&self, level: LogLevel, text: &str) {
-        if level == LogLevel::Trace {
-            tracing::trace!("{text}");
-        } else {
-            tracing::debug!("{text}");
-        }
-        if !self.has_process_log {
-            self.messages.add(level, "agency", text.to_owned());
-        }
     }
 
     /// The current levels.
@@ -115,7 +96,7 @@ impl LogControl {
 }
 
 impl Default for LogControl {
-    /// Levels that can be changed, and affect only the Raft trace.
+    /// The log of a server that has no process of its own.
     fn default() -> Self {
         Self::new(TopicLevels::default(), |_| {})
     }
@@ -147,7 +128,7 @@ async fn change_levels(control: &LogControl, request: &ApiRequest) -> ApiResult<
 
     let changes = Json::from(changes);
     let levels = control.change(|levels| apply(levels, &changes))?;
-    tracing::info!(%changes, "log levels changed");
+    log_info!("log levels changed changes={changes}");
     Ok(levels)
 }
 

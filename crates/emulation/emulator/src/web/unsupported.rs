@@ -88,7 +88,7 @@ impl UnsupportedRecorder {
         if let Some(folder) = &self.folder
             && let Err(error) = write(&record, folder)
         {
-            tracing::warn!("cannot write '{}': {error}", folder.join(FILE_NAME).display());
+            log_warn!("cannot write '{}': {error}", folder.join(FILE_NAME).display());
         }
     }
 }

@@ -186,7 +186,7 @@ fn status(agent: &Agent) -> Response {
 
 /// Requests the shutdown, which begins after this response.
 fn shut_down(agent: &Agent) -> Response {
-    tracing::info!("shutdown of agent {} requested", agent.config.id);
+    log_info!("shutdown of agent {} requested", agent.config.id);
     agent.shutdown_requested.send_replace(true);
     response::ok(&json!("OK"))
 }

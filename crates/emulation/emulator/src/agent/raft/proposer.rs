@@ -54,7 +54,7 @@ pub async fn run(raft: Raft, mut batches: mpsc::UnboundedReceiver<Batch>) {
         }
 
         if let Err(error) = raft.client_write(RaftCommand::Write(batch)).await {
-            tracing::debug!(%error, "transactions were not replicated");
+            log_debug!("transactions were not replicated error={error}");
         }
     }
 }

@@ -80,7 +80,7 @@ impl RaftTrace {
 
         let text = format!("{} {}", self.name(self.0.own_id), action());
         if is_enabled {
-            self.0.log.log_agency_detail(level, &text);
+            crate::server_log::write(level, format_args!("{text}"));
         }
         if let Some(host_log) = host_log {
             host_log.push(QueuedLine {

@@ -42,7 +42,7 @@ impl Coordinator {
             }
 
             if let Err(error) = self.advance_bootstrap(&tree, &mut placement, version).await {
-                tracing::warn!(%error, "a step of the bootstrap failed and will be retried");
+                log_warn!("a step of the bootstrap failed and will be retried error={error}");
             }
             self.wait_for_newer_tree(index).await;
         }

@@ -217,8 +217,8 @@ impl Coordinator {
             .delete_database(name)
             .when_equal(paths::plan_database(name), building);
         match self.write(removal).await {
-            Ok(done) => tracing::info!(name, done, "removed an unfinished database"),
-            Err(error) => tracing::error!(%error, name, "cannot remove an unfinished database"),
+            Ok(done) => log_info!("removed an unfinished database name={name:?} done={done:?}"),
+            Err(error) => log_error!("cannot remove an unfinished database error={error} name={name:?}"),
         }
     }
 

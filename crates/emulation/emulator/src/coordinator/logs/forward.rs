@@ -69,7 +69,7 @@ impl Coordinator {
     ) -> ApiResult<Option<Response>> {
         let tree = self.view().tree();
         let plan: LogPlan = from_value(planned_log(&tree, log)?).map_err(|error| {
-            tracing::warn!(%error, %log, "the Plan of a log is malformed");
+            log_warn!("the Plan of a log is malformed error={error} log={log}");
             no_leader()
         })?;
         let Some(leader) = plan.leader().and_then(|leader| tree.endpoint(&leader.server_id)) else {
@@ -96,7 +96,7 @@ impl Coordinator {
             Ok((status, body)) if is_not_leader(&plan, call, status, &body) => Ok(None),
             Ok((status, body)) => Ok(Some(response::value(status, &body))),
             Err(error) => {
-                tracing::debug!(%error, %log, "the leader of a log does not respond");
+                log_debug!("the leader of a log does not respond error={error} log={log}");
                 let detail = format!("the leader of log {log} does not respond");
                 Err(ApiError::with_detail(ErrorCode::ClusterBackendUnavailable, &detail))
             }

@@ -140,7 +140,7 @@ impl LogEngine {
                 batch.responses.into_iter().map(Some).collect()
             }
             failure => {
-                tracing::debug!(to = &**to, response = ?failure, "a DB-server accepts no entries");
+                log_debug!("a DB-server accepts no entries to={:?} response={failure:?}", &**to);
                 vec![None; sent.len()]
             }
         };

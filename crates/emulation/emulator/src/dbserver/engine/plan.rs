@@ -82,7 +82,7 @@ impl LogEngine {
                 Some(log) => {
                     changed.insert(log);
                 }
-                None => tracing::error!(%database, %id, "invalid log id in the Plan"),
+                None => log_error!("invalid log id in the Plan database={database} id={id}"),
             }
         }
 
@@ -117,7 +117,7 @@ impl LogEngine {
             Ok(plan) => plan,
             Err(error) => {
                 if self.invalid_plans.insert(name.clone()) {
-                    tracing::error!(log = %name, error = error.to_string(), "invalid log in the Plan");
+                    log_error!("invalid log in the Plan log={name} error={:?}", error.to_string());
                 }
                 return;
             }

@@ -27,7 +27,7 @@ impl LogEngine {
                     let _ = tokio::time::timeout(RETRY_DELAY, member.view.wait_for_index(next_index)).await;
                 }
                 failure => {
-                    tracing::debug!(?failure, "the agency did not apply a report");
+                    log_debug!("the agency did not apply a report failure={failure:?}");
                     tokio::time::sleep(RETRY_DELAY).await;
                 }
             }

@@ -284,7 +284,10 @@ impl LocalShard {
         while let Some(confirmation) = confirmations.join_next().await {
             let (accepted, id) = confirmation.map_err(|_| ShardRefusal::NotLeader)?;
             if accepted.is_none() {
-                tracing::warn!(shard = %self.name.shard, "dropping the follower {id}: it has not confirmed a write");
+                log_warn!(
+                    "dropping the follower {id}: it has not confirmed a write shard={}",
+                    self.name.shard
+                );
                 leadership.drop_follower(id);
                 self.context.dropped_followers.increment();
                 self.wake();

@@ -182,7 +182,7 @@ impl LocalShard {
     /// starts the next attempt right afterwards.
     async fn attempt_catch_up(self: Arc<Self>, follower: ServerId) -> ServerId {
         if self.catch_up(&follower).await.is_none() {
-            tracing::debug!(shard = %self.name.shard, "the follower {follower} has not caught up");
+            log_debug!("the follower {follower} has not caught up shard={}", self.name.shard);
             tokio::time::sleep(CATCH_UP_RETRY_DELAY).await;
         }
         follower

@@ -89,9 +89,9 @@ fn recover<T: Stored>(path: &Path) -> Result<(LogFile, StoreContents<T>)> {
         apply::<T>(&mut contents, text)
     })?;
     if let Some(offset) = replayed.torn_at() {
-        tracing::warn!(
-            path = %path.display(), offset,
-            "removed the last record of the journal, which was written incompletely"
+        log_warn!(
+            "removed the last record of the journal, which was written incompletely path={} offset={offset:?}",
+            path.display()
         );
     }
 

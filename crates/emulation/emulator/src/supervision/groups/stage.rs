@@ -59,7 +59,7 @@ impl GroupSupervisor {
 
             let (database, id) = name;
             if let Some(action) = decide(&database, &group, &servers, ids, round.random) {
-                tracing::debug!(%database, group = %id, ?action, "collection group");
+                log_debug!("collection group database={database} group={id} action={action:?}");
                 transactions.push(action.transaction(&database, &group.target));
             }
         }
@@ -79,7 +79,7 @@ impl GroupSupervisor {
 
         let known = self.errors.remove(name).unwrap_or_default();
         for error in errors.iter().filter(|error| !known.contains(error)) {
-            tracing::error!(%database, group = %id, "{error}");
+            log_error!("{error} database={database} group={id}");
         }
         if !errors.is_empty() {
             self.errors.insert(name.clone(), errors);

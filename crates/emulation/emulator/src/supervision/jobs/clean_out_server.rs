@@ -282,7 +282,7 @@ pub(crate) fn shrink_cluster(round: &mut Round<'_>, ids: &mut IdPool) -> RoundRe
     if let Some(server) = server_to_remove(&tree)
         && let Some(id) = ids.next_id()
     {
-        tracing::info!(server, job = id, "more DB-servers than requested, cleaning one out");
+        log_info!("more DB-servers than requested, cleaning one out server={server:?} job={id:?}");
         let job = json!({ "type": JobKind::CleanOutServer, "server": server });
         round.apply(Transaction::new().create_job(JobState::ToDo, id, round.now, job))?;
     }

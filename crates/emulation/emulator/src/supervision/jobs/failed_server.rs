@@ -62,7 +62,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
         return Ok(abortable.flat_map(|job| context.abort_other(&job, reason)).collect());
     }
 
-    tracing::info!(server, job = job.id, "starting the failover of a server");
+    log_info!("starting the failover of a server server={server:?} job={:?}", job.id);
     let mut started = create_subjobs(context, parameters)
         .transaction
         .lock_server(server, &job.id)
@@ -104,7 +104,7 @@ fn create_subjobs<'a>(context: &JobContext<'a>, parameters: &FailedServer) -> Jo
         } else {
             continue;
         };
-        tracing::info!(shard = shard.name, job = job.id, "created a {kind} job");
+        log_info!("created a {kind} job shard={:?} job={:?}", shard.name, job.id);
         start.add_shard_subjob(kind, &shard, subjob);
     }
 
@@ -191,11 +191,10 @@ fn start_replacement(
         planned.extend(choose_random(group.new_followers(), random));
     }
 
-    tracing::info!(
-        shard = shard.name,
-        job = job.id,
-        leader = new_leader,
-        "replacing a failed leader"
+    log_info!(
+        "replacing a failed leader shard={:?} job={:?} leader={new_leader:?}",
+        shard.name,
+        job.id
     );
     // Current must be unchanged: a leader that is only cut off from the supervision may still drop followers
     let started = job
@@ -251,11 +250,10 @@ pub(super) fn replace_follower(context: &JobContext<'_>, random: &mut StdRng) ->
     let group = shard.group();
     // It is left to an `addFollower` job to wait for a free server.
     let new = choose_random(group.new_followers(), random).ok_or("No server available.")?;
-    tracing::info!(
-        shard = shard.name,
-        job = job.id,
-        follower = new,
-        "replacing a failed follower"
+    log_info!(
+        "replacing a failed follower shard={:?} job={:?} follower={new:?}",
+        shard.name,
+        job.id
     );
 
     // The failed follower stays planned, as the last one, until its replacement is in sync.

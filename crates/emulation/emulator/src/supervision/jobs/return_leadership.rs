@@ -86,7 +86,7 @@ pub(crate) fn return_leadership(round: &mut Round<'_>, ids: &mut IdPool) -> Roun
             Err(EarlyExit::Wait) => continue,
             Err(EarlyExit::Finish(_)) => Transaction::new().delete(path),
             Err(EarlyExit::Fail(error)) => {
-                tracing::error!(path, error, "unreadable entry, removed");
+                log_error!("unreadable entry, removed path={path:?} error={error:?}");
                 Transaction::new().delete(path)
             }
             Ok(job) => {

@@ -94,7 +94,7 @@ fn discard_invalid(round: &mut Round<'_>, validated: &mut Tree) -> RoundResult {
 
             let job = Job::read(state, id, entry);
             if let Err(error) = job.check() {
-                tracing::error!(job = id, error, "invalid job, moved to Failed");
+                log_error!("invalid job, moved to Failed job={id:?} error={error:?}");
                 invalid.push(job.end(JobState::Failed, round.now, Some(error)));
             }
         }

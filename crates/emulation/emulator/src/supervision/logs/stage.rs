@@ -63,7 +63,7 @@ impl LogSupervisor {
             Ok(log) => log,
             Err(error) => {
                 if self.errors.get(name) != Some(&error) {
-                    tracing::error!(log = %name, %error, "skipping a replicated log");
+                    log_error!("skipping a replicated log log={name} error={error}");
                     self.errors.insert(name.clone(), error);
                 }
                 return Vec::new();
@@ -82,7 +82,7 @@ impl LogSupervisor {
 
         let decision = decide(&log, health, round.random);
         if let Some(action) = &decision.action {
-            tracing::debug!(log = %name, ?action, "replicated log");
+            log_debug!("replicated log log={name} action={action:?}");
         }
         transactions(&log, &decision, &round.timestamp())
     }

@@ -113,7 +113,7 @@ impl HealthMonitor {
             }
 
             if !assessment.is_first && !is_persisted(&record, tree.get(&path)) {
-                tracing::debug!(server = id, ?status, "health has changed");
+                log_debug!("health has changed server={id:?} status={status:?}");
                 let effect = status_effect(&tree, id, role, before, status);
                 // Without transactions the record stays outdated, so the next round tries again.
                 if let Some(transactions) = health_change(round, ids, &tree, id, &record, effect) {
@@ -131,13 +131,13 @@ impl HealthMonitor {
 
     fn log_missing_name_once(&mut self, id: &str) {
         if self.logged.insert(id.into()) {
-            tracing::info!(server = id, "no short name, health is not checked");
+            log_info!("no short name, health is not checked server={id:?}");
         }
     }
 
     fn log_unknown_prefix_once(&mut self, id: &str) {
         if self.logged.insert(id.into()) {
-            tracing::error!(server = id, "unknown prefix of the server id");
+            log_error!("unknown prefix of the server id server={id:?}");
         }
     }
 
@@ -179,7 +179,7 @@ impl HealthMonitor {
             || planned_servers(tree).all(|id| heartbeat(transient, id).is_some());
         if !self.is_ready && !self.waiting_logged {
             self.waiting_logged = true;
-            tracing::info!("waiting for heartbeats after a leadership change");
+            log_info!("waiting for heartbeats after a leadership change");
         }
         self.is_ready
     }
@@ -285,7 +285,7 @@ fn health_change(
         StatusEffect::None => {}
         StatusEffect::CreateFailedServerJob => {
             let job = ids.next_id()?;
-            tracing::info!(server = id, job, "the server has failed, created a job");
+            log_info!("the server has failed, created a job server={id:?} job={job:?}");
             round.agency.count_failed_server();
             transaction = transaction
                 .create_job(JobState::ToDo, job, round.now, failed_server_job(round, id))
@@ -350,7 +350,7 @@ fn removal(tree: &Tree, id: &str) -> Option<Transaction> {
         return None;
     }
 
-    tracing::info!(server = id, "removing a server without a heartbeat for a long time");
+    log_info!("removing a server without a heartbeat for a long time server={id:?}");
     let timestamp = format!("{}/Timestamp", paths::health(id));
     let transaction = Transaction::new()
         .delete_server(id)

@@ -168,14 +168,14 @@ pub(crate) async fn accept(listener: &TcpListener, config: ListenerConfig, conne
             Ok(accepted) => accepted,
             Err(error) => {
                 // The process is most likely out of file descriptors.
-                tracing::warn!(%error, "connection not accepted");
+                log_warn!("connection not accepted error={error}");
                 limiter.free_file_descriptor();
                 tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 continue;
             }
         };
         if let Err(error) = stream.set_nodelay(true) {
-            tracing::debug!(%error, "connection lost before its first request");
+            log_debug!("connection lost before its first request error={error}");
             continue;
         }
 
@@ -204,7 +204,7 @@ async fn serve_tls<S: ClientStream, E: std::error::Error + 'static>(
         Ok(stream) => serve(stream, connection, config).await,
         Err(error) => {
             let error: &dyn std::error::Error = &error;
-            tracing::debug!(error, "connection ended before its first request");
+            log_debug!("connection ended before its first request error={error:?}");
         }
     }
 }
@@ -272,7 +272,7 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
         }
     };
     if let Err(error) = result {
-        tracing::debug!(%error, "connection ended");
+        log_debug!("connection ended error={error}");
     }
 }
 

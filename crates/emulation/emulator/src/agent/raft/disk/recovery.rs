@@ -138,9 +138,10 @@ impl LogReplay {
 
         // A segment is created with its first frame, and synced before the next one is created.
         match file.torn_at() {
-            Some(offset) if is_last && file.has_frames() => tracing::warn!(
-                path = %path.display(), offset,
-                "removing an incomplete write at the end of the raft log, which was never acknowledged"
+            Some(offset) if is_last && file.has_frames() => log_warn!(
+                "removing an incomplete write at the end of the raft log, which was never acknowledged \
+                 path={} offset={offset:?}",
+                path.display()
             ),
             Some(_) => return Err(file.damaged("incomplete frame")),
             None if !file.has_frames() => return Err(file.damaged("the first frame is missing")),

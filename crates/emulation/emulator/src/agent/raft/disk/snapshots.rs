@@ -97,7 +97,7 @@ impl SnapshotFiles {
                 // Entries after this snapshot have been purged, so neither it nor an older one can be used.
                 Ok(_) => break,
                 Err(error @ DataDirectoryError::Damaged { .. }) => {
-                    tracing::error!(%error, "ignoring a damaged snapshot");
+                    log_error!("ignoring a damaged snapshot error={error}");
                     damage.get_or_insert(error);
                 }
                 Err(error) => return Err(error),
