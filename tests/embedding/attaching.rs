@@ -413,6 +413,8 @@ fn logs_are_searched_in_the_order_of_time() {
     // The third file does not exist, so its server is asked.
     let lines = "agent1 0.0, agent2 1.5, agent1 3.0; ";
     assert_eq!(host.eval_as::<String>(search).unwrap(), lines);
+    let partial = r#"cluster::search_logs("s1").partial.join(" ")"#;
+    assert_eq!(host.eval_as::<String>(partial).unwrap(), "agent3");
     own.act("agent3", &Action::KILL).unwrap();
     assert_eq!(host.eval_as::<String>(search).unwrap(), format!("{lines}agent3"));
 }

@@ -193,7 +193,7 @@ fn the_trace_is_switched_while_running_by_the_script_or_on_an_agent() {
 
     let script = r#"
         let response = cluster::current().find("agent2").request("GET", "/_admin/log/entries?upto=trace");
-        json::parse(response.body).messages.map(|entry| entry.message)
+        json::parse(response.body).messages.filter(|entry| entry.level != "INFO").map(|entry| entry.message)
     "#;
     let lines: Vec<&str> = records.iter().map(|record| record.message.as_str()).collect();
     assert_eq!(eval_json(&test.host, script), serde_json::json!(lines));

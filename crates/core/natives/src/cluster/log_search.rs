@@ -34,6 +34,13 @@ struct LogLine {
     text: String,
 }
 
+/// The matches in the log of one server.
+struct SearchedLog {
+    lines: Vec<LogLine>,
+    /// True if the server may have logged more than was searched.
+    is_partial: bool,
+}
+
 /// The response of `/_admin/log/entries`.
 #[derive(Deserialize)]
 struct Entries {
@@ -42,6 +49,7 @@ struct Entries {
 
 #[derive(Deserialize)]
 struct Entry {
+    id: Option<u64>,
     date: String,
     level: String,
     topic: String,
@@ -92,14 +100,16 @@ fn search_lines(run: &Run, mut file: impl BufRead, pattern: &Regex) -> Result<Ve
     }
 }
 
-/// Opens the log of a server; `None` unless it is known, on this machine, and permitted.
+/// Opens the log of a server; `None` unless it is known, on this machine, permitted, and in use.
 fn log_file(run: &Run, server: &Server) -> Option<impl BufRead> {
     let path = run.permitted_host_path(server.log_file.as_ref()?).ok()?;
-    path.open(OpenOptions::new().read(true)).ok().map(BufReader::new)
+    let mut file = BufReader::new(path.open(OpenOptions::new().read(true)).ok()?);
+    let is_empty = file.fill_buf().ok()?.is_empty();
+    if is_empty { None } else { Some(file) }
 }
 
 /// Searches the latest messages, which a server keeps in memory.
-fn search_entries(cluster: &Cluster, server: &Server, pattern: &Regex) -> Result<Vec<LogLine>> {
+fn search_entries(cluster: &Cluster, server: &Server, pattern: &Regex) -> Result<SearchedLog> {
     if server.state.is_down() {
         return Err(no_log(format!("it is {}", server.state)));
     }
@@ -111,23 +121,36 @@ fn search_entries(cluster: &Cluster, server: &Server, pattern: &Regex) -> Result
     }
 
     let Entries { messages } = serde_json::from_slice(&response.body).map_err(no_log)?;
+    // A server that keeps its messages has logged at least its start.
+    let first = messages
+        .first()
+        .ok_or_else(|| no_log("it keeps no messages in memory"))?;
+    // The memory of a process is lost in a restart, and arangod also shortens long messages.
+    let is_whole = cluster.backend().kind().is_in_process() && first.id == Some(0);
+
     let lines = messages.into_iter().map(|entry| LogLine {
         time: parse_timestamp(&entry.date),
         text: format!("{} {} {{{}}} {}", entry.date, entry.level, entry.topic, entry.message),
     });
-    Ok(lines.filter(|line| pattern.is_match(&line.text)).collect())
+    Ok(SearchedLog {
+        lines: lines.filter(|line| pattern.is_match(&line.text)).collect(),
+        is_partial: !is_whole,
+    })
 }
 
 /// Searches the log of each server, or says why it cannot.
-fn search_all(run: &Run, cluster: &Cluster, pattern: &Regex) -> Result<Vec<(String, Result<Vec<LogLine>>)>> {
+fn search_all(run: &Run, cluster: &Cluster, pattern: &Regex) -> Result<Vec<(String, Result<SearchedLog>)>> {
     // A log matters most when the agency is down.
     let servers = cluster.without_removed(cluster.servers_for_diagnosis().map_err(cluster_error)?);
     let results = run.control.environment().map_concurrently(servers, |server| {
-        let lines = match log_file(run, &server) {
-            Some(file) => search_lines(run, file, pattern),
+        let searched = match log_file(run, &server) {
+            Some(file) => search_lines(run, file, pattern).map(|lines| SearchedLog {
+                lines,
+                is_partial: false,
+            }),
             None => search_entries(cluster, &server, pattern),
         };
-        (server.name, lines)
+        (server.name, searched)
     });
     run.control.check_run()?;
     Ok(results)
@@ -139,19 +162,20 @@ pub mod natives {
     ///
     /// `cluster.search_logs(pattern: string, options?: map) -> map`
     ///
-    /// Returns `lines` and `unasked`. Each of the `lines` is a map with the name of its `server`, its `time` in Unix
-    /// seconds or `()`, and its `text`; the earliest comes first. `unasked` has the names of the servers whose log
-    /// could not be searched, and a warning says why.
+    /// Returns `lines`, `unasked` and `partial`. Each of the `lines` is a map with the name of its `server`, its `time`
+    /// in Unix seconds or `()`, and its `text`; the earliest comes first. `unasked` has the names of the servers whose
+    /// log could not be searched, or that keep none, and a warning says why. `partial` has the names of those of which
+    /// only the latest lines were searched. So no match proves something only if both are empty.
     /// A log file is searched whole if it is known and can be read, without the files of earlier rotations. Any other
-    /// server is asked, for up to 5 s, and has only its latest messages. Servers inside this process log next to
-    /// nothing.
+    /// server is asked, for up to 5 s, and has its latest 2,048 messages. For a server inside this process, that is its
+    /// whole log until it has written more.
     /// Option `timeout: seconds`: limits the whole call.
     /// Errors: `regex.syntax`; those of `cluster::servers`.
     ///
     /// ```rhai
     /// cluster::find("dbserver1").kill();
     /// let found = cluster::search_logs("(?i)fatal");
-    /// assert::equal(found, #{ lines: [], unasked: ["dbserver1"] });
+    /// assert::equal(found, #{ lines: [], unasked: ["dbserver1"], partial: [] });
     /// ```
     fn search_logs(run: &Run, cluster: &mut Cluster, pattern: &str, options: CallOptions) -> Result<Map> {
         let pattern = cached_regex(run, pattern)?;
@@ -159,10 +183,16 @@ pub mod natives {
 
         let mut found = Vec::new();
         let mut unasked = Array::new();
+        let mut partial = Array::new();
         for (server, result) in results {
             let server = ImmutableString::from(server);
             match result {
-                Ok(lines) => found.extend(lines.into_iter().map(|line| (server.clone(), line))),
+                Ok(SearchedLog { lines, is_partial }) => {
+                    found.extend(lines.into_iter().map(|line| (server.clone(), line)));
+                    if is_partial {
+                        partial.push(server.into());
+                    }
+                }
                 Err(error) if error.kind().starts_with("limit.") => return Err(error),
                 Err(error) => {
                     let warning = format!("cannot search the log of {server}: {}", error.message());
@@ -185,6 +215,7 @@ pub mod natives {
         Ok(map_of([
             ("lines", lines.collect::<Array>().into()),
             ("unasked", unasked.into()),
+            ("partial", partial.into()),
         ]))
     }
 }
