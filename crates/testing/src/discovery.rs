@@ -10,13 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use agencysh_js::loader::PortHeader;
-use agencysh_js::loader::own_manager::{self, ManagerFile};
 use agencysh_js::loader::tokens::{required_name, tokens};
 use agencysh_os::atomic_file::parent_folder;
 use agencysh_runtime::script::file_kind::{
     Classification, FileKind, Uncertainty, classify_file, follow_forwarder, text_of,
 };
-use agencysh_runtime::script::paths::{has_extension, shortest_path};
+use agencysh_runtime::script::paths::has_extension;
 pub use agencysh_runtime::script::walk::WalkError as DiscoveryError;
 use agencysh_runtime::script::walk::{Found, LinkedFolders, Walk};
 use agencysh_runtime::script::{ScriptError, ScriptFileError, read_script, read_script_bytes, read_script_lossy};
@@ -105,31 +104,7 @@ pub fn find_files(paths: &[PathBuf], settings_of: SettingsOf<'_>) -> Result<Foun
         )
     });
     notes.extend(of_modules);
-    notes.extend(unused_managers(&files, settings_of));
     Ok(FoundFiles { files, notes })
-}
-
-/// Returns a note for each `agency.js` that suites do not get, although it is on their module path.
-fn unused_managers(files: &[PathBuf], settings_of: SettingsOf<'_>) -> BTreeSet<String> {
-    let mut of_folder = BTreeMap::new();
-    let mut notes = BTreeSet::new();
-    for file in files {
-        let manager = of_folder
-            .entry(file.parent())
-            .or_insert_with(|| own_manager::find(&settings_of(parent_folder(file)).module_path));
-        let Some(ManagerFile::OfFramework(manager)) = manager else {
-            continue;
-        };
-
-        let note = format!(
-            "note: suites get the bundled agencyMgr, because {} needs ArangoDB's framework",
-            shortest_path(manager).display()
-        );
-        if !notes.contains(&note) && classify(file).is_ok_and(|file| file.uses_framework) {
-            notes.insert(note);
-        }
-    }
-    notes
 }
 
 /// Checks that a file which a search has found may be executed.

@@ -167,6 +167,11 @@ impl Harness {
         // Cargo passes a filter to all test programs, and nextest runs each test on its own.
         let succeeded = run.succeeded() || (filtered_out > 0 && run.is_clean());
 
+        if host.builder.context.notes.is_none() {
+            for notice in lock(&runner.notices).iter() {
+                writeln!(lock(&reporter.output), "{notice}")?;
+            }
+        }
         self.write_totals(*lock(&reporter.output), &run, succeeded, filtered_out)?;
         Ok(succeeded)
     }

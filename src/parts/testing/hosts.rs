@@ -14,7 +14,9 @@ use agencysh_natives::system::env::{EnvironmentVariables, TARGET_VARIABLES};
 use agencysh_natives::testing::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
+use agencysh_runtime::OutputSink;
 use agencysh_runtime::library::Catalogue;
+use agencysh_runtime::log::NoticeSink;
 use agencysh_runtime::script::paths::is_javascript;
 use agencysh_testing::{
     CapturedOutput, ClusterRequirements, Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode,
@@ -29,6 +31,20 @@ use crate::host::call::Callee;
 use crate::host::debugging::PausedFailures;
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 use crate::parts::CATALOGUE;
+
+impl TestRunner {
+    /// Returns a sink that passes each notice to the notes of `builder`, unless another file has given it before.
+    fn notice_sink(&self, builder: &HostBuilder) -> OutputSink {
+        let given = Arc::clone(&self.notices);
+        let notes = builder.context.notes.clone();
+        Arc::new(move |line| {
+            let is_new = lock(&given).insert(line.to_owned());
+            if is_new && let Some(notes) = &notes {
+                notes(line);
+            }
+        })
+    }
+}
 
 impl HostFactory for TestRunner {
     fn catalogue(&self) -> &'static Catalogue {
@@ -56,10 +72,17 @@ impl HostFactory for TestRunner {
             target: self.target.clone(),
             requirements: request.requirements.clone(),
         });
+        let notice_sink = self.notice_sink(&builder);
         let recording = RecordingHost {
             origin,
             ..RecordingHost::build(builder)?
         };
+        recording
+            .host
+            .context
+            .extension::<NoticeSink>()
+            .0
+            .get_or_init(|| notice_sink);
 
         if self.accepts_any_namespace {
             recording.declare_namespaces_of(file)?;

@@ -1,9 +1,10 @@
 //! Runs test files in hosts.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
+use std::sync::{Arc, Mutex};
 
 use agencysh_control::{WAIT_HOOK_INTERVAL, random_seed};
 use agencysh_testing::{HostFactory, Observer, Runner, Selection, TestRun, TestSettings};
@@ -31,6 +32,8 @@ pub(crate) struct TestRunner {
     /// The first seed.
     seed: u64,
     pub(crate) cancel: TestRunCancelHandle,
+    /// The notices that its files have given so far. Each is shown once.
+    pub(super) notices: Arc<Mutex<BTreeSet<String>>>,
 }
 
 /// Settings of one test file.
@@ -59,6 +62,7 @@ impl TestRunner {
             settings,
             seed,
             cancel: TestRunCancelHandle::default(),
+            notices: Arc::default(),
         }
     }
 

@@ -78,6 +78,19 @@ pub type LogFunction = Arc<dyn Fn(&LogRecord) + Send + Sync>;
 #[derive(Clone, Default)]
 pub struct LogSink(pub Option<LogFunction>);
 
+/// Receives the notices of a run in place of its notes.
+#[derive(Default)]
+pub struct NoticeSink(pub std::sync::OnceLock<crate::OutputSink>);
+
+/// Writes a note that the user has to see even if the run succeeds. The test runner, which shows the output of a test
+/// only after a failure, passes these on.
+pub fn notice(run: &Run, line: &str) {
+    match run.extension::<NoticeSink>().0.get() {
+        Some(sink) => sink(line),
+        None => run.note(line),
+    }
+}
+
 /// Logs a message if its level is enabled.
 pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result<()> {
     let sink = run.extension::<LogSink>();

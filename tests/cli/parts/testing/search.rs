@@ -100,4 +100,21 @@ fn suites_get_the_agency_manager_on_the_module_path() {
     let result = run(own);
     assert_contains(&result.stdout, "0 passed, 2 failed");
     assert_eq!(result.stderr.matches("needs ArangoDB's framework").count(), 1);
+
+    folder.file("uses.js", "global.instanceManager.agencyMgr.set('a', 1);");
+    folder.file("uses_test.rhai", "fn test_a() { js::require(`./uses`); }");
+    folder.file("idle.js", "print(1);");
+    for (args, count) in [
+        (&["test", "--seeds", "2", "uses_test.rhai"][..], 1),
+        (&["run", "uses.js"], 1),
+        (&["run", "idle.js"], 0),
+    ] {
+        let result = crate::support::agencysh_in(&folder, &[&["--module-path", "modules"], args].concat());
+        assert_eq!(result.code, Some(0), "{result:?}");
+        assert_eq!(
+            result.stderr.matches("testutils/agency.js needs").count(),
+            count,
+            "{result:?}"
+        );
+    }
 }

@@ -7,7 +7,9 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use agencysh_runtime::NativeContext;
+use agencysh_runtime::log::notice;
 use agencysh_runtime::script::abort;
+use agencysh_runtime::script::paths::shortest_path;
 use rhai::Dynamic;
 
 use crate::functions::function::call;
@@ -33,7 +35,7 @@ pub fn installed(run: &NativeContext) -> Option<Dynamic> {
 }
 
 /// A file `@arangodb/testutils/agency.js`, or its port.
-pub enum ManagerFile {
+enum ManagerFile {
     /// A team's own.
     Own(PathBuf),
     /// ArangoDB's, which needs its framework.
@@ -41,7 +43,7 @@ pub enum ManagerFile {
 }
 
 /// Looks for the file in the directories of a module path. A team's own counts even if ArangoDB's comes first.
-pub fn find(module_path: &[PathBuf]) -> Option<ManagerFile> {
+fn find(module_path: &[PathBuf]) -> Option<ManagerFile> {
     let mut of_framework = None;
     for folder in module_path {
         let spellings = ["js", "rhai"].map(|extension| folder.join(MODULE).with_extension(extension));
@@ -57,7 +59,8 @@ pub fn find(module_path: &[PathBuf]) -> Option<ManagerFile> {
     of_framework.map(ManagerFile::OfFramework)
 }
 
-/// Replaces the member `agencyMgr` of `instance_manager`, once for each host.
+/// Replaces the member `agencyMgr` of `instance_manager`, once for each host. If it stays ours although there is a
+/// file, a note says so.
 ///
 /// # Errors
 /// Ends the run if the file cannot be used. A `catch` must not let tests pass with another manager.
@@ -67,8 +70,18 @@ pub(super) fn install(ctx: &Call, instance_manager: &Dynamic) -> Result<()> {
         return Ok(());
     }
     let (resolver, _) = caller_of(ctx)?;
-    let Some(ManagerFile::Own(file)) = find(&resolver.directories().module_path) else {
-        return Ok(());
+    let file = match find(&resolver.directories().module_path) {
+        Some(ManagerFile::Own(file)) => file,
+        Some(ManagerFile::OfFramework(file)) => {
+            let file = shortest_path(&file);
+            let note = format!(
+                "note: agencyMgr is the bundled one, because {} needs ArangoDB's framework",
+                file.display()
+            );
+            notice(run_of(ctx)?.as_ref(), &note);
+            return Ok(());
+        }
+        None => return Ok(()),
     };
 
     replace_manager(ctx, &file, instance_manager).map_err(|error| {
