@@ -153,6 +153,7 @@ impl Host {
             } else {
                 error = self.interpreter.sources.with_original_locations(error);
             }
+            error.is_abort = true;
             return Err(HostError::from(error));
         }
 
@@ -168,7 +169,13 @@ impl Host {
                 value: value.flatten(),
                 has_exited: false,
             }),
-            Err(error) => Err(self.explain_error(&error, name)),
+            Err(error) => {
+                let mut explained = self.explain_error(&error, name);
+                // `eval` lets a script catch a syntax error.
+                let inner = error.unwrap_inner();
+                explained.error.is_abort = !inner.is_catchable() && !matches!(inner, EvalAltResult::ErrorParsing(..));
+                Err(explained)
+            }
         }
     }
 }

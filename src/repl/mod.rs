@@ -372,7 +372,8 @@ fn read_unedited(prompt: &str, helper: &LineHelper) -> rustyline::Result<String>
 
 /// Runs each statement on stdin as soon as it is complete, as arangosh does with a pipe.
 ///
-/// An entry that fails makes the exit code a failure. It stops the later ones only if it was to leave the server.
+/// An entry that fails makes the exit code a failure. It stops the later ones only if it was to leave the server, or if
+/// no script could have caught its error.
 pub(crate) fn run_piped(
     options: &GlobalOptions,
     args: &ReplArgs,
@@ -387,6 +388,10 @@ pub(crate) fn run_piped(
     let mut runner = EntryRunner::new(options, Rc::clone(&session), probe, target);
     if !args.no_init && runner.run_init_file().is_break() {
         return Ok(runner.code);
+    }
+    if runner.has_aborted {
+        output::note("note: the input is skipped, since the startup file was aborted; --no-init leaves that out");
+        return Ok(ExitCode::FAILED);
     }
     let target = session.borrow().host().context.extension::<ArangoTarget>();
     if target.excursion().is_some() {
@@ -414,6 +419,10 @@ pub(crate) fn run_piped(
         match next {
             ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_move => {
                 output::note("note: the rest of the input is skipped, since it may be meant for another server");
+                break;
+            }
+            ControlFlow::Continue(()) if runner.has_aborted => {
+                output::note("note: the rest of the input is skipped, since it may rely on the aborted entry");
                 break;
             }
             ControlFlow::Continue(()) => {}

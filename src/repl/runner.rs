@@ -20,7 +20,7 @@ use super::{completion, pasted, tokens};
 use crate::console::args::connection::TargetSummary;
 use crate::console::language::{PromptLanguage, PromptSession, Refusal, TranslatedEntry};
 use crate::console::{ExitCode, GlobalOptions, Reporter, interrupt, output, run};
-use crate::host::{HostError, RunResult, TargetProbe};
+use crate::host::{HostError, RunResult, ScriptError, TargetProbe};
 
 /// Precedes each line when the translation of an entry is shown.
 pub(super) const TRANSLATION_PROMPT: &str = "rhai> ";
@@ -56,6 +56,8 @@ pub(super) struct EntryRunner<'o> {
     pub(super) code: ExitCode,
     /// Set if that code only says that a report has found problems in the cluster.
     pub(super) has_only_findings: bool,
+    /// Set once an entry has ended in a way that no script could have caught.
+    pub(super) has_aborted: bool,
     /// Duration of the last entry.
     pub(super) last_duration: Duration,
 }
@@ -85,6 +87,7 @@ impl<'o> EntryRunner<'o> {
             has_continued: false,
             code: ExitCode::OK,
             has_only_findings: false,
+            has_aborted: false,
             last_duration: Duration::ZERO,
         }
     }
@@ -439,6 +442,7 @@ impl<'o> EntryRunner<'o> {
             }
             Err(error) => {
                 self.code = ExitCode::FAILED;
+                self.has_aborted |= is_abort(&error.error);
                 if error.is_interrupted() {
                     // The terminal has printed ^C in this line.
                     output::eprintln("");
@@ -448,6 +452,14 @@ impl<'o> EntryRunner<'o> {
         }
         ControlFlow::Continue(())
     }
+}
+
+/// Returns whether agencysh has ended or refused an entry. arangosh might have run it to its end.
+fn is_abort(error: &ScriptError) -> bool {
+    error.is_abort
+        || error.prevented_start
+        || error.kind == "port.unsupported"
+        || error.stop.as_ref().is_some_and(|stop| stop.ends_run())
 }
 
 /// Adds a hint if `code` starts with an unknown name that would be a command with a colon, such as `status`.

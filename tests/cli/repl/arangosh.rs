@@ -236,3 +236,27 @@ fn an_entry_gets_the_warnings_of_a_script() {
         assert_eq!(repl.run(entry).contains("warning.lost_change"), is_lost, "{entry}");
     }
 }
+
+#[test]
+fn a_pipe_goes_on_only_after_an_error_that_a_script_could_catch() {
+    let folder = Folder::new();
+    let arangosh = folder.install_program("arangosh");
+    for (entry, goes_on) in [
+        ("throw new Error('no');", true),
+        ("missing();", true),
+        ("var x = ;", true),
+        ("var fail = 0, dryRun = true;", false),
+        ("new Proxy({}, {});", false),
+        ("try { eval('new Proxy({}, {})'); } catch (error) {}", false),
+    ] {
+        let mut command = assert_cmd::Command::new(&arangosh);
+        command.env("HOME", folder.path()).args(["--server.endpoint", "none"]);
+        let result = crate::support::output_of(command.write_stdin(format!("{entry}\nprint(6 * 7);\n")));
+        assert_eq!(result.code, Some(1), "{entry}: {result:?}");
+        assert_eq!(
+            result.stdout.lines().any(|line| line == "42"),
+            goes_on,
+            "{entry}: {result:?}"
+        );
+    }
+}

@@ -174,6 +174,8 @@ pub struct ScriptError {
     pub stop: Option<Stop>,
     /// True if a check has found the error, so that the script was not started.
     pub prevented_start: bool,
+    /// True if it has ended the run in a way that no `catch` could have prevented. For a stop, see `stop`.
+    pub is_abort: bool,
     /// The serial number that the run gave the error. It stays the same if a script catches and rethrows the error.
     pub id: Option<ErrorId>,
     /// The original of `cause`, if that is an error of the embedding program.
