@@ -251,13 +251,25 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches) -> clap::error::Result<ExitC
     let name = matches.subcommand_name().unwrap_or_default();
     // The run consumes the options, and fills in this shared cell.
     let used_seed = cli.options.connection.used_seed();
-    let tokens = cli.options.tokens.clone();
+    let mut tokens = cli.options.tokens.clone();
     let has_seed = cli.options.connection.seed.is_some();
     let target = cli.options.connection.configured_target(RunKind::Script, &[]);
 
+    // Only the script knows which of its arguments are secrets.
+    let selected = selected.transpose()?;
+    let mut has_script_arguments = false;
+    if let Some(Command::Run { file, arguments, .. }) = &selected {
+        let script = tokens
+            .iter()
+            .skip(1)
+            .position(|token| token.words == [file.as_os_str()]);
+        tokens.truncate(script.map_or(1, |position| position + 2));
+        has_script_arguments = !arguments.is_empty();
+    }
+
     let code = match cli.options.front_end.scripts.clone() {
         Some(scripts) => (scripts.run)(&repl::pause::enable(cli.options, PausedFailures::None)),
-        None => dispatch(cli, name, selected.transpose()?),
+        None => dispatch(cli, name, selected),
     };
     // `test` reports the seed of each file itself.
     if let Some(seed) = *agencysh_runtime::lock(&used_seed)
@@ -267,6 +279,11 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches) -> clap::error::Result<ExitC
     {
         let arguments = [target, secrets::masked_arguments(&tokens)].concat();
         output::note(&seed_note(name, seed, has_seed, &arguments));
+        if has_script_arguments && !has_seed {
+            output::note(
+                "note: add the script's arguments to that command; they are not shown, as they may be secrets",
+            );
+        }
     }
     Ok(code)
 }

@@ -105,8 +105,23 @@ fn assert_run_is_repeated(first: &ProgramOutput) {
 fn a_failed_run_that_has_drawn_numbers_names_its_seed_without_a_simulation() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "throw random::digits(20);");
-    assert_run_is_repeated(&agencysh(&["run", "--embedded=1", &script, "word"]));
+    assert_run_is_repeated(&agencysh(&["run", "--embedded=1", &script]));
     assert_run_is_repeated(&agencysh(&[&script]));
+}
+
+#[test]
+fn the_note_on_the_seed_leaves_out_the_arguments_of_the_script() {
+    let folder = Folder::new();
+    let script = folder.file("a.rhai", "throw random::digits(20);");
+    for args in [
+        &["run", "--embedded=1", &script, "walnut"][..],
+        &[&script, "--", "--key=walnut"],
+        &["run", "--", &script, "walnut", "--", "walnut"],
+    ] {
+        let stderr = agencysh(args).stderr;
+        assert!(!stderr.contains("walnut"), "{stderr}");
+        assert!(stderr.contains("a.rhai\nnote: add the script's arguments"), "{stderr}");
+    }
 }
 
 #[test]
