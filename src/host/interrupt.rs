@@ -65,10 +65,13 @@ impl InterruptHandle {
         is_cleaning_up
     }
 
-    /// Why the current run has to end, if it has to.
+    /// Why the current run has to end now, if it has to. A cleanup in any of its tasks puts that off.
     #[cfg(feature = "cli")]
     pub(crate) fn stop_reason(&self) -> Option<Stop> {
-        self.control.check_run().err()
+        self.control
+            .check_run()
+            .err()
+            .filter(|_| !self.control.is_task_cleaning_up())
     }
 }
 

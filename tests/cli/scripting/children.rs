@@ -115,3 +115,26 @@ fn the_error_of_a_second_client_reaches_its_parent() {
         "another owner",
     );
 }
+
+/// No program ends before all of them have their signal, or else is killed.
+#[cfg(target_os = "linux")]
+#[test]
+fn the_children_of_stopped_tasks_get_their_signals_together() {
+    const PROGRAM: &str = "trap 'touch signaled.$1; until [ $(ls signaled.* | wc -l) = 4 ]; do sleep .05; done
+        touch ended.$1; exit' TERM
+        touch ready.$1; for round in $(seq 1200); do sleep .1; done";
+    const SCRIPT: &str = "
+        let client = |n| || errors::finally(|| process::run(`sh`, [`client.sh`, n]), || fs::write(`cleaned.${n}`, ``));
+        let is_ready = || [1, 2, 3, 4].all(|n| fs::exists(`ready.${n}`));
+        let fail = || { while !is_ready.call() { sleep(0.01); } throw `enough`; };
+        task::all([client.call(1), client.call(2), || task::all([client.call(3), client.call(4)]), fail]);";
+
+    let folder = Folder::new();
+    folder.file("client.sh", PROGRAM);
+    assert_exit(&agencysh_in(&folder, &["eval", SCRIPT]), 1, "enough");
+    for name in ["ended", "cleaned"] {
+        for n in 1..=4 {
+            assert!(folder.path().join(format!("{name}.{n}")).exists(), "{name}.{n}");
+        }
+    }
+}

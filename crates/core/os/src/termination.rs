@@ -1,62 +1,82 @@
 //! Ends a program together with the programs that it has started.
 
+use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getsid};
 
-use crate::POLL_INTERVAL;
 use crate::foreign_process::ForeignProcess;
 use crate::proc_stat::ProcessStat;
+use crate::{POLL_INTERVAL, fiber};
 
-/// Sends SIGTERM to children and to their descendants, and SIGKILL to those that are left after `grace`.
-///
-/// A shell does not pass a signal on to the command for which it waits, and a child's process group is usually our
-/// own. So the descendants are looked up one by one, which needs Linux. Those with a session of their own are spared.
-/// The caller must not reap the children meanwhile, so that their ids cannot be reused.
-pub fn terminate_trees(children: &[Pid], grace: Duration) {
-    let mut running: Vec<_> = children
-        .iter()
-        .flat_map(|child| tree_of(*child))
-        .filter_map(|pid| Some((pid, ForeignProcess::find(pid)?)))
-        .collect();
+/// Children and their descendants, which have been asked to end.
+#[must_use = "processes that ignore SIGTERM are only killed by `finish`"]
+#[derive(Debug)]
+pub struct Termination(Vec<ForeignProcess>);
 
-    for signal in [Signal::SIGTERM, Signal::SIGKILL] {
-        for (pid, _) in &running {
+impl Termination {
+    /// Sends SIGTERM to children and to their descendants.
+    ///
+    /// A shell does not pass a signal on to the command for which it waits, and a child's process group is usually our
+    /// own. So the descendants are looked up one by one, which needs Linux. Those with a session of their own are
+    /// spared. The caller must not reap the children during this call, so that their ids cannot be reused.
+    pub fn begin(children: &[Pid]) -> Self {
+        let trees = with_descendants(children);
+        let termination = Self(trees.into_iter().filter_map(ForeignProcess::find).collect());
+        termination.send(Signal::SIGTERM);
+        termination
+    }
+
+    /// Waits for their end, and sends SIGKILL to those that are left after `grace`. Other fibers run meanwhile.
+    pub fn finish(mut self, grace: Duration) {
+        self.wait(grace);
+        self.send(Signal::SIGKILL);
+        self.wait(grace);
+    }
+
+    fn send(&self, signal: Signal) {
+        for ForeignProcess { pid, .. } in &self.0 {
             // The process may have ended by itself. One that is stopped has to continue in order to end.
             let _ = kill(*pid, signal).and_then(|()| kill(*pid, Signal::SIGCONT));
         }
+    }
 
+    fn wait(&mut self, timeout: Duration) {
         let start = Instant::now();
-        while !running.is_empty() && start.elapsed() < grace {
-            std::thread::sleep(POLL_INTERVAL);
-            running.retain(|(_, process)| process.status().is_some());
+        while !self.0.is_empty() && start.elapsed() < timeout {
+            fiber::sleep(POLL_INTERVAL);
+            self.0.retain(|process| process.status().is_some());
         }
     }
 }
 
-/// A process, and its descendants in the same session.
-fn tree_of(root: Pid) -> Vec<Pid> {
-    let session = getsid(Some(root));
-    let Ok(entries) = std::fs::read_dir("/proc") else {
-        return vec![root];
-    };
+/// Processes, and the descendants that each has in its own session.
+fn with_descendants(roots: &[Pid]) -> Vec<Pid> {
+    let mut found = roots.to_vec();
+    if found.is_empty() {
+        return found;
+    }
 
-    // The processes of the session, each with its parent.
-    let mut members = Vec::new();
-    for entry in entries.flatten() {
-        if let Ok(pid) = entry.file_name().to_string_lossy().parse().map(Pid::from_raw)
-            && getsid(Some(pid)) == session
-            && let Some(stat) = ProcessStat::of(pid.as_raw())
+    let mut children: HashMap<Pid, Vec<Pid>> = HashMap::new();
+    for entry in std::fs::read_dir("/proc").into_iter().flatten().flatten() {
+        if let Ok(pid) = entry.file_name().to_string_lossy().parse()
+            && let Some(stat) = ProcessStat::of(pid)
         {
-            members.push((pid, Pid::from_raw(stat.parent)));
+            children
+                .entry(Pid::from_raw(stat.parent))
+                .or_default()
+                .push(Pid::from_raw(pid));
         }
     }
 
-    // Move each process whose parent is in the tree into the tree, until there is none.
-    let mut tree = vec![root];
-    while let Some(index) = members.iter().position(|(_, parent)| tree.contains(parent)) {
-        tree.push(members.swap_remove(index).0);
+    // The search is breadth-first, and the processes from `next` on are its queue.
+    let mut next = 0;
+    while let Some(&parent) = found.get(next) {
+        let session = getsid(Some(parent));
+        let own = children.remove(&parent).unwrap_or_default();
+        found.extend(own.into_iter().filter(|child| getsid(Some(*child)) == session));
+        next += 1;
     }
-    tree
+    found
 }

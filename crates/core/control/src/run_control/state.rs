@@ -236,6 +236,12 @@ impl RunState {
         matches!(self.grace, Grace::Until { end, real_end } if now < end && Instant::now() < real_end)
     }
 
+    /// Returns whether some task is in a cleanup that may still go on.
+    pub(super) fn has_task_in_grace_period(&self, now: Instant) -> bool {
+        let is_open = matches!(self.grace, Grace::Until { end, real_end } if now < end && Instant::now() < real_end);
+        is_open && self.tasks.values().any(|limits| limits.cleanup_start.is_some())
+    }
+
     /// Records that the run's deadline has passed, and returns the most severe reason to stop: that of the run or the
     /// task, then the script's deadline, then the timeout of the operation.
     pub(super) fn check(&mut self, now: Instant) -> Result<(), Stop> {

@@ -68,6 +68,11 @@ impl RunControl {
         });
     }
 
+    /// Returns whether the run has been stopped, but one of its tasks is using the grace period for a cleanup.
+    pub fn is_task_cleaning_up(&self) -> bool {
+        lock(&self.inner.state).has_task_in_grace_period(self.environment().now())
+    }
+
     /// The number of tasks that have begun and not ended.
     pub fn task_count(&self) -> usize {
         lock(&self.inner.state).tasks.len()

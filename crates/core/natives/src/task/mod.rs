@@ -39,8 +39,8 @@ pub(crate) mod natives {
     ///
     /// No other task runs while one computes, loads a module, is inside a cell's `modify`, reads the standard input,
     /// calls a function of the embedding program, or pauses at a breakpoint. The same holds for starting a cluster, as
-    /// the first request of a run may, for shutting it down, for `dump::if_not_yet`, and for ending the child of a
-    /// cancelled task. In a simulation it also holds for waits in real time, such as those for a file.
+    /// the first request of a run may, for shutting it down, and for `dump::if_not_yet`. In a simulation it also holds
+    /// for waits in real time, such as those for a file.
     /// Errors: the first one of a task; `test.unused_predicate` if a task returns a function, which has then not run;
     /// `argument.type` (10); `limit.tasks`; `limit.address_space`.
     ///

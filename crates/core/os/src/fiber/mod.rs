@@ -124,6 +124,14 @@ impl Waiter {
     }
 }
 
+/// Lets the fibers run that are ready, on whichever clock. No time passes in a simulation.
+pub fn yield_now() {
+    let clock = RUNNING.with_borrow(|running| running.as_ref().map(|fiber| fiber.clock));
+    if let Some(waiter) = clock.and_then(Waiter::on) {
+        waiter.yield_now();
+    }
+}
+
 /// Sleeps in real time.
 pub fn sleep(duration: Duration) {
     let Some(waiter) = Waiter::on(Clock::Real) else {

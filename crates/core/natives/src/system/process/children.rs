@@ -3,15 +3,15 @@
 //! Only children that were started here are waited for, since a program that embeds the host may have others. Signals
 //! are sent while the table is locked, and only to children that have not been reaped, so they never hit a reused pid.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{PipeReader, PipeWriter};
 use std::sync::{Arc, Condvar, Mutex};
 use std::thread::JoinHandle;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agencysh_control::RunControl;
-use agencysh_os::termination::terminate_trees;
-use agencysh_os::{LockGuard, POLL_INTERVAL};
+use agencysh_os::termination::Termination;
+use agencysh_os::{LockGuard, POLL_INTERVAL, fiber};
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
@@ -27,6 +27,10 @@ const MONITOR_REASON: &str = "a monitored process has ended";
 
 /// The time between SIGTERM and SIGKILL when a run is stopped. The command line waits 3 s for a built-in function.
 const TERMINATION_GRACE: Duration = Duration::from_secs(2);
+
+/// The turns that other tasks get to ask for the end of their children, too. A stop reaches one more level of nested
+/// tasks in each turn.
+const TURNS_BEFORE_TERMINATION: usize = 8;
 
 /// The signals by which a script means to end a child.
 const KILLING_SIGNALS: [Signal; 7] = [
@@ -148,6 +152,10 @@ impl Child {
 #[derive(Debug, Default)]
 pub(super) struct ChildTable {
     children: BTreeMap<INT, Child>,
+    /// The children that are to be terminated, and have not got their signal yet.
+    unsignaled: Vec<INT>,
+    /// Those of them whose programs may still be running, with or without a signal.
+    terminating: BTreeSet<INT>,
     /// Ends the thread that waits for children.
     is_closed: bool,
 }
@@ -169,6 +177,18 @@ impl ChildTable {
     /// Updates all children; returns whether any is still alive.
     fn update_states(&mut self) -> bool {
         self.iter().any(|child| !child.state.has_ended())
+    }
+
+    /// Sends SIGTERM to those of these children that are still running, and to the programs that they have started.
+    fn begin_termination(&mut self, pids: &[INT]) -> Termination {
+        let mut running = Vec::new();
+        for pid in pids {
+            if let Some(child) = self.get(*pid).filter(|child| !child.state.has_ended()) {
+                child.accept_failure();
+                running.push(Pid::from_raw(child.pid));
+            }
+        }
+        Termination::begin(&running)
     }
 
     /// Sends a signal; `None` only probes. Returns false when there is no such child, or it has ended.
@@ -227,15 +247,33 @@ impl Children {
         self.lock().get(pid).map(read)
     }
 
-    /// Ends a child and the programs that it has started, and waits for that.
-    pub(super) fn terminate(&self, pid: INT) {
-        self.with_child(pid, |child| {
-            if !child.state.has_ended() {
-                child.accept_failure();
-                terminate_trees(&[Pid::from_raw(child.pid)], TERMINATION_GRACE);
-                child.update_state();
-            }
-        });
+    /// Ends children and the programs that they have started, and waits for that.
+    ///
+    /// Tasks that are stopped together each call this. The first to go on ends the children of all of them, so that
+    /// many take no longer than one.
+    pub(super) fn terminate(&self, pids: &[INT]) {
+        let mut table = self.lock();
+        table.unsignaled.extend(pids);
+        table.terminating.extend(pids);
+        drop(table);
+        (0..TURNS_BEFORE_TERMINATION).for_each(|_| fiber::yield_now());
+
+        let mut table = self.lock();
+        let batch = std::mem::take(&mut table.unsignaled);
+        let termination = table.begin_termination(&batch);
+        drop(table);
+        termination.finish(TERMINATION_GRACE);
+        for pid in batch {
+            let mut table = self.lock();
+            table.terminating.remove(&pid);
+            table.get(pid);
+        }
+
+        // The task that has taken ours cannot go on if this one is pinned.
+        let end = Instant::now() + TERMINATION_GRACE * 2;
+        while Instant::now() < end && pids.iter().any(|pid| self.lock().terminating.contains(pid)) {
+            fiber::sleep(POLL_INTERVAL);
+        }
     }
 
     /// Checks a run that is waiting for a child, and ends the child if the run has to end.
@@ -246,7 +284,7 @@ impl Children {
     ) -> std::result::Result<(), agencysh_control::Stop> {
         control.check().inspect_err(|stop| {
             if stop.ends_run() {
-                self.terminate(pid);
+                self.terminate(&[pid]);
             }
         })
     }
@@ -315,7 +353,7 @@ pub fn kill_children(run: &Run) -> Vec<String> {
         pids.push(Pid::from_raw(child.pid));
         killed.push(format!("{} (process {})", child.argv.join(" "), child.pid));
     }
-    terminate_trees(&pids, TERMINATION_GRACE);
+    Termination::begin(&pids).finish(TERMINATION_GRACE);
     killed.extend(killed_tools);
 
     while table.update_states() {

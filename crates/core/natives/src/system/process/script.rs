@@ -131,7 +131,7 @@ impl TargetFile {
         while self.path.exists() && children.with_child(pid, |child| child.state.has_ended()) == Some(false) {
             run.control
                 .sleep(agencysh_os::POLL_INTERVAL)
-                .inspect_err(|_| children.terminate(pid))?;
+                .inspect_err(|_| children.terminate(&[pid]))?;
         }
         Ok(())
     }
@@ -353,8 +353,8 @@ pub fn end_scripts(run: &Run, owner: ScriptOwner) -> EndedScripts {
         }
     }
 
+    children.terminate(&running);
     for pid in running {
-        children.terminate(pid);
         while children.with_child(pid, |child| child.state.has_ended()) == Some(false) {
             std::thread::sleep(agencysh_os::POLL_INTERVAL);
         }
