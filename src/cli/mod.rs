@@ -167,6 +167,7 @@ enum Command {
 pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
     agencysh_logging::credentials::Credentials::share_in_process();
 
+    agencysh_os::open_files::allow_raising();
     let argv: Vec<OsString> = argv.into_iter().collect();
     if argv.get(1).is_some_and(|arg| arg == "arangod") {
         // Some of arangod's options are spelled like ours.

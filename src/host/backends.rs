@@ -40,6 +40,7 @@ pub(super) fn prepare(
     control: RunControl,
 ) -> Result<Cluster, ClusterError> {
     if !options.backend.is_in_process() {
+        agencysh_os::open_files::raise_limit();
         return Cluster::of_processes(options, control);
     }
     let emulator = emulator.ok_or(ClusterError::Unsupported(

@@ -168,3 +168,17 @@ fn an_input_beyond_the_address_space_is_an_error_even_without_a_memory_limit() {
         assert!(is_refused, "{args:?}: {result:?}");
     }
 }
+
+#[test]
+fn a_run_with_servers_raises_its_limit_of_open_files() {
+    let script = "let tasks = []; tasks.pad(100, || agency::push(`orders`, 1)); task::all(tasks);
+        agency::get(`orders`).len()";
+    let program = Path::new(env!("CARGO_BIN_EXE_agencysh"));
+    let result = run_after(
+        "ulimit -Sn 64",
+        &Folder::new(),
+        program,
+        &["--embedded=1", "eval", script],
+    );
+    assert_eq!(result.stdout, "100\n", "{result:?}");
+}

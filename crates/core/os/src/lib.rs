@@ -12,6 +12,7 @@ pub mod fiber;
 pub mod foreign_process;
 mod lock;
 pub mod memory;
+pub mod open_files;
 pub mod output_file;
 mod owner;
 pub mod port_reservation;

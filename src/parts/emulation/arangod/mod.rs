@@ -26,7 +26,6 @@ use agencysh_model::SupervisionConfig;
 use agencysh_natives::with_causes;
 use agencysh_os::output_file::OutputKind;
 use clap::ColorChoice;
-use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use options::ArangodOptions;
 pub(crate) use options::supported_command;
 
@@ -254,7 +253,7 @@ fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
 /// Does everything that must happen before privileges are dropped: starts the log, reads the secrets, binds the port.
 fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartupResult<ServerSetup> {
     reject_client_certificates(options)?;
-    raise_open_files_limit();
+    agencysh_os::open_files::raise_limit();
     let log = log::init(&options.log_level, &options.log_output, options.log_file.as_deref())?;
     let authentication = authentication(options).map_err(context("the secret cannot be used"))?;
 
@@ -421,14 +420,6 @@ fn shut_down() -> ! {
     let _ = nix::sys::signal::raise(nix::sys::signal::Signal::SIGTERM);
     std::thread::sleep(SHUTDOWN_TIMEOUT);
     crate::console::interrupt::exit_now(ExitCode::FAILED)
-}
-
-/// Raises the limit of open files, and so of connections, as far as the system allows.
-fn raise_open_files_limit() {
-    if let Ok((_, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
-        // If this fails, idle connections are just closed earlier.
-        let _ = setrlimit(Resource::RLIMIT_NOFILE, hard, hard);
-    }
 }
 
 /// Host with port of an endpoint, and whether it uses TLS. Accepts `tcp://` and `ssl://`, optionally with the prefix

@@ -182,6 +182,7 @@ impl Environment {
     /// # Errors
     /// The threads cannot be started.
     pub fn embedded() -> io::Result<EnvironmentDriver> {
+        agencysh_os::open_files::raise_limit();
         let runtime = crate::runtime("embedded-servers", crate::WORKER_THREADS)?;
         let environment = Self {
             runtime: runtime.handle().clone(),
