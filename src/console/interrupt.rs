@@ -267,7 +267,8 @@ pub(crate) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOn
 
     // Nothing is sent: dropping `running` ends the watchdog.
     let (running, ended) = channel::<()>();
-    std::thread::spawn(move || run_watchdog(&handle, reporter, &ended));
+    // Without a thread for it, the script still obeys its deadline and Ctrl-C.
+    let _ = spawn_detached("agencysh-watchdog", move || run_watchdog(&handle, reporter, &ended));
 
     let result = run();
     drop(running);

@@ -182,3 +182,18 @@ fn a_run_with_servers_raises_its_limit_of_open_files() {
     );
     assert_eq!(result.stdout, "100\n", "{result:?}");
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn tasks_either_fit_into_the_address_space_with_room_to_work_or_do_not_start() {
+    let script = "let tasks = [];
+        loop { tasks.push(|| assert(agency::health().healthy)); task::all(tasks); }";
+    let program = Path::new(env!("CARGO_BIN_EXE_agencysh"));
+    let result = run_after(
+        "ulimit -v 5000000",
+        &Folder::new(),
+        program,
+        &["--embedded=1", "eval", script],
+    );
+    assert_exit(&result, 1, "each reserves 256 MiB of address space");
+}

@@ -192,9 +192,9 @@ impl<'a> Runner<'a> {
             self.settings.jobs
         };
         std::thread::scope(|scope| {
-            // The calling thread is one of the workers.
+            // The calling thread is one of the workers, so the files also run if the system allows no further one.
             for _ in 1..threads.min(planned) {
-                scope.spawn(work);
+                let _ = std::thread::Builder::new().spawn_scoped(scope, work);
             }
             work();
         });

@@ -2,10 +2,12 @@
 
 use std::any::Any;
 use std::panic::resume_unwind;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
+use std::thread::Builder;
 use std::time::{Duration, Instant, SystemTime};
 
 use agencysh_os::fiber::{self, Clock, THREAD_POLL_INTERVAL};
+use agencysh_os::lock;
 
 use crate::{RunControl, Task, helper_thread};
 
@@ -106,7 +108,7 @@ impl Environment {
     }
 
     /// Calls `work` for all items, each on its own thread. In a simulation the calls run one after the other, because
-    /// the order of threads is not reproducible.
+    /// the order of threads is not reproducible. So do those for which the system allows no further thread.
     pub fn map_concurrently<T: Send, R: Send>(
         &self,
         items: impl IntoIterator<Item = T>,
@@ -122,23 +124,34 @@ impl Environment {
         let items = Vec::from_iter(items);
         let become_helper = helper_thread::inherit(items.len() > 1);
         let task = Task::current();
-        let work = |item| {
+        // An item is shared with its thread, so that it can be taken back if that does not start.
+        let items = Vec::from_iter(items.into_iter().map(|item| Mutex::new(Some(item))));
+        let work_on = |item: &Mutex<Option<T>>| {
+            let item = lock(item).take();
+            work(item.expect("each item is taken once"))
+        };
+        let help_with = |item| {
             inherit_tokens();
             become_helper();
             Task::replace_current(task.clone());
             let _secrets = credentials.enter();
-            work(item)
+            work_on(item)
         };
+
         std::thread::scope(|scope| {
             // The threads are collected, so that all of them run before the first one is joined.
-            let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(|| work(item))).collect();
-            while fiber::can_switch(Clock::Real) && !threads.iter().all(|thread| thread.is_finished()) {
+            let help_with = &help_with;
+            let start = |item| Builder::new().spawn_scoped(scope, move || help_with(item));
+            let threads = Vec::from_iter(items.iter().map(start));
+            while fiber::can_switch(Clock::Real) && !threads.iter().flatten().all(|thread| thread.is_finished()) {
                 fiber::sleep(THREAD_POLL_INTERVAL);
             }
-            let results = threads.into_iter().map(|thread| thread.join());
-            results
-                .map(|result| result.unwrap_or_else(|panic| resume_unwind(panic)))
-                .collect()
+
+            let results = threads.into_iter().zip(&items).map(|(thread, item)| match thread {
+                Ok(thread) => thread.join().unwrap_or_else(|panic| resume_unwind(panic)),
+                Err(_) => work_on(item),
+            });
+            results.collect()
         })
     }
 

@@ -35,6 +35,33 @@ pub fn spawn_detached_with(thread: Builder, work: impl FnOnce() + Send + 'static
     Ok(())
 }
 
+/// Finds out whether this many further threads can run at the same time, for a library that would panic otherwise.
+///
+/// # Errors
+/// The system refuses one of them.
+pub fn check_room_for_threads(count: usize, stack_bytes: usize) -> io::Result<()> {
+    let gate = Mutex::new(());
+    std::thread::scope(|scope| {
+        let closed = lock(&gate);
+        let start = |_| {
+            Builder::new()
+                .stack_size(stack_bytes)
+                .spawn_scoped(scope, || drop(lock(&gate)))
+        };
+        let started = Vec::from_iter((0..count).map(start));
+        drop(closed);
+
+        // Only a thread that has been joined has given back its stack.
+        let joined = Vec::from_iter(
+            started
+                .into_iter()
+                .map(|thread| thread.map(|thread| drop(thread.join()))),
+        );
+        let result: io::Result<()> = joined.into_iter().collect();
+        result.map_err(|error| io::Error::new(error.kind(), format!("the system allows no further thread: {error}")))
+    })
+}
+
 /// Runs a blocking call on its own thread. When `remaining` fails the thread is detached and its result dropped.
 ///
 /// # Errors

@@ -54,6 +54,8 @@ const STACK_BYTES: usize = 8 << 20;
 
 /// Creates the tokio runtime of a server.
 fn runtime(thread_name: &str, worker_threads: usize) -> std::io::Result<Runtime> {
+    // Tokio panics if it cannot start its first worker, and leaves work in its queue if it cannot start a later thread.
+    agencysh_os::detached::check_room_for_threads(worker_threads + 1, STACK_BYTES)?;
     Builder::new_multi_thread()
         .worker_threads(worker_threads)
         .max_blocking_threads(MAX_BLOCKING_THREADS)

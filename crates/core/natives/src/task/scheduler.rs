@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use agencysh_control::{Stop, Task};
 use agencysh_os::POLL_INTERVAL;
-use agencysh_os::fiber::FiberGroup;
+use agencysh_os::fiber::{self, FiberGroup};
 use agencysh_runtime::SCRIPT_STACK_BYTES;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::CallState;
@@ -69,6 +69,8 @@ fn spawn(ctx: &Call, run: &Run, closures: Array) -> Result<FiberGroup<TaskResult
     let delays = run.control.start_delays(closures.len());
 
     let mut fibers = FiberGroup::new(run.control.environment().clock()).map_err(no_resources)?;
+    // This is given back on return. Stacks that just fitted would leave nothing for the tasks' values and threads.
+    let _spare = fiber::reserve_address_space(SCRIPT_STACK_BYTES).map_err(no_resources)?;
     for (closure, delay) in closures.into_iter().zip(delays) {
         let closure = closure.flatten().try_cast_result::<FnPtr>();
         let mut closure = closure.map_err(|other| wrong_type("each task", "a closure", &other))?;
@@ -92,12 +94,13 @@ fn spawn(ctx: &Call, run: &Run, closures: Array) -> Result<FiberGroup<TaskResult
 }
 
 fn no_resources(error: io::Error) -> NativeError {
-    let kind = if error.kind() == io::ErrorKind::OutOfMemory {
-        "limit.address_space"
-    } else {
-        "limit.tasks"
-    };
-    NativeError::plain(kind, format!("the system allows no further task: {error}"))
+    let message = format!("the system allows no further task: {error}");
+    if error.kind() != io::ErrorKind::OutOfMemory {
+        return NativeError::plain("limit.tasks", message);
+    }
+    let mebibytes = SCRIPT_STACK_BYTES >> 20;
+    let message = format!("{message}; each reserves {mebibytes} MiB of address space, which `ulimit -v` limits");
+    NativeError::plain("limit.address_space", message)
 }
 
 struct UnfinishedTask {

@@ -124,6 +124,14 @@ impl Waiter {
     }
 }
 
+/// Keeps addresses from being used, until the result is dropped. That takes no memory.
+///
+/// # Errors
+/// The process may not have that many more.
+pub fn reserve_address_space(bytes: usize) -> std::io::Result<impl Sized> {
+    corosensei::stack::DefaultStack::new(bytes)
+}
+
 /// Lets the fibers run that are ready, on whichever clock. No time passes in a simulation.
 pub fn yield_now() {
     let clock = RUNNING.with_borrow(|running| running.as_ref().map(|fiber| fiber.clock));
