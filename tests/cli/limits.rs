@@ -197,3 +197,21 @@ fn tasks_either_fit_into_the_address_space_with_room_to_work_or_do_not_start() {
     );
     assert_exit(&result, 1, "each reserves 256 MiB of address space");
 }
+
+#[test]
+fn a_request_that_fails_for_lack_of_files_says_so() {
+    let script = "let tasks = [];
+        tasks.pad(100, || errors::attempt(|| agency::push(`orders`, 1, #{ timeout: 1 })).error?.message);
+        task::all(tasks).filter(|message| message != ()).map(|message| `run out of open files` in message)";
+    let program = Path::new(env!("CARGO_BIN_EXE_agencysh"));
+    let result = run_after(
+        "ulimit -n 24",
+        &Folder::new(),
+        program,
+        &["--embedded=1", "eval", script],
+    );
+    assert!(
+        result.stdout.contains("true") && !result.stdout.contains("false"),
+        "{result:?}"
+    );
+}

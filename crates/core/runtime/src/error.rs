@@ -339,7 +339,7 @@ fn raise_from_call(mut error: NativeError, call: &Call, func: &str) -> Box<EvalA
         if let Some(foreign) = error.foreign() {
             failures.keep_foreign(id, foreign);
         }
-        error = attribute_to_deadline(error, &run.control).with_id(Some(id));
+        error = attribute_to_deadline(with_lack_of_files(error), &run.control).with_id(Some(id));
     }
 
     // A timeout that is traced is replaced with the error that collects the stack trace on its way up.
@@ -355,11 +355,25 @@ fn raise_from_call(mut error: NativeError, call: &Call, func: &str) -> Box<EvalA
     error.with_context("func", func).into_engine_error(call.call_position())
 }
 
+fn is_unanswered(error: &NativeError) -> bool {
+    is_temporary(error.kind(), None) || error.kind().ends_with(".unknown_outcome")
+}
+
+/// Adds to the error of a request without a response that the process has run out of files, if it has.
+fn with_lack_of_files(error: NativeError) -> NativeError {
+    if is_unanswered(&error)
+        && let Some(shortage) = agencysh_os::open_files::recent_shortage()
+    {
+        let message = format!("{}; {shortage}", error.message());
+        return error.with_message(message);
+    }
+    error
+}
+
 /// Gives an error the kind of the script's deadline if that deadline has cut a request short. The request itself can
 /// only tell that it got no response in time.
 fn attribute_to_deadline(error: NativeError, control: &RunControl) -> NativeError {
-    let is_unanswered = is_temporary(error.kind(), None) || error.kind().ends_with(".unknown_outcome");
-    if !is_unanswered || control.script_overdue().is_none() {
+    if !is_unanswered(&error) || control.script_overdue().is_none() {
         return error;
     }
 

@@ -235,6 +235,7 @@ fn connect_error(source: Error) -> HttpError {
     {
         return timeout;
     }
+    agencysh_os::open_files::note_error(&source);
     HttpError::Unreachable {
         endpoint: current_request::endpoint_name(),
         source,

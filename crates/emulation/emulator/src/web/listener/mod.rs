@@ -169,6 +169,7 @@ pub(crate) async fn accept(listener: &TcpListener, config: ListenerConfig, conne
             Err(error) => {
                 // The process is most likely out of file descriptors.
                 log_warn!("connection not accepted error={error}");
+                agencysh_os::open_files::note_error(&error);
                 limiter.free_file_descriptor();
                 tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 continue;
