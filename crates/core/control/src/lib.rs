@@ -22,7 +22,7 @@ pub use cancel::{CancelToken, OnCancel, is_work_cancelled};
 pub use environment::{Environment, Simulation, long_random_seed, random_seed};
 pub use run_control::{RunControl, Shield, WAIT_HOOK_INTERVAL};
 pub use run_lock::{RunGuard, RunLock};
-pub use seconds::positive_seconds;
+pub use seconds::{positive_seconds, rounded_seconds};
 pub use services::RunServices;
 pub use stop::{INTERRUPT_REASON, Stop, TIMEOUT_REASON};
 pub use task::Task;

@@ -12,3 +12,8 @@ pub fn positive_seconds(setting: &str, value: f64) -> Result<Duration, String> {
         _ => Err(format!("{setting}: {value} is not a number of seconds above 0")),
     }
 }
+
+/// The seconds of a duration for a message, with at most three decimals.
+pub fn rounded_seconds(duration: &Duration) -> f64 {
+    (duration.as_secs_f64() * 1000.0).round() / 1000.0
+}

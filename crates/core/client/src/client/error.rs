@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_control::Stop;
+use agencysh_control::{Stop, rounded_seconds};
 use agencysh_os::ForkedError;
 
 use crate::TokenError;
@@ -24,7 +24,7 @@ pub enum ClientError {
     #[error("{reason}")]
     BadArgument { reason: String },
     /// Agents respond, but there is no leader, or the one that they name cannot be reached: `source` says why.
-    #[error("no leader within {} s; tried {endpoints}", .after.as_secs_f64())]
+    #[error("no leader within {} s; tried {endpoints}", rounded_seconds(.after))]
     NoLeader {
         after: Duration,
         endpoints: String,
@@ -41,7 +41,7 @@ pub enum ClientError {
     #[error("no agent can be reached; tried {endpoints}")]
     Unreachable { endpoints: String, source: HttpError },
     /// No response in time.
-    #[error("timeout after {} s; tried {endpoints}", .after.as_secs_f64())]
+    #[error("timeout after {} s; tried {endpoints}", rounded_seconds(.after))]
     Timeout {
         after: Duration,
         endpoints: String,
@@ -97,7 +97,7 @@ pub enum ClientError {
     #[error("connection reset; tried {endpoints}")]
     ConnectionReset { endpoints: String, source: HttpError },
     /// The condition of `wait_until` stayed false. `last` is the last value, shortened.
-    #[error("timeout after {} s: '{path}' is {last}, expected {expected}", .after.as_secs_f64())]
+    #[error("timeout after {} s: '{path}' is {last}, expected {expected}", rounded_seconds(.after))]
     WaitTimeout {
         path: String,
         after: Duration,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh_store::json::MAX_VALUES;
 
-use agencysh_control::Stop;
+use agencysh_control::{Stop, rounded_seconds};
 
 use super::{current_request, tls};
 
@@ -106,7 +106,7 @@ pub enum HttpError {
     #[error("'{endpoint}' requires TLS")]
     TlsOnly { endpoint: String },
     /// No response in time.
-    #[error("timeout after {} s: no response from '{endpoint}'", .after.as_secs_f64())]
+    #[error("timeout after {} s: no response from '{endpoint}'", rounded_seconds(.after))]
     Timeout {
         endpoint: String,
         after: Duration,
