@@ -12,6 +12,7 @@
 //! * `silence`: leaves an agent that does not respond, once another one leads
 //! * `write`: transactions with client ids; `once`: applies each at most once, even after a lost response
 //! * `operations`: a method for each everyday operation; `checked_write`: keeps it from destroying an array or a map
+//! * `kept_types`: keeps an update from changing the type of an array or a map
 //! * `paths`: checks the paths that users give, and finds the elements of arrays
 //! * `deserialize`: reads of large values into the caller's type
 //! * `watch`: poll, watch, wait
@@ -39,6 +40,7 @@ mod deserialize;
 mod discovery;
 mod endpoints;
 mod error;
+mod kept_types;
 mod liveness;
 mod members;
 mod mirror;

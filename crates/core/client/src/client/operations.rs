@@ -14,6 +14,7 @@ use serde_json::{Map, Value, json};
 
 use super::checked_write::with_type_preconditions;
 use super::error::bad_argument;
+use super::kept_types::check_kept_types;
 use super::paths::{check_root_spelling, has_index};
 use super::retry::MIN_ATTEMPT_TIMEOUT;
 use super::{AgencyClient, CheckedWrite, ClientError, Outcome, Result, RetryBudget, Transaction, finish};
@@ -263,7 +264,7 @@ impl AgencyClient {
     ///
     /// # Errors
     /// Returns any error from `change`, or [`ClientError::CasExhausted`] if other writers keep changing the value.
-    /// [`ClientError::TypeChanged`] if an array or a map would get another type, also as a member of the value.
+    /// [`ClientError::TypeChanged`] if an array or a map would get another type, also inside the value.
     pub fn update<E: From<ClientError>>(
         &self,
         path: &str,
@@ -271,6 +272,9 @@ impl AgencyClient {
     ) -> Result<Option<Value>, E> {
         self.swap_with_retries(path, |old| {
             let new = change(old)?;
+            if let Some((old, new)) = old.zip(new.as_ref()) {
+                check_kept_types(&absolute_path(path), old, new)?;
+            }
             let edits = new
                 .as_ref()
                 .map(|new| add_edits(Transaction::new(), &absolute_path(path), old, new));
@@ -443,13 +447,6 @@ fn add_edits(mut edits: Transaction, path: &str, old: Option<&Value>, new: &Valu
     let (old, new) = match (old, new) {
         (Some(old), new) if old == new => return Ok(edits),
         (Some(Value::Object(old)), Value::Object(new)) => (old, new),
-        (Some(old @ (Value::Array(_) | Value::Object(_))), new) if type_noun(old) != type_noun(new) => {
-            return Err(ClientError::TypeChanged {
-                path: path.to_owned(),
-                old: type_noun(old),
-                new: type_noun(new),
-            });
-        }
         _ => return Ok(edits.set(path, new)),
     };
 
@@ -470,17 +467,6 @@ fn add_edits(mut edits: Transaction, path: &str, old: Option<&Value>, new: &Valu
         };
     }
     Ok(edits)
-}
-
-fn type_noun(value: &Value) -> &'static str {
-    match value {
-        Value::Null => "null",
-        Value::Bool(_) => "a boolean",
-        Value::Number(_) => "a number",
-        Value::String(_) => "a string",
-        Value::Array(_) => "an array",
-        Value::Object(_) => "a map",
-    }
 }
 
 fn invalid_transaction(reason: &str) -> ClientError {

@@ -369,8 +369,9 @@ pub mod natives {
     ///
     /// `change` receives the current value (`()` if there is none) and returns the new one. To write nothing, it
     /// returns the value unchanged. Returns the resulting value.
-    /// An array stays an array and a map stays a map, also as a member of the value. To store another type there, use
-    /// `set` or `cas`. The hidden keys of a map, which begin with a dot, are kept.
+    /// An array stays an array and a map stays a map, also as a member of the value, or as an element that keeps its
+    /// place in an array of the same length. To store another type there, use `set` or `cas`.
+    /// The hidden keys of a map, which begin with a dot, are kept.
     /// Errors: `argument.invalid` (10) if `change` gets a value and returns `()`, or if it changes a key that is empty
     /// or has a `/`; `agency.type_error` (17) for another type; `agency.cas_exhausted` (412) if other clients changed
     /// the value during each try until the timeout; as for `set`; errors of `change`.
