@@ -15,7 +15,58 @@ pub(crate) const WARNING_KIND: &str = "warning.lost_change";
 /// In the closure of `agency::update` it is an error, since that would store something else in place of the value.
 pub(crate) const ERROR_KIND: &str = "script.lost_change";
 
-pub(crate) fn check(usage: Node<'_>) -> Option<Diagnostic> {
+pub(crate) fn check(node: Node<'_>) -> Option<Diagnostic> {
+    changed_copy(node).or_else(|| stored_removal(node))
+}
+
+/// Reports `|jobs| (jobs ?? #{}).remove(id)` and the like for `update`, which would store the job in place of the jobs.
+fn stored_removal(call: Node<'_>) -> Option<Diagnostic> {
+    let name = call.method().filter(|name| ["pop", "remove", "shift"].contains(name))?;
+    let function = call.function()?;
+    let receiver = call.child(0);
+    let is_stored = call.built_in_call().is_some()
+        && is_parameter_of(function, receiver)
+        && function.results().contains(&call)
+        && is_update_callback(function);
+    if !is_stored || changed_copy(receiver).is_some() {
+        return None;
+    }
+
+    let message = format!("'update' would store what '{name}' has taken out, and not what is left");
+    let hint = Hint::new("change a variable in a statement of its own, and end the function with that variable");
+    Some(call.diagnostic(ERROR_KIND, message).with_hint(hint))
+}
+
+/// Returns whether a value is the parameter of a function, or a copy of it, perhaps with a default.
+fn is_parameter_of(function: Node<'_>, value: Node<'_>) -> bool {
+    if value.operator() == Some("??") {
+        return is_parameter_of(function, value.child(0));
+    }
+    value.variable().is_some_and(|variable| match variable.initial_value() {
+        Some(initial) => is_parameter_of(function, initial),
+        None => variable.declaration() == function,
+    })
+}
+
+/// Returns whether a function or closure is passed to the agency's `update`, itself or by its name.
+fn is_update_callback(function: Node<'_>) -> bool {
+    let script = function.script;
+    let is_named = |argument: Node<'_>| {
+        let name = script.source.index.text.get(argument.range()).unwrap_or_default();
+        *argument.kind() == NodeKind::Other && script.functions_named(name).any(|named| named == function)
+    };
+    let mut callbacks = script
+        .nodes()
+        .filter(|call| is_update(*call))
+        .filter_map(|call| call.arguments().nth(1));
+    callbacks.any(|callback| callback.closure() == Some(function) || is_named(callback))
+}
+
+fn is_update(call: Node<'_>) -> bool {
+    call.method() == Some("update") && call.built_in_call().is_some()
+}
+
+fn changed_copy(usage: Node<'_>) -> Option<Diagnostic> {
     let variable = usage.variable()?;
     let change = usage.change()?;
     let (original, hint) = describe_original(variable, change)?;
@@ -47,8 +98,7 @@ pub(crate) fn check(usage: Node<'_>) -> Option<Diagnostic> {
 /// Returns whether a variable is the parameter of a closure that is passed to the agency's `update`.
 fn is_stored_value(variable: Variable<'_>) -> bool {
     let closure = variable.declaration();
-    let is_of_update = |call: Node<'_>| call.built_in_call() == Some((None, "update")) && call.method().is_some();
-    *closure.kind() == (NodeKind::Function { name: None }) && closure.parent().is_some_and(is_of_update)
+    *closure.kind() == (NodeKind::Function { name: None }) && closure.parent().is_some_and(is_update)
 }
 
 /// Describes the value that a variable is a copy of, and how to change the original instead.
@@ -260,6 +310,10 @@ mod tests {
             &[
                 r#"agency::current().update("Shop", |shop| { shop.coins = 5; });"#,
                 r#"agency::update("Jobs", |jobs| jobs.remove("7"));"#,
+                r#"let take = |jobs| jobs.remove("7"); agency::update("Jobs", take);"#,
+                r#"agency::update("Jobs", |jobs| (jobs ?? #{}).remove("7"));"#,
+                r#"agency::update("Jobs", |old| { let jobs = old ?? #{}; jobs.remove("7") });"#,
+                r#"fn finish(jobs) { jobs.remove("7") } agency::update("Jobs", finish);"#,
                 r#"fn take(agency) { agency.update("Queue", |queue| queue.shift(), #{ timeout: 5 }) }"#,
             ],
         );
@@ -269,6 +323,7 @@ mod tests {
         );
         assert_silent(&[
             r#"agency::update("Jobs", |jobs| { jobs.remove("7"); jobs });"#,
+            r#"let names = ["a"]; agency::update("Owner", |owner| { let free = names; free.pop() });"#,
             r#"agency::update("Job", |job| job.remove("next")); // warning.lost_change: it replaces the job"#,
         ]);
     }
