@@ -18,8 +18,8 @@ pub(crate) fn error_of(test: &str, value: &Dynamic) -> Option<ScriptError> {
     Some(error.with_hint("a predicate checks nothing by itself; pass it to `wait::poll`"))
 }
 
-/// The error for a deferred function that has returned `value`. It may well end with a call that gives `false`.
-pub(crate) fn error_of_deferred(function: &str, value: &Dynamic) -> Option<ScriptError> {
+/// The error for a hook or a deferred function that has returned `value`. It may well end with a call that gives false.
+pub(crate) fn error_of_step(function: &str, value: &Dynamic) -> Option<ScriptError> {
     let error = ScriptError::new(unused_function::KIND, unused_function::problem(function, value)?);
-    Some(error.with_hint("pass that function itself to `test::defer`"))
+    Some(error.with_hint("call that function, or pass it to `test::defer` itself"))
 }

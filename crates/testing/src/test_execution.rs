@@ -372,9 +372,10 @@ impl FileHost<'_> {
 
         let recorded_before = self.test_host.failures().count();
         let error = match self.test_host.call(function, code, self.settings) {
-            Ok(value) if phase == Phase::Defer => false_passes::error_of_deferred(function, &value),
-            // jsunity and mocha ignore the value of a test.
-            Ok(_) if phase != Phase::Test || self.script.is_ported => None,
+            Ok(value) if phase == Phase::Defer => false_passes::error_of_step(function, &value),
+            // jsunity and mocha ignore the value of a test or a hook.
+            Ok(_) if self.script.is_ported => None,
+            Ok(value) if phase != Phase::Test => false_passes::error_of_step(function, &value),
             // A failed soft check returns false, which becomes the value of a test that ends with it.
             Ok(value) if value.is_bool() && self.test_host.failures().count() > recorded_before => None,
             Ok(value) => false_passes::error_of(function, &value),

@@ -206,7 +206,10 @@ fn work_until(work, is_done) {
     }
 
     loop {
-        work.call();
+        if type_of(work.call()) == "Fn" {
+            let message = "the work returned a function, which nothing has called; pass that function itself";
+            throw errors::of_kind("test.unused_predicate", message, #{ mistake: true });
+        }
         time::sleep(global::WORK_PAUSE_SECONDS);
         if is_done.call() {
             break;

@@ -228,3 +228,11 @@ fn test_a_task_that_only_returns_its_work_fails() {
     assert::equal(error.context.task, 2);
     assert::equal(task::all([|| [client]])[0].len(), 1);
 }
+
+fn test_other_work_whose_result_is_dropped_fails_in_the_same_way() {
+    let work = || || agency::remove("T");
+    assert::throws(|| errors::finally(|| 1, work), "test.unused_predicate");
+    assert::throws(|| assert::soft(work), "test.unused_predicate");
+    let pause = #{ fault: "suspend", server: "coordinator1", seconds: 1 };
+    assert::throws(|| nemesis::run([pause], work), "test.unused_predicate");
+}

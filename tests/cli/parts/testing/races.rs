@@ -104,3 +104,9 @@ fn a_deferred_function_that_only_returns_its_work_fails_its_test() {
     assert_contains(&report, "a deferred function returned a function");
     assert_contains(&report, "1 passed, 1 failed");
 }
+
+#[test]
+fn a_hook_that_only_returns_its_work_fails() {
+    let script = "fn cluster() { #{ agents: 1 } } fn set_up() { || agency::remove(`n`) } fn test_a() {}";
+    assert_contains(&report(script, &[]), "set_up returned a function");
+}

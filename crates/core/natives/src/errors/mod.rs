@@ -23,6 +23,7 @@ use agencysh_runtime::{EngineError, NativeContext};
 use rhai::Module;
 
 use crate::errors::caught::CaughtError;
+use crate::testing::unused_function;
 
 /// Number of notes that a run keeps. The oldest ones are dropped.
 const MAX_NOTES: usize = 100;
@@ -273,6 +274,7 @@ pub(super) mod natives {
     /// Option `left_behind: string`: a clause for the error of a failed cleanup: what remains, and how to undo it.
     /// Errors: that of `action`, or else that of `cleanup`. If both fail, the message and `cleanup` in the context also
     /// report the second error. A cleanup that fails after `exit` makes the run fail with `cleanup.failed`.
+    /// `test.unused_predicate` if `cleanup` returns a function, which has then not run.
     ///
     /// ```rhai
     /// let file = fs::join(fs::temp_dir(), "shop.lock");
@@ -296,9 +298,10 @@ pub(super) mod natives {
         let cleaned = exit.postponed(result.is_err(), clean_up);
 
         let result = result.map_err(NativeError::from);
-        match cleaned {
+        let cleaned = cleaned.map_err(NativeError::from);
+        match cleaned.and_then(|value| unused_function::checked("the cleanup", value)) {
             Ok(_) => result,
-            Err(error) => Err(failed_cleanup(run, result.err(), error.into(), left_behind)),
+            Err(error) => Err(failed_cleanup(run, result.err(), error, left_behind)),
         }
     }
 

@@ -6,6 +6,7 @@ use agencysh_runtime::prelude::*;
 use super::{FailedClaim, Message, claims, conclude, is_called_by_user};
 use crate::errors::attempt::attempt;
 use crate::testing::test::record_failure;
+use crate::testing::unused_function;
 
 #[natives("assert")]
 pub(crate) mod natives {
@@ -130,7 +131,8 @@ pub(crate) mod natives {
     ///
     /// `action` takes no arguments and may contain any assertions and waits. It also fails by returning `false`.
     /// Returns whether it succeeded.
-    /// Errors: outside of tests, those of `action`, and `assert.soft`.
+    /// Errors: `test.unused_predicate` if `action` returns a function; outside of tests, those of `action`, and
+    /// `assert.soft`.
     ///
     /// ```rhai
     /// for key in ["Plan", "Current", "Target"] {
@@ -150,7 +152,7 @@ pub(crate) mod natives {
                 let text = "the check returned false\n  write assert(…) in it to see the operands";
                 FailedClaim::new(text).into_error("soft", None).to_map().into()
             }
-            Ok(_) => return Ok(true),
+            Ok(result) => return unused_function::checked("the check", result).map(|_| true),
             Err(thrown) => thrown.into_value(),
         };
         record_failure(ctx, error)?;
