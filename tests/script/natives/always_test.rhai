@@ -49,6 +49,12 @@ fn test_a_violation_shows_no_secret() {
     }
 }
 
+fn test_an_assertion_in_the_predicate_shows_no_secret() {
+    agency::set("T/ann/password", "walnut");
+    let check = || agency::always("T/*/password", |given| { assert::equal(given, "pecan"); true }, || ());
+    assert("walnut" !in assert::throws(check, "assert.equal").to_json());
+}
+
 fn test_it_sees_what_a_new_leader_has_committed_while_the_old_one_is_cut_off() {
     agency::set("T/n", 0);
     let old = cluster::leader();

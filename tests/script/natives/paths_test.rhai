@@ -42,6 +42,7 @@ private fn functions() {
         reads.call("tree", |path| agency::tree(path), bob),
         reads.call("wait_until", |path| agency::wait_until(path, |value| true), bob),
         reads.call("watch", |path| seen_by_watch(path), bob),
+        reads.call("the option watch", |path| wait::retry(|| true, #{ watch: [path] }), true),
         writes.call("cas", |path| agency::cas(path, bob, [])),
         writes.call("cas of nothing", |path| agency::cas(path, (), [])),
         writes.call("erase", |path| agency::erase(path, "Bob")),
@@ -63,15 +64,23 @@ private fn functions() {
     ]
 }
 
+private fn outcome_of(apply, path) {
+    try { return apply.call(path); } catch (error) { return error.kind; }
+}
+
 fn test_no_function_takes_a_wildcard_or_an_index_for_a_missing_key() {
     for function in functions() {
         for pair in [["T/*/queue/1", function.wildcard], ["T/**/queue/1", function.wildcard],
                      ["T/north/queue/1", function.index]] {
-            let outcome = errors::attempt(|| function.apply.call(pair[0]));
-            assert::equal(outcome.error?.kind ?? outcome.value, pair[1], `${function.name} of ${pair[0]}`);
+            assert::equal(outcome_of(function.apply, pair[0]), pair[1], `${function.name} of ${pair[0]}`);
             assert::equal(agency::get("T"), global::SHOP, function.name);
         }
     }
+}
+
+fn test_a_wildcard_is_a_mistake_that_passes_for_no_expected_failure() {
+    assert::throws(|| errors::attempt(|| agency::get("T/*")), "argument.invalid");
+    assert::throws(|| assert::throws(|| state::update(#{ "T/*": 1 })), "assert.throws");
 }
 
 fn test_the_protocol_sends_a_wildcard_as_a_key() {
@@ -95,7 +104,7 @@ fn test_an_index_has_to_exist_and_a_map_may_have_numbers_as_keys() {
 }
 
 fn test_a_wait_finds_an_element_of_an_array_that_comes_later() {
-    for before in [#{}, #{ later: () }, #{ later: #{} }, #{ later: [1] }] {
+    for before in [#{}, #{ later: () }, #{ later: #{} }, #{ later: #{ a: 1 } }, #{ later: [1] }] {
         agency::set("T", before);
         let write = || { sleep(1); agency::set("T/later", [1, 2]); };
         let watch = || agency::watch("T/later/1", |value| value == 2, #{ timeout: 5 });

@@ -28,6 +28,9 @@ impl From<ClientError> for NativeError {
         }
 
         match &error {
+            ClientError::Wildcard { path, .. } => {
+                native.with_context("path", path.clone()).with_context("mistake", true)
+            }
             ClientError::OperationFailed { path }
             | ClientError::Forbidden { path }
             | ClientError::NotAnInteger { path }

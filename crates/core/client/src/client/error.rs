@@ -68,6 +68,12 @@ pub enum ClientError {
     /// A write would replace an array on the way to its path by a map.
     #[error("the path '{path}' points into the array '{array}', so nothing was written; update the array as a whole")]
     PathThroughArray { path: String, array: String },
+    /// A path that has to name one value has the key `*` or `**`.
+    #[error(
+        "the path '{path}' has the wildcard '{wildcard}', which only select and always take: \
+         name each key, or list the matches with agency::select"
+    )]
+    Wildcard { path: String, wildcard: String },
     /// An update would replace an array or a map by a value of another type. The types are nouns with their article.
     #[error("the update would turn '{path}' from {old} into {new}, so nothing was written; use set or cas for that")]
     TypeChanged {
@@ -171,7 +177,7 @@ impl ClientError {
         match self {
             Self::NoEndpoints => "agency.no_endpoints",
             Self::ReadOnly => "agency.read_only",
-            Self::BadArgument { .. } => "argument.invalid",
+            Self::BadArgument { .. } | Self::Wildcard { .. } => "argument.invalid",
             Self::NoLeader { .. } => "agency.no_leader",
             Self::LeaderOutOfReach { .. } => "agency.leader_out_of_reach",
             Self::Unreachable { .. } => "agency.unreachable",

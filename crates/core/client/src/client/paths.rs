@@ -10,20 +10,20 @@ use agencysh_store::path::{ROOT_KEY, array_above, index_of, is_wildcard};
 use agencysh_store::{Value, absolute_path, segments};
 
 use super::error::bad_argument;
-use super::{AgencyClient, Result, finish};
+use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::Response;
 
 impl AgencyClient {
     /// Returns the absolute form of a path that names one value.
     ///
     /// # Errors
-    /// [`super::ClientError::BadArgument`] if it has a wildcard, which the agency would take for a key.
+    /// [`ClientError::Wildcard`], since the agency would take that for a key.
     pub fn literal_path(path: &str) -> Result<String> {
         if let Some(wildcard) = segments(path).find(|key| is_wildcard(key)) {
-            return Err(bad_argument(format!(
-                "the path '{path}' has the wildcard '{wildcard}', which only select and always take: \
-                 name each key, or list the matches with agency::select"
-            )));
+            return Err(ClientError::Wildcard {
+                path: path.to_owned(),
+                wildcard: wildcard.to_owned(),
+            });
         }
         Ok(absolute_path(path))
     }
@@ -176,6 +176,11 @@ impl ValueReader {
     /// The absolute path.
     pub fn path(&self) -> &str {
         &self.path
+    }
+
+    /// Takes note that the log has a write at, above or below the path. That may have replaced the parent.
+    pub fn note_write(&mut self) {
+        self.known_map = None;
     }
 
     /// Returns the present value. `read` asks the agency for a scope.

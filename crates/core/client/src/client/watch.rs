@@ -188,7 +188,11 @@ impl AgencyClient {
                 }
             }
 
-            let needs_read = may_have_changed(&poll, next, reader.path()) || mirror.is_outdated(self);
+            let is_written = may_have_changed(&poll, next, reader.path());
+            if is_written {
+                reader.note_write();
+            }
+            let needs_read = is_written || mirror.is_outdated(self);
             // The position moves only past entries that were received, or that the following read covers.
             if needs_read || poll.first_index.is_some() {
                 next = poll.commit_index.saturating_add(1);

@@ -12,6 +12,7 @@ use agencysh_store::{Object, Store, Value, absolute_path, overlap};
 use super::reading::{WITH_HIDDEN_KEYS, note_if_secret};
 use super::{During, to_int, within_timeout};
 use crate::errors::caught::CaughtError;
+use crate::system::wait::without_values;
 use crate::testing::unused_function;
 
 /// A predicate that has to hold for the values that match an absolute pattern.
@@ -60,11 +61,15 @@ impl Invariant<'_> {
         let argument = value.map_or(Ok(Dynamic::UNIT), |value| script_value(self.run, value))?;
         let call = || self.predicate.call_within_context::<Dynamic>(self.ctx, (argument,));
         let Some(verdict) = self.run.control.without_requests(call) else {
-            bail!(
-                "the predicate of always cannot send a request: it runs after the body, and would see only the final \
-                 state; give always a path that has all the values that the predicate needs"
-            );
+            let message = "the predicate of always cannot send a request: it runs after the body, and would see only \
+                           the final state; give always a path that has all the values that the predicate needs";
+            return Err(NativeError::bad_parameter(message).with_context("mistake", true));
         };
+        // The predicate may assert something about its argument, which has no name there.
+        let verdict = verdict.map_err(|error| match NativeError::from(error) {
+            error if is_secret_path(path) => without_values(error, &[]),
+            error => error,
+        });
 
         match verdict?.as_bool() {
             Ok(true) => Ok(()),

@@ -1,5 +1,6 @@
 //! Functions that wait for changes in the agency.
 
+use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -116,11 +117,22 @@ pub mod natives {
         options: CallOptions,
     ) -> Result<Dynamic> {
         let mut reader = ValueReader::new(path).during("wait_until", path)?;
-        let mut wait = Wait::new(run, &format!("a value of '{}'", reader.path()), &options)?;
-        wait.changes = Some(agency.subscribe(&[path]));
+        let wait = Wait::new(run, &format!("a value of '{}'", reader.path()), &options)?;
+
+        // The first change that a subscription reports is only its own start.
+        let mut changes = agency.subscribe(&[path]);
+        let mut has_started = false;
+        let is_written = Cell::new(false);
+        let pause = |duration| {
+            is_written.set(changes.wait(duration)? && std::mem::replace(&mut has_started, true));
+            Ok(())
+        };
 
         let mut mirror = Mirror::default();
-        let value = wait.until(run, || {
+        let value = wait.until_with(run, pause, || {
+            if is_written.take() {
+                reader.note_write();
+            }
             let stored = reader.read(|scope| mirror.read(agency, scope))?;
             let argument = || match &stored {
                 Some(value) => script_value(run, value),

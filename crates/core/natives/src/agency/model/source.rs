@@ -90,8 +90,13 @@ pub mod natives {
     /// assert::equal(model::writable_path("Shop/open", "usage.path"), "/arango/Shop/open");
     /// ```
     fn writable_path(path: &str, kind: &str) -> Result<String> {
-        AgencyClient::writable_path(path)
-            .map_err(|error| NativeError::plain(kind, error.to_string()).with_context("path", path.to_owned()))
+        AgencyClient::writable_path(path).map_err(|error| {
+            let refusal = NativeError::plain(kind, error.to_string()).with_context("path", path.to_owned());
+            match error {
+                ClientError::Wildcard { .. } if kind == error.kind() => refusal.with_context("mistake", true),
+                _ => refusal,
+            }
+        })
     }
 
     /// Reads the paths on a command line as `get` does: from a dump, or else through an agent or a coordinator.

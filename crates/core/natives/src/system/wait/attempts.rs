@@ -128,7 +128,7 @@ fn not_yet<T>(ctx: &Call, seen: Dynamic, comparisons: Vec<FailedComparison>, is_
 
 /// Removes the values from an error of an attempt that has read a secret's name. Only those of assertions need that,
 /// and a thrown value if the wait's `kinds` make it mean "not yet". Other errors know the names of their values.
-fn without_values(error: NativeError, kinds: &[String]) -> NativeError {
+pub(crate) fn without_values(error: NativeError, kinds: &[String]) -> NativeError {
     let error = match CaughtError::catch(error) {
         Ok(error) => error,
         Err(uncatchable) => return uncatchable,

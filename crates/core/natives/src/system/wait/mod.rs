@@ -12,7 +12,7 @@ use agencysh_runtime::prelude::*;
 use crate::LIBRARY;
 use crate::agency::current_client;
 
-pub(crate) use attempts::{Attempts, CONFLICT_KIND, Wait, WaitAttempt, condition, is_over};
+pub(crate) use attempts::{Attempts, CONFLICT_KIND, Wait, WaitAttempt, condition, is_over, without_values};
 
 /// Returns `policy` with the changes in a map, whose keys are the options of `wait::set_backoff`.
 ///
@@ -61,6 +61,9 @@ fn wait_with(ctx: &Call, run: &Run, default_label: &str, options: &CallOptions) 
             }
             None => current_client(Run::of(ctx)?.as_ref())?,
         };
+        for path in &paths {
+            AgencyClient::literal_path(path)?;
+        }
         wait.changes = Some(agency.subscribe(&paths.iter().map(String::as_str).collect::<Vec<_>>()));
     }
     Ok(wait)
