@@ -235,7 +235,7 @@ fn every_loss_is_shown_needs_force_and_is_undone() {
         assert_eq!(state(), tree, "{args:?} {undone:?}");
     }
 
-    assert_output(&servers.run(&["cas", "T/list/0", "null", "C"]), 2, "", "--force");
+    assert_output(&servers.run(&["cas", "T/list/0", "null", "C"]), 2, "", "an array");
     assert_output(&servers.run(&["set", "T/text", r#"{"a/b": 1}"#]), 1, "", "rejected");
     for args in [
         &["set", "T/list", r#"["C", "B"]"#][..],

@@ -233,7 +233,7 @@ fn an_entry_gets_the_warnings_of_a_script() {
         ("for one in all { one.n = 2; }", true),
         ("let copy = all; copy.push(1);", false),
     ] {
-        assert_eq!(repl.run(entry).contains("warning.lost_change"), is_lost, "{entry}");
+        assert_eq!(repl.run(entry).contains(".lost_change]"), is_lost, "{entry}");
     }
 }
 

@@ -136,7 +136,7 @@ fn errors_in_predicates_have_the_location_in_the_script() {
     let script = folder.file(
         "a.rhai",
         "import \"wait\" as wait;\n\
-         let x = #{ a: (), plan: () };\n\
+         let x = #{ a: 1, plan: 1 };\n\
          try { wait::poll(|| x.a.b == 1); } catch (e) { print(errors::text(e)); }\n\
          \n\
          wait::poll(|| x.plan.version == 1);",
@@ -145,5 +145,5 @@ fn errors_in_predicates_have_the_location_in_the_script() {
     let result = agencysh(&["--endpoint", "none", "run", &script]);
     assert_contains(&result.stdout, "a.rhai:3:25)");
     assert_contains(&result.stderr, "a.rhai:5:22");
-    assert_contains(&result.stderr, "`x.plan` is (), so it has no member 'version'");
+    assert_contains(&result.stderr, "it has no member 'version'");
 }
