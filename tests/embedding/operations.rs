@@ -57,8 +57,8 @@ fn call_in_rust(agency: &AgencyClient, name: &str, arguments: &[Value]) -> Resul
             json!(agency.wait_until(path, TIMEOUT, is_reached)?)
         }
         "read" => match arguments[0].as_array() {
-            Some(paths) => agency.read(&paths.iter().filter_map(Value::as_str).collect::<Vec<_>>())?,
-            None => agency.read(&[path])?,
+            Some(paths) => agency.find(&paths.iter().filter_map(Value::as_str).collect::<Vec<_>>())?,
+            None => agency.find(&[path])?,
         },
         "watch" => {
             let mut first = Value::Null;
