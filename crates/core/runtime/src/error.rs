@@ -359,9 +359,9 @@ fn is_unanswered(error: &NativeError) -> bool {
     is_temporary(error.kind(), None) || error.kind().ends_with(".unknown_outcome")
 }
 
-/// Adds to the error of a request without a response that the process has run out of files, if it has.
+/// Adds to an error about servers that do not respond that the process has run out of files, if it has.
 fn with_lack_of_files(error: NativeError) -> NativeError {
-    if is_unanswered(&error)
+    if (is_unanswered(&error) || error.kind() == "cluster.not_ready")
         && let Some(shortage) = agencysh_os::open_files::recent_shortage()
     {
         let message = format!("{}; {shortage}", error.message());
