@@ -162,6 +162,11 @@ impl SimulatedNetwork for MockNetwork {
                     phase: HttpPhase::Read,
                 })
             }
+            MockResponse::Reset => Err(HttpError::Broken {
+                endpoint,
+                phase: HttpPhase::Read,
+                source: std::io::ErrorKind::ConnectionReset.into(),
+            }),
             _ => panic!("this response needs a socket"),
         }
     }

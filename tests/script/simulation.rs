@@ -266,9 +266,10 @@ fn a_whole_model_of_a_cluster_waits_for_an_election_and_diagnoses_a_lost_quorum(
 #[test]
 fn the_timeout_of_db_covers_the_whole_call() {
     let script = r#"
-        fn assert_times_out(seconds, action) {
+        fn assert_times_out(seconds, action) { assert_times_out(seconds, action, "arango.timeout") }
+        fn assert_times_out(seconds, action, kind) {
             let start = time::monotonic();
-            assert::throws(|| action.call(#{ timeout: seconds }), "arango.timeout");
+            assert::throws(|| action.call(#{ timeout: seconds }), kind);
             assert::equal((time::monotonic() - start).round().to_int(), seconds);
         }
 
@@ -283,10 +284,10 @@ fn the_timeout_of_db_covers_the_whole_call() {
 
         cluster::current().find("coordinator1").suspend();
         for seconds in [2, 40] {
-            assert_times_out(seconds, |limit| db::create("stock", #{}, limit));
+            assert_times_out(seconds, |limit| db::create("stock", #{}, limit), "arango.unknown_outcome");
             assert_times_out(seconds, |limit| db::use_database("shop", limit));
             assert_times_out(seconds, |limit| db::begin(#{}, limit));
-            assert_times_out(seconds, |limit| orders.insert(#{}, limit));
+            assert_times_out(seconds, |limit| orders.insert(#{}, limit), "arango.unknown_outcome");
             assert_times_out(seconds, |limit| orders.find(#{}, limit));
             assert_times_out(seconds, |limit| orders.shard("a", limit));
         }

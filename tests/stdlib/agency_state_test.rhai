@@ -12,7 +12,7 @@ fn test_missing_keys_and_null_are_distinguished() {
     let agency = agency::current();
     agency.set("Test/m31", #{ nothing: (), number: 5, list: [1] });
 
-    for key in ["Test/m31/none", "Test/m31/number/deeper", "Test/m31/list/0"] {
+    for key in ["Test/m31/none", "Test/m31/number/deeper", "Test/m31/list/1"] {
         assert::equal([agency.get(key), agency.exists(key)], [(), false], key);
     }
     assert(agency.exists("Test/m31/nothing"));
@@ -177,8 +177,8 @@ fn test_no_write_passes_through_an_array() {
         for change in attempts {
             assert::contains(assert::throws(change, "agency.type_error").message, "the array '/arango/Test/servers'");
         }
-        assert(!agency::cas(path, "B", "C"));
     }
+    assert::throws(|| agency::cas("Test/servers/1", "B", "C"), "agency.type_error");
 
     assert::equal([agency::get("Test/servers"), agency::get("Test/beside")], [[#{ id: 1 }, "B"], ()]);
 }

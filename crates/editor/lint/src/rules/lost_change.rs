@@ -323,7 +323,7 @@ mod tests {
         );
         assert_silent(&[
             r#"agency::update("Jobs", |jobs| { jobs.remove("7"); jobs });"#,
-            r#"let names = ["a"]; agency::update("Owner", |owner| { let free = names; free.pop() });"#,
+            r#"let names = ["a"]; agency::update("Owner", |owner| names.pop());"#,
             r#"agency::update("Job", |job| job.remove("next")); // warning.lost_change: it replaces the job"#,
         ]);
     }

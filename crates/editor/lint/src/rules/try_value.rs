@@ -154,7 +154,7 @@ mod tests {
             "fn f(n) { try { sleep(n); n } catch { f(n + 1) } } f(0); print(1);",
             "fn f(n) { try { sleep(n); } catch { f(n + 1) } } print(f(0));",
             "fn f() { try { json::read(`a`) } catch (e) { errors::add_note(e.message) } } print(f());",
-            "fn f(helper) { try { json::read(`a`) } catch (e) { helper.report(e) } } print(f(1));",
+            "fn f(helper) { try { json::read(`a`) } catch (e) { helper.log(e) } } print(f(#{ log: |e| 0 }));",
             "let x = 0; try { x = 1; } catch { x = 2; }",
         ]);
     }
