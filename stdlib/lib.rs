@@ -5,7 +5,7 @@ use agencysh_runtime::library::{Library, rhai_modules};
 /// The modules, and the names under which scripts use them without an import.
 pub static LIBRARY: Library = Library {
     modules: rhai_modules!("."),
-    internal: &["agency/support", "db/support", "paths"],
+    internal: &["agency/support", "db/support"],
     prelude: &[
         ("agents", "agency/agents"),
         ("db", "db"),

@@ -19,7 +19,7 @@ use crate::host::{Host, HostError, ReplSession};
 /// The scripts of the commands, and the modules that they share.
 pub(crate) static LIBRARY: Library = Library {
     modules: rhai_modules!("src/console/keys"),
-    internal: &["commands", "output", "transactions"],
+    internal: &["commands", "output", "paths", "transactions"],
     ..Library::EMPTY
 };
 

@@ -19,7 +19,6 @@ import "<stdlib>/arangosh/support/logs" as logs;
 import "<stdlib>/arangosh/support/operations" as operations;
 import "<stdlib>/arangosh/support/servers" as servers;
 import "<stdlib>/arangosh/support/values" as values;
-import "<stdlib>/paths" as paths;
 
 const DEFAULT_MAX_TRIES = 240;
 
@@ -599,13 +598,19 @@ fn createTermSpecification(term, participants, leader) {
 /// Returns the path of a key. As in JavaScript, undefined becomes "undefined", where Rhai would write nothing.
 private fn writable_path(key) {
     let text = js::text(key);
-    paths::check_keys(text, "argument.invalid");
-    "/arango/" + paths::segments(text).join("/")
+    // Agents ignore an empty key, so the write would hit its parent.
+    if text == "" || text.ends_with("/") || text.contains("//") {
+        let message = `the path '${text}' has an empty key: name each key; is a variable unset?`;
+        throw errors::of_kind("argument.invalid", message, #{ path: text });
+    }
+    "/arango/" + without_empty_keys(text)
 }
+
+private fn without_empty_keys(path) { path.split("/").filter(|key| key != "").join("/") }
 
 /// The name of a test may be an absolute path, whose first slash is not a slip.
 private fn mark_test(name, mark) {
-    set(`Testing/${paths::segments(js::text(name)).join("/")}/${mark}`, time::iso8601())
+    set(`Testing/${without_empty_keys(js::text(name))}/${mark}`, time::iso8601())
 }
 
 /// Applies one operation, such as `#{ op: "delete" }`, to a key below `/arango/`.

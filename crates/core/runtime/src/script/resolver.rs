@@ -453,7 +453,7 @@ impl Resolver {
 
     /// Returns the module of the host or of the standard library that `path` names, if any.
     ///
-    /// An internal module is found only under its full name, such as `<stdlib>/paths`, so that it never takes the
+    /// An internal module is found only under its full name, such as `<stdlib>/output`, so that it never takes the
     /// place of a user's file.
     ///
     /// # Errors
