@@ -243,7 +243,7 @@ OPERATIONS: dict[str, tuple[tuple[Any, ...], Any, Any]] = {
     "transient": (([[{"t": 1}], ["t"]],), [True, {"t": 1}], [1, 2]),
     "tree": (("q",), [1, 2], [1, 2]),
     "unique_id": ((), ANY, [1, 2]),
-    "update": (("q", len), 2, 2),
+    "update": (("q", lambda queue: queue[::-1]), [2, 1], [2, 1]),
     "wait_until": (("q", bool), [1, 2], [1, 2]),
     "watch": (("q",), lambda it: next(it).value == [1, 2], [1, 2]),
     "write": (([[{"q": 3}, {"n": {"old": 7}}]],), ANY, 3),
