@@ -168,6 +168,7 @@ impl PeerClient {
             Some(tcp) => tcp
                 .request(message.map(Body::from))
                 .await
+                .inspect_err(|error| note_lack_of_files(error))
                 .map_err(|error| PeerError::connection(endpoint, !error.is_connect(), error))?
                 .map(Body::new),
             None => Ports::request(message)
@@ -227,4 +228,12 @@ impl PeerClient {
         let response = from_value(&value).map_err(|error| PeerError::codec(endpoint, error))?;
         Ok((status, response))
     }
+}
+
+/// Records it if the process has had no file left for a connection.
+fn note_lack_of_files(error: &(dyn std::error::Error + 'static)) {
+    let causes = std::iter::successors(Some(error), |error| error.source());
+    causes
+        .filter_map(|cause| cause.downcast_ref::<std::io::Error>())
+        .for_each(agencysh_os::open_files::note_error);
 }
