@@ -516,10 +516,12 @@ fn a_document_keeps_the_order_of_its_attributes_for_javascript() {
 
 #[test]
 fn a_change_without_a_response_has_an_unknown_outcome_and_is_not_retried() {
-    for (hangs, of_read) in [(false, "arango.unreachable"), (true, "arango.timeout")] {
+    for (hangs, of_read) in [(false, "arango.not_read"), (true, "arango.timeout")] {
         let network = MockNetwork::new();
         let server = serve(&network, move |request| {
-            if request.method == "GET" && request.target.ends_with("/_api/collection/orders") {
+            let apis = ["/_api/collection", "/_api/cursor", "/_api/document"];
+            let is_lookup = request.method == "GET" && request.target.ends_with("/_api/collection/orders");
+            if is_lookup || !apis.iter().any(|api| request.target.contains(api)) {
                 return json(200, r#"{"name": "orders", "id": "1", "type": 2}"#);
             }
             if hangs { MockResponse::Hang } else { MockResponse::Reset }
