@@ -216,7 +216,6 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         rewritten: &rewritten,
         command: &command,
         matches: &matches,
-        connection: &cli.options.connection,
     };
     if let Err(error) = line.check() {
         return Ok(code_or_report(&cli.options, Err(error)));

@@ -87,7 +87,7 @@ pub use script_stack::on_caller_stack;
 #[cfg(feature = "cli")]
 pub(crate) use session::ReplSession;
 pub use settings::attach_arguments;
-pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, read_topology};
+pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings};
 pub use target::{Frontend, Target};
 pub use variables::{set_variable, variable};
 

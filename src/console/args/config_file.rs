@@ -8,14 +8,14 @@
 //! endpoint = tcp://@HOST@:8529
 //! ```
 
-use std::cell::{OnceCell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use agencysh_os::settings_file;
 use agencysh_os::text::decode_document;
-use agencysh_runtime::{did_you_mean, nearest};
+use agencysh_runtime::did_you_mean;
 
 use super::tokens::ArgToken;
 use super::values::built_in_placeholder;
@@ -46,8 +46,6 @@ pub(crate) struct ConfigFiles {
     /// Whether each `FILE` is followed by `FILE.local`, if that exists. An option there replaces the earlier values.
     pub(crate) reads_local: bool,
     definitions: BTreeMap<String, String>,
-    /// The names of the placeholders that have been expanded.
-    used_names: RefCell<BTreeSet<String>>,
     /// `enterprise` or `community`. It is only determined if a section asks for it.
     edition: OnceCell<&'static str>,
 }
@@ -104,21 +102,6 @@ impl ConfigFiles {
     pub(crate) fn define(&mut self, definition: &str) {
         let (key, value) = definition.split_once('=').unwrap_or((definition, ""));
         self.definitions.insert(key.to_owned(), value.to_owned());
-    }
-
-    /// Returns an unused definition, and a similar placeholder that a variable has filled in its place.
-    pub(crate) fn misspelt_definition(&self) -> Option<(&str, String)> {
-        let used = self.used_names.borrow();
-        let is_from_variable =
-            |name: &&String| !self.definitions.contains_key(*name) && std::env::var_os(name).is_some();
-        let mut unused = self.definitions.keys().filter(|name| !used.contains(*name));
-        unused.find_map(|name| {
-            let is_similar = |other: &&String| {
-                other.eq_ignore_ascii_case(name) || nearest(&name.to_lowercase(), [&other.to_lowercase()]).is_some()
-            };
-            let meant = used.iter().filter(is_from_variable).find(is_similar)?;
-            Some((name.as_str(), meant.clone()))
-        })
     }
 
     /// Returns the options in all files. A name that is not allowed is an error.
@@ -229,7 +212,6 @@ impl ConfigFiles {
         if name.is_empty() {
             return Some("@".to_owned());
         }
-        self.used_names.borrow_mut().insert(name.to_owned());
         let given = self.definitions.get(name).cloned().or_else(|| std::env::var(name).ok());
         match given {
             Some(value) if !value.is_empty() => Some(value),

@@ -5,31 +5,25 @@
 //! * The command would break a restriction, as `fmt` breaks `--fs-root` by writing files. Clap refuses such an option
 //!   if it is typed, but it can also come from an environment variable or a configuration file.
 //! * An option that restricts the run or selects its servers follows the script. In `agencysh fix.rhai --read-only`,
-//!   it would only be an argument of the script. Such options are called *protective*. A misspelt choice of servers,
-//!   or `--readonly`, is refused too if the script would then change running servers, and so is an endpoint or a
-//!   topology file if a variable selects those.
+//!   it would only be an argument of the script. Such options are called *protective*.
 //! * An option takes the next one as its value, because a shell variable was empty.
 //! * A secret is given for servers that start without authentication.
 //!
 //! An option is *typed* if it comes from the command line itself. Variables and configuration files serve many
 //! commands, so it is no mistake if one of their options has no effect, unless it is a restriction.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use agencysh_client::http::Endpoint;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
 use super::argv::RewrittenArgs;
-use super::config_file::{AllowedNames, CONFIG_OPTIONS, ConfigFiles, DEFINE};
-use super::connection::ConnectionArgs;
+use super::config_file::{AllowedNames, CONFIG_OPTIONS, ConfigFiles};
 use super::front_end::FrontEnd;
 use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_protective};
 use super::tokens::{ArgToken, takes_next_word, words};
 use crate::console::{CommandResult, UsageError, output};
-use crate::host::read_topology;
-use crate::host::target_choice::Servers;
 
 /// A command line at each stage of its parsing.
 pub(crate) struct ParsedCommandLine<'a> {
@@ -42,7 +36,6 @@ pub(crate) struct ParsedCommandLine<'a> {
     pub(crate) rewritten: &'a RewrittenArgs,
     pub(crate) command: &'a SelectedCommand,
     pub(crate) matches: &'a ArgMatches,
-    pub(crate) connection: &'a ConnectionArgs,
 }
 
 /// Where the value of an option comes from.
@@ -130,7 +123,7 @@ impl ParsedCommandLine<'_> {
 
     /// Refuses a protective option among the arguments of a script, unless `--` precedes it.
     fn check_script_arguments(&self) -> CommandResult<()> {
-        // Among the arguments of `--javascript.execute`, options have their effect.
+        // Among the arguments of `--javascript.execute`, options have their effect if they are spelled exactly.
         if let Some(scripts) = &self.rewritten.settings.scripts {
             let all = &scripts.arguments;
             let separated = words(self.tokens)
@@ -138,7 +131,13 @@ impl ParsedCommandLine<'_> {
                 .skip_while(|word| *word != "--")
                 .skip(1)
                 .count();
-            return self.check_hidden_choice(&all[..all.len().saturating_sub(separated)]);
+            for argument in &all[..all.len().saturating_sub(separated)] {
+                let name = ArgToken::new(argument).option;
+                if let Some(known) = self.with_hyphens(&name) {
+                    return Err(misplaced(&name, &known));
+                }
+            }
+            return Ok(());
         }
 
         let Some(argument_count) = self.script_argument_count() else {
@@ -160,93 +159,21 @@ impl ParsedCommandLine<'_> {
             let name = token.option;
             let value = token.value.map(PathBuf::from);
             let value = value.or_else(|| words.get(index + 1).map(PathBuf::from));
-            if let Some(option) = self.usage_if_protective(&name, value.as_deref()) {
-                // A complete command would lack the other options, and so perhaps the target.
-                let place = if name == "--dump" { "the code" } else { "the script" };
-                return Err(UsageError::Other(format!(
-                    "{name} after the script would be passed to the script, and have no effect on the run; put \
-                     `{option}` before {place} to apply it, or after `--` to pass it on"
-                )));
-            }
-        }
-
-        let arguments = words.iter().take_while(|word| *word != "--").skip(first_argument);
-        self.check_hidden_choice(&Vec::from_iter(
-            arguments.map(|word| word.to_string_lossy().into_owned()),
-        ))
-    }
-
-    /// Refuses arguments of a script that seem to be meant as the choice of its servers.
-    fn check_hidden_choice(&self, arguments: &[String]) -> CommandResult<()> {
-        for argument in arguments {
-            self.check_misspelling(argument)?;
-        }
-        self.check_named_servers(arguments)
-    }
-
-    /// Refuses an argument that names servers, while only a variable, which is easily forgotten, selects the target.
-    fn check_named_servers(&self, arguments: &[String]) -> CommandResult<()> {
-        let Some(assignment) = self.connection.target_variable() else {
-            return Ok(());
-        };
-        for (number, argument) in (1..).zip(arguments) {
-            let option = argument.split_once('=').filter(|(name, _)| !name.contains("://"));
-            let value = option.map_or(argument.as_str(), |(_, value)| value);
-
-            let is_endpoint = |text: &str| {
-                let address = text.split_once("://").map(|(_, rest)| rest.trim_end_matches('/'));
-                address.is_some_and(|address| !address.contains('/')) && Endpoint::parse(text).is_ok()
-            };
-            let (option, servers) = if value.split(',').all(is_endpoint) {
-                (
-                    "--endpoint",
-                    Servers::Endpoints(value.split(',').map(str::to_owned).collect()),
-                )
-            } else if is_topology_file(Path::new(value)) {
-                ("--topology", Servers::Topology(value.into()))
-            } else {
-                continue;
-            };
-            let is_target = match self.connection.named_servers() {
-                Servers::Topology(file) => agencysh_os::is_same_path(&file, Path::new(value)),
-                named => servers.is_same_as(&named),
-            };
-            if !is_target && self.connection.needs_guard()? {
-                return Err(UsageError::Other(format!(
-                    "argument {number} of the script names servers, but its target would be {assignment}; name the \
-                     target with {option} before the script, or put the argument after `--`"
-                )));
+            let known = self.with_hyphens(&name).unwrap_or_else(|| name.clone());
+            if let Some(option) = self.usage_if_protective(&known, value.as_deref()) {
+                return Err(misplaced(&name, &option));
             }
         }
         Ok(())
     }
 
-    /// Refuses an argument that looks like a misspelt option, without which the script would change running servers.
-    fn check_misspelling(&self, argument: &str) -> CommandResult<()> {
-        let spelling = argument.trim_start().split(['=', ' ']).next().unwrap_or_default();
-        // Word processors turn hyphens into dashes.
-        let name = spelling.trim_start_matches(['-', '–', '—']);
-        if name == spelling {
-            return Ok(());
-        }
-
-        let mut known = vec!["connect-to", "read-only"];
-        known.retain(|option| !self.is_typed(option));
-        if self.typed_target_option().is_none() {
-            known.extend([RUNNING_SERVERS, OWN_SERVERS, &["server.endpoint", "configuration"]].concat());
-        }
-        // One slip in six letters; more would take a script's own options for ours.
-        let is_misspelt = |known: &&str| {
-            let is_exact = argument.split('=').next() == Some(&format!("--{known}"));
-            !is_exact && strsim::damerau_levenshtein(known, &name.to_lowercase()) <= known.len() / 6
-        };
-        match known.into_iter().find(is_misspelt) {
-            Some(known) if self.connection.needs_guard()? => Err(UsageError::Other(format!(
-                "{spelling} would be passed to the script; write --{known} before the script if you mean that, or \
-                 put it after `--` to pass it on"
-            ))),
-            _ => Ok(()),
-        }
+    /// Returns the protective option that has this name if its inner hyphens are left out, such as `--read-only`.
+    fn with_hyphens(&self, name: &str) -> Option<String> {
+        let name = name.strip_prefix("--")?;
+        let protective = self.program.get_arguments().filter(|option| is_protective(option));
+        let mut names = protective.filter_map(Arg::get_long);
+        let known = names.find(|known| *known != name && known.replace('-', "") == name)?;
+        Some(format!("--{known}"))
     }
 
     /// Refuses `--jwt-secret-file` together with an option that starts servers without that secret.
@@ -297,17 +224,12 @@ impl ParsedCommandLine<'_> {
     /// If `name` is a spelling of a protective option, returns it as a usage line has it, such as `--endpoint URL`. The
     /// actual value is not repeated, because it may be a secret.
     fn usage_if_protective(&self, name: &str, value: Option<&Path>) -> Option<String> {
-        // A configuration file may set any protective option. Scripts often use the shorter names for their own files.
-        if name == "--configuration" || (matches!(name, "-c" | "--config") && value.is_some_and(sets_endpoint)) {
+        if matches!(name, "-c" | "--config" | "--configuration") && value.is_some_and(sets_endpoint) {
             return Some(format!("{name} FILE"));
         }
 
         if name == "--dump" && self.command.path == ["eval"] {
             return Some(format!("{name} FILE"));
-        }
-
-        if name == DEFINE && value.is_some_and(|value| self.changes_protection(&value.to_string_lossy())) {
-            return Some(format!("{name} NAME=VALUE"));
         }
 
         // An option of arangosh such as `--javascript.allow-port-testing` stands for one of our flags if it is false.
@@ -320,37 +242,6 @@ impl ParsedCommandLine<'_> {
             Some([value]) if takes_next_word(option) => Some(format!("{name} {value}")),
             _ => Some(name.to_owned()),
         }
-    }
-
-    /// Returns whether `--define` with this `NAME=VALUE` would change a protective option if it preceded the script.
-    fn changes_protection(&self, definition: &str) -> bool {
-        // A pipe cannot be read again to find out.
-        let configurations = self
-            .own_tokens()
-            .iter()
-            .filter(|token| CONFIG_OPTIONS.contains(&token.option.as_str()));
-        let mut files = configurations.filter_map(|token| token.value.as_deref()).map(Path::new);
-        if files.any(|file| file.exists() && !file.is_file()) {
-            return true;
-        }
-
-        // The definition takes the place of all others for its name.
-        let name = definition.split('=').next();
-        let mut tokens = self.tokens.to_vec();
-        tokens.retain(|token| {
-            token.option != DEFINE || token.value.as_deref().and_then(|value| value.split('=').next()) != name
-        });
-        tokens.insert(1, ArgToken::new(format!("{DEFINE}={definition}")));
-
-        let Ok(changed) = self.front_end.rewrite(&tokens, self.program) else {
-            return true;
-        };
-        self.protective_words(&changed) != self.protective_words(self.rewritten)
-    }
-
-    fn protective_words(&self, rewritten: &RewrittenArgs) -> Vec<OsString> {
-        let tokens = rewritten.args.iter();
-        words(tokens.filter(|token| self.protective_option(&token.option).is_some()))
     }
 
     /// Looks up a name with its dashes among the protective options.
@@ -400,12 +291,8 @@ fn attached_config_file(word: &str) -> Option<&str> {
     Path::new(file).is_file().then_some(file)
 }
 
-/// Returns whether a path leads to a configuration file of arangosh that names a server, or was meant to.
+/// Returns whether a path leads to a configuration file of arangosh that names a server.
 fn sets_endpoint(file: &Path) -> bool {
-    // The name of such a file may be misspelt.
-    if !file.exists() {
-        return file.extension().is_some_and(|extension| extension == "conf");
-    }
     // A pipe can be read only once.
     if !file.is_file() {
         return false;
@@ -422,7 +309,12 @@ fn sets_endpoint(file: &Path) -> bool {
         .is_ok_and(|options| options.iter().any(|option| option.name == "server.endpoint"))
 }
 
-/// Reading a pipe would take its data from the script.
-fn is_topology_file(path: &Path) -> bool {
-    path.is_file() && read_topology(path).is_ok()
+/// The error for a protective option among the arguments of a script. `usage` is how to write it.
+fn misplaced(name: &str, usage: &str) -> UsageError {
+    // A complete command would lack the other options, and so perhaps the target.
+    let place = if name == "--dump" { "the code" } else { "the script" };
+    UsageError::Other(format!(
+        "{name} after the script would be passed to the script, and have no effect on the run; put `{usage}` before \
+         {place} to apply it, or after `--` to pass it on"
+    ))
 }

@@ -249,9 +249,7 @@ fn missing(setting: &str, needed: &str) -> Result<(), SettingsError> {
 
 /// Reads the parts of a topology file that clients need.
 #[expect(clippy::disallowed_methods, reason = "the settings of the host name the file")]
-pub(crate) fn read_topology(
-    file: &Path,
-) -> Result<Topology<TopologyEndpoint>, Box<dyn std::error::Error + Send + Sync>> {
+fn read_topology(file: &Path) -> Result<Topology<TopologyEndpoint>, Box<dyn std::error::Error + Send + Sync>> {
     let topology = Topology::parse(&agencysh_os::settings_file::read(file)?)?;
     if topology.agents.is_empty() && topology.single.is_none() {
         return Err("it lists no agents".into());

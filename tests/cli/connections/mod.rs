@@ -3,6 +3,7 @@
 mod access;
 mod networks;
 mod requests;
+mod rules;
 mod settings;
 mod slips;
 mod stale;

@@ -20,61 +20,6 @@ fn an_option_that_chooses_the_cluster_cannot_be_unit() {
 }
 
 #[test]
-fn a_misspelt_option_after_the_script_does_not_leave_the_choice_to_a_variable() {
-    let run = |args: &[&str]| output_of(program().env("AGENCYSH_ENDPOINT", UNREACHABLE).args(args));
-
-    for option in [
-        "--endpiont",
-        "-endpoint",
-        "—endpoint=x",
-        "--Topology",
-        "--server-endpoint",
-        "--readonly",
-        "--connect_to",
-        "--endpoint URL",
-        " --endpoint",
-    ] {
-        assert_exit(
-            &run(&["eval", "1", "word", option]),
-            2,
-            "before the script if you mean that",
-        );
-    }
-    for args in [
-        &[
-            "eval",
-            "1",
-            "word",
-            "--entry-point",
-            "endpoint",
-            "--format",
-            "--databases",
-        ][..],
-        &["eval", "1", "--", "--endpoints"],
-        &["--endpoint", UNREACHABLE, "eval", "1", "word", "--endpoints"],
-    ] {
-        assert_eq!(run(args).stdout, "1\n", "{args:?}");
-    }
-}
-
-#[test]
-fn a_misspelt_definition_does_not_leave_the_choice_to_a_variable() {
-    let folder = Folder::new();
-    let file = folder.file("a.conf", "[server]\nendpoint = @ENDPOINT@\n");
-    let run = |name: &str| {
-        let args = ["-c", &file, "--define", &format!("{name}={UNREACHABLE}"), "eval", "1"];
-        output_of(program().env("ENDPOINT", "tcp://127.0.0.1:2").args(args))
-    };
-
-    for name in ["ENDPIONT", "endpoint", "endpiont"] {
-        assert_exit(&run(name), 2, "did you mean ENDPOINT?");
-    }
-    for name in ["ENDPOINT", "COLOR"] {
-        assert_prints(&run(name), "1\n");
-    }
-}
-
-#[test]
 fn the_managers_notice_an_edited_list_of_addresses() {
     let cluster = embedded(1, 1, 1);
     let target = cluster.find("coordinator1").unwrap().url;
@@ -459,56 +404,6 @@ fn a_map_in_place_of_an_endpoint_is_not_quoted() {
         result.stdout.contains("has turned to") && !result.stdout.contains("s3same"),
         "{result:?}"
     );
-}
-
-#[test]
-fn servers_among_the_arguments_do_not_leave_the_choice_to_a_variable() {
-    let folder = Folder::new();
-    folder.file(
-        "staging.json",
-        r#"{"agents": [{"name": "agent1", "endpoint": "tcp://127.0.0.1:2"}]}"#,
-    );
-    folder.file("data.json", r#"{"orders": []}"#);
-    let run = |args: &[&str]| {
-        let mut shell = program();
-        shell.current_dir(folder.path()).env("AGENCYSH_ENDPOINT", UNREACHABLE);
-        output_of(shell.args(args))
-    };
-
-    for argument in [
-        "http://127.0.0.1:2",
-        "--host=tcp://127.0.0.1:2",
-        "http://127.0.0.1:2,http://127.0.0.1:3",
-        "staging.json",
-        "--topo=staging.json",
-    ] {
-        assert_exit(
-            &run(&["eval", "1", "word", argument]),
-            2,
-            "argument 2 of the script names servers",
-        );
-        assert_eq!(run(&["eval", "1", "--", argument]).stdout, "1\n");
-        assert_eq!(run(&["--endpoint", UNREACHABLE, "eval", "1", argument]).stdout, "1\n");
-    }
-    let mut shell = program();
-    shell
-        .current_dir(folder.path())
-        .env("AGENCYSH_TOPOLOGY", folder.path().join("staging.json"));
-    assert_eq!(output_of(shell.args(["eval", "1", "staging.json"])).stdout, "1\n");
-
-    let execute = |arguments: &[&str]| run(&[&["--javascript.execute-string", "print(1)"], arguments].concat());
-    assert_exit(&execute(&["staging.json"]), 2, "argument 1 of the script names servers");
-    assert_exit(&execute(&["–server.endpoint", "x"]), 2, "if you mean that");
-    assert_eq!(execute(&["word", "--", "staging.json"]).stdout, "1\n");
-    for argument in [
-        "http://127.0.0.1:1",
-        "https://127.0.0.1:2/hooks/a?b=c",
-        "http://127.0.0.1:2/hook",
-        "data.json",
-        "a:1",
-    ] {
-        assert_eq!(run(&["eval", "1", argument]).stdout, "1\n", "{argument}");
-    }
 }
 
 #[test]

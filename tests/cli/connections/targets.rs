@@ -117,29 +117,8 @@ fn the_endpoint_of_a_configuration_file_is_never_passed_over() {
         "not the servers in the environment",
     );
 
-    let result = run(&["eval", "1", "-c", &folder.path_of("misspelt.conf")]);
-    assert_exit(&result, 2, "put `-c FILE` before the script");
-
     let own = folder.file("own.conf", "[shop]\nopen = true\n");
     assert_prints(&run(&["--embedded", "eval", "env::args().len()", "-c", &own]), "2\n");
-}
-
-#[test]
-fn a_definition_after_the_script_is_refused_if_it_would_change_the_target() {
-    let folder = Folder::new();
-    let file = folder.file("a.conf", "[server]\nendpoint = tcp://127.0.0.1:@PORT@\n");
-    let script = folder.file("a.rhai", "print(env::args().len())");
-    let run = |args: &[&str]| output_of(program().env("PORT", "1").args(["-c", &file]).args(args));
-
-    for args in [
-        &[script.as_str(), "--define", "PORT=2"][..],
-        &["--define", "PORT=1", &script, "--define=PORT=2"],
-        &["--server.database", "@SHOP@", &script, "--define", "SHOP=a"],
-    ] {
-        assert_exit(&run(args), 2, "--define after the script");
-    }
-    assert_prints(&run(&[&script, "--define", "PORT=1"]), "2\n");
-    assert_prints(&run(&[&script, "--define", "COLOR=red"]), "2\n");
 }
 
 #[test]

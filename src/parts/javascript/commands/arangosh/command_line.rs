@@ -336,10 +336,6 @@ fn read(tokens: &[ArgToken], command: &clap::Command) -> CommandResult<CommandLi
 
     let from_files = configured_options(&config, defaults, &result, command)?;
     result.add_configured(from_files, has_command, tokens)?;
-    if let Some((name, meant)) = config.misspelt_definition() {
-        let problem = format!("nothing uses @{name}@, and @{meant}@ comes from the environment; did you mean {meant}?");
-        return Err(UsageError::option(DEFINE, problem));
-    }
     result.keep_last_endpoint();
     options::normalize_numbers(&mut result.rewritten.args);
     result.rewritten.collect_origins(command);
