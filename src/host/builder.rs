@@ -9,7 +9,7 @@ use std::time::Duration;
 use agencysh_control::{Backoff, RunControl, RunLock, Waits};
 use agencysh_natives::cluster::arango::TargetGuard;
 use agencysh_natives::errors::explain::InstalledAdviser;
-use agencysh_natives::system::env::HostOptions;
+use agencysh_natives::system::env::{EnvironmentVariables, HostOptions};
 use agencysh_natives::system::fs::TempDirectory;
 use agencysh_natives::system::log::{LogFunction, LogLevels, LogRecord, LogSink};
 use agencysh_natives::{ChildShell, NativeContext, NativeContextBuilder, Permissions};
@@ -84,6 +84,8 @@ pub struct HostBuilder {
     pub(crate) withholds_manager: bool,
     /// Whether a reconnect to another cluster blocks the target.
     pub(crate) guards_target: bool,
+    /// The variables for a target that have not chosen this one.
+    pub(crate) unused_variables: Vec<&'static str>,
     /// Scripts that are JavaScript whatever their names are.
     pub(crate) javascript_files: Vec<PathBuf>,
     /// Takes effect with [`Host::enable_pauses`].
@@ -119,6 +121,7 @@ impl HostBuilder {
             leaks_data: false,
             keeps_objects: false,
             withholds_manager: false,
+            unused_variables: Vec::new(),
             guards_target: false,
             javascript_files: Vec::new(),
             #[cfg(feature = "cli")]
@@ -431,6 +434,9 @@ impl HostBuilder {
             .get_or_init(|| &super::kept_handles::SameCluster);
 
         agencysh_natives::cluster::Clusters::observe_requests(&context);
+        context
+            .extension::<EnvironmentVariables>()
+            .mark_unused(&builder.unused_variables);
         if builder.guards_target {
             TargetGuard::enable(
                 &context,

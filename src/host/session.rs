@@ -146,7 +146,9 @@ impl ReplSession {
         context.extension::<AgencyTarget>().replace(client);
         context.extension::<TargetSettings>().replace(agency);
         context.extension::<Clusters>().leave_current();
-        context.extension::<EnvironmentVariables>().withhold(&TARGET_VARIABLES);
+        context
+            .extension::<EnvironmentVariables>()
+            .mark_unused(&TARGET_VARIABLES);
         Ok(())
     }
 

@@ -147,14 +147,13 @@ pub fn choose_target(
     named.sort_by_key(|setting| (setting.origin, !matches!(setting.servers, Servers::Endpoints(_))));
     let Some(first) = named.first() else {
         return Ok(TargetChoice {
-            servers: default.cloned().unwrap_or_else(|| default_servers(kind, empty.first())),
+            servers: default_servers(kind, empty.first(), default),
             setting: None,
         });
     };
     let contradicts =
         |other: &&TargetSetting| other.origin == first.origin && !other.servers.is_same_as(&first.servers);
-    // An empty variable may come from a misspelt shell variable, which was to outrank the other one.
-    if let Some(other) = named.iter().chain(&empty).find(contradicts) {
+    if let Some(other) = named.iter().find(contradicts) {
         let conflict = format!("{} cannot be used with {}", first.name, other.name);
         if first.origin != SettingOrigin::Variable {
             return Err(TargetConflict(conflict));
@@ -190,12 +189,15 @@ fn servers_at(setting: &str, endpoints: &[String]) -> Result<Servers, TargetConf
 }
 
 /// The servers of a run in which no setting names any.
-fn default_servers(kind: RunKind, empty_variable: Option<&TargetSetting>) -> Servers {
+fn default_servers(kind: RunKind, empty_variable: Option<&TargetSetting>, default: Option<&Servers>) -> Servers {
     // It was meant for running servers. A health check must not pass on the emulator in their place.
     if let Some(TargetSetting { name, .. }) = empty_variable {
         return Servers::Missing(format!(
             "{name} is set but empty: give it a value, name an endpoint, or unset it"
         ));
+    }
+    if let Some(servers) = default {
+        return servers.clone();
     }
 
     match kind {

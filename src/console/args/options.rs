@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use agencysh_control::{RunControl, Waits};
 use agencysh_natives::AdvisedOptions;
-use agencysh_natives::system::env::{EnvironmentVariables, TARGET_VARIABLES};
 use agencysh_runtime::FinalSymlink;
 use agencysh_runtime::script::paths::is_javascript;
 use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
@@ -298,13 +297,7 @@ impl GlobalOptions {
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.front_end.javascript_files);
         builder.context = builder.context.extension(Arc::clone(&self.advised));
-        // A variable that an option has outranked or rerouted would lead the programs of a script to another cluster.
-        let is_misleading = self.connection.has_outranked_variable() || self.connection.has_typed_route();
-        if is_misleading && self.connection.has_target() {
-            let variables = EnvironmentVariables::default();
-            variables.withhold(&TARGET_VARIABLES);
-            builder.context = builder.context.extension(Arc::new(variables));
-        }
+        builder.unused_variables = self.connection.unused_variables();
         if let Some(configure) = &self.front_end.configure_host {
             builder = configure(builder);
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_natives::agency::target_client;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::system::env::{EnvironmentVariables, TARGET_VARIABLES};
+use agencysh_natives::system::env::TARGET_VARIABLES;
 use agencysh_natives::testing::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
@@ -174,6 +174,8 @@ impl RecordingHost {
     fn build(mut builder: HostBuilder) -> HostResult<Self> {
         // Warnings are reported with the test results, so the host must not report them too.
         builder.warnings = None;
+        // No variable chooses the target of a test.
+        builder.unused_variables = TARGET_VARIABLES.into();
         let output = Arc::new(Mutex::new(CapturedOutput::default()));
         let printed = Arc::clone(&output);
         let noted = Arc::clone(&output);
@@ -186,10 +188,6 @@ impl RecordingHost {
         let host = builder.build().map_err(to_script_error)?;
         host.context.extension::<TestRegistry>().set_pause(script_stack::pause);
         host.interpreter.resolver.linker.prepare_for_tests();
-        // A forgotten `export` must not lead the programs that a test starts to running servers, either.
-        for name in TARGET_VARIABLES {
-            host.context.extension::<EnvironmentVariables>().set(name, None);
-        }
         Ok(Self {
             output,
             ..Self::of(Arc::new(host))

@@ -41,3 +41,50 @@ fn after_the_script_only_our_protective_options_are_refused() {
     assert_eq!(execute("staging.json").stdout, "1\n");
     assert_exit(&execute("--readonly"), 2, "`--read-only`");
 }
+
+#[test]
+fn a_child_gets_an_inherited_variable_empty_unless_that_has_chosen_the_target() {
+    let folder = Folder::new();
+    folder.file("t.json", r#"{"agents": [{"endpoint": "tcp://127.0.0.1:1"}]}"#);
+    let echo = "process::run(`sh`, [`-c`, `env | grep -E '^AGENCYSH_(ENDPOINT|TOPOLOGY)' | sort`]);";
+    let run = |variables: &[(&str, &str)], options: &[&str], code: &str| {
+        let mut shell = program();
+        shell.current_dir(folder.path()).envs(variables.iter().copied());
+        output_of(shell.args(options).args(["eval", &format!("{code} {echo}")])).stdout
+    };
+    let endpoint = ("AGENCYSH_ENDPOINT", UNREACHABLE);
+
+    assert_eq!(run(&[], &["--embedded=1"], ""), "");
+    assert_eq!(run(&[endpoint], &[], ""), format!("AGENCYSH_ENDPOINT={UNREACHABLE}\n"));
+    assert_eq!(run(&[endpoint], &["--embedded=1"], ""), "AGENCYSH_ENDPOINT=\n");
+    assert_eq!(
+        run(&[endpoint, ("AGENCYSH_TOPOLOGY", "t.json")], &[], ""),
+        "AGENCYSH_ENDPOINT=\nAGENCYSH_TOPOLOGY=\n"
+    );
+    assert!(run(&[("AGENCYSH_TOPOLOGY", "t.json")], &[], "").ends_with("/t.json\n"));
+
+    // The script itself still has the variable, and what it sets is passed on.
+    let pass_on = "env::set(`AGENCYSH_TOPOLOGY`, env::all().AGENCYSH_ENDPOINT);";
+    assert_eq!(
+        run(&[endpoint], &["--endpoint=tcp://127.0.0.1:2"], pass_on),
+        format!("AGENCYSH_ENDPOINT=\nAGENCYSH_TOPOLOGY={UNREACHABLE}\n")
+    );
+}
+
+#[test]
+fn with_an_empty_variable_a_run_uses_only_the_servers_that_it_is_told() {
+    let folder = Folder::new();
+    let mut shell = assert_cmd::Command::new(folder.install_program("arangosh"));
+    shell.env("HOME", folder.path()).env("AGENCYSH_ENDPOINT", "");
+    let result = output_of(shell.args(["--javascript.execute-string", "arango.getEndpoint()"]));
+    assert!(
+        [result.stdout, result.stderr].concat().contains("is set but empty"),
+        "{:?}",
+        result.code
+    );
+
+    let mut shell = program();
+    shell.env("AGENCYSH_TOPOLOGY", "").env("AGENCYSH_ENDPOINT", UNREACHABLE);
+    let result = output_of(shell.args(["eval", "print(arango::endpoint())"]));
+    assert_eq!(result.stdout, format!("{UNREACHABLE}\n"));
+}

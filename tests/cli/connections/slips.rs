@@ -167,56 +167,6 @@ fn a_repeat_command_has_the_route_of_a_variable() {
 }
 
 #[test]
-fn a_child_inherits_no_variable_that_leads_elsewhere() {
-    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
-    let child = "print(process::run(`sh`, [`-c`, `echo \"[$AGENCYSH_ENDPOINT$AGENCYSH_TOPOLOGY]\"`]))";
-    let run = |args: &[&str]| output_of(program().env("AGENCYSH_ENDPOINT", &target).args(args)).stdout;
-
-    assert_contains(&run(&["--connect-to=127.0.0.1:1:127.0.0.1:2", "eval", child]), "[]");
-    assert_contains(
-        &run(&["eval", &format!("arango::reconnect(`{elsewhere}`); {child}")]),
-        "[]",
-    );
-    assert_contains(
-        &run(&["eval", &format!("arango::reconnect(`{target}`); {child}")]),
-        &target,
-    );
-
-    let with_copy = child.replace("`]))", "`], #{ env: env::all() }))");
-    let code = format!("arango::reconnect(`{elsewhere}`); {with_copy}");
-    let result = output_of(program().env("AGENCYSH_ENDPOINT", &target).args(["eval", &code]));
-    assert_contains(&result.stderr, "option 'env' names the target");
-
-    let code = format!("arango::reconnect(`{elsewhere}`); {child}");
-    let with_outage = format!("{UNREACHABLE},{target}");
-    let result = output_of(program().env("AGENCYSH_ENDPOINT", with_outage).args(["eval", &code]));
-    assert_contains(&result.stdout, "[]");
-
-    let folder = Folder::new();
-    folder.file(
-        "t.json",
-        format!(r#"{{ "agents": [{{ "endpoint": "{UNREACHABLE}" }}] }}"#),
-    );
-    let mut command = program();
-    command.current_dir(folder.path()).env("AGENCYSH_TOPOLOGY", "t.json");
-    assert_contains(&output_of(command.args(["eval", child])).stdout, "/t.json]");
-}
-
-#[test]
-fn an_empty_variable_does_not_leave_the_choice_to_the_other_one() {
-    let mut command = program();
-    command
-        .env("AGENCYSH_ENDPOINT", UNREACHABLE)
-        .env("AGENCYSH_TOPOLOGY", "");
-    let result = output_of(command.args(["set", "Mark", "1"]));
-    assert_contains(
-        &result.stderr,
-        "AGENCYSH_ENDPOINT cannot be used with AGENCYSH_TOPOLOGY",
-    );
-}
-
-#[test]
 fn a_topology_file_with_one_edited_address_is_refused() {
     let folder = Folder::new();
     let agent = format!(r#"{{ "endpoint": "{UNREACHABLE}", "url": "http://127.0.0.1:2" }}"#);
@@ -404,20 +354,6 @@ fn a_map_in_place_of_an_endpoint_is_not_quoted() {
         result.stdout.contains("has turned to") && !result.stdout.contains("s3same"),
         "{result:?}"
     );
-}
-
-#[test]
-fn a_script_cannot_point_the_variable_of_its_target_elsewhere() {
-    let run = |code: &str| output_of(program().env("AGENCYSH_ENDPOINT", UNREACHABLE).args(["eval", code]));
-
-    for code in [
-        "env::set(`AGENCYSH_ENDPOINT`, `tcp://127.0.0.1:2`)",
-        "env::set(`AGENCYSH_TOPOLOGY`, `a.json`)",
-    ] {
-        assert_exit(&run(code), 2, "would not move this run");
-    }
-    let harmless = "env::set(`AGENCYSH_ENDPOINT`, ``); env::set(`AGENCYSH_ENDPOINT`, `http://127.0.0.1:1`); 1";
-    assert_eq!(run(harmless).stdout, "1\n");
 }
 
 #[test]

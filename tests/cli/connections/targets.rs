@@ -398,13 +398,8 @@ fn a_second_client_cannot_be_given_another_target() {
         agencysh_in(&folder, &["--embedded=1", "eval", &code])
     };
 
-    let refusal = "has the target of this run";
-    assert_exit(
-        &start("env::set(`AGENCYSH_ENDPOINT`, `127.0.0.1:1`);", "#{}"),
-        1,
-        refusal,
-    );
-    assert_exit(&start("", "#{ env: #{ AGENCYSH_TOPOLOGY: `a.json` } }"), 1, refusal);
+    let variable = "env::set(`AGENCYSH_ENDPOINT`, `127.0.0.1:1`);";
+    assert_exit(&start(variable, "#{}"), 0, "");
     assert_exit(
         &start("", "#{ args: [`a`, `--topology=a.json`] }"),
         1,

@@ -142,8 +142,18 @@ impl ConnectionArgs {
         variable_of(&self.choose(RunKind::Command, &[]).ok()?)
     }
 
+    /// The variables for a target, except for one that selects the servers.
+    pub(crate) fn unused_variables(&self) -> Vec<&'static str> {
+        let chosen = self
+            .choose(RunKind::Command, &[])
+            .ok()
+            .and_then(|choice| choice.setting);
+        let is_unused = |name: &&str| chosen.as_ref().is_none_or(|setting| setting.name != *name);
+        TARGET_VARIABLES.into_iter().filter(is_unused).collect()
+    }
+
     /// Returns whether a variable names other servers than those of the run.
-    pub(crate) fn has_outranked_variable(&self) -> bool {
+    fn has_outranked_variable(&self) -> bool {
         let chosen = self.named_servers();
         let mut settings = self.settings.iter();
         settings

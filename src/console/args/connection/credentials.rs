@@ -177,12 +177,6 @@ impl ConnectionArgs {
         }
     }
 
-    /// Returns whether an option gives a part of the route, which child processes therefore lack.
-    pub(crate) fn has_typed_route(&self) -> bool {
-        let parts = usize::from(self.proxy.is_some()) + usize::from(!self.connect_to.is_empty());
-        parts > self.route_variables.len()
-    }
-
     /// The route of the run.
     pub(crate) fn route(&self) -> CommandResult<Routing> {
         if self.inherit_target.is_some() {

@@ -11,7 +11,7 @@ use agencysh_runtime::prelude::*;
 
 use super::{Cluster, Exit};
 use crate::cluster_error;
-use crate::system::env::{for_child, inherited_environment};
+use crate::system::env::child_environment;
 use crate::system::process::program_arguments::argument_strings;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -59,7 +59,7 @@ impl RunningTool {
             server: options.string("server")?,
             username: options.string("username")?,
             password: options.string("password")?,
-            environment: for_child(run, inherited_environment(run)),
+            environment: child_environment(run),
         };
 
         let process = cluster.start_tool(&call).map_err(|error| match error {

@@ -7,13 +7,9 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 use std::sync::Mutex;
 
-use agencysh_client::http::Endpoint;
 use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::argument::wrong_type;
 use agencysh_runtime::prelude::*;
-
-use crate::cluster::arango::TargetGuard;
-use crate::cluster::target::{TargetAccess, TargetSettings};
 
 /// The variable that names the endpoints of the target.
 pub const ENDPOINT_VARIABLE: &str = "AGENCYSH_ENDPOINT";
@@ -27,8 +23,8 @@ pub const TARGET_VARIABLES: [&str; 2] = [ENDPOINT_VARIABLE, TOPOLOGY_VARIABLE];
 pub struct EnvironmentVariables {
     /// The variables that the script has set, or removed (`None`).
     changes: Mutex<BTreeMap<String, Option<String>>>,
-    /// The variables of this process that child processes do not inherit.
-    withheld: Mutex<Vec<&'static str>>,
+    /// Those of the [`TARGET_VARIABLES`] that have not chosen the present target.
+    unused: Mutex<Vec<&'static str>>,
 }
 
 impl EnvironmentVariables {
@@ -40,20 +36,14 @@ impl EnvironmentVariables {
         std::env::var_os(name).map(|value| value.to_string_lossy().into_owned())
     }
 
-    /// Returns whether the script has set a variable to a value that this process does not have.
-    pub(crate) fn has_new_value(&self, name: &str) -> bool {
-        let value = self.get(name);
-        value.is_some() && value != std::env::var_os(name).map(|own| lossy(&own))
-    }
-
     /// Sets a variable, or removes it with `None`.
     pub fn set(&self, name: &str, value: Option<String>) {
         lock(&self.changes).insert(name.to_owned(), value);
     }
 
-    /// Keeps variables from child processes, unless the script sets them. It can still read them by name.
-    pub fn withhold(&self, names: &[&'static str]) {
-        lock(&self.withheld).extend(names);
+    /// Records that inherited variables have not chosen the target, so that child processes get them empty.
+    pub fn mark_unused(&self, names: &[&'static str]) {
+        lock(&self.unused).extend(names);
     }
 }
 
@@ -61,27 +51,26 @@ fn lossy(text: &OsStr) -> String {
     text.to_string_lossy().into_owned()
 }
 
-/// Returns the variables that a child process inherits, as `env::all` does. A script may pass that copy on.
+/// Returns the variables of the script, as `env::all` does.
 pub fn readable_variables(run: &Run) -> Map {
-    let visible = inherited_environment(run).into_iter();
+    let visible = own_environment(run).into_iter();
     let members = visible.map(|(name, value)| (lossy(&name).into(), lossy(&value).into()));
     members.collect()
 }
 
-/// Prepares the environment of a child process that starts now. A variable of this process, even in a copy, names the
-/// target only as long as the script works on that.
-pub(crate) fn for_child(run: &Run, mut environment: BTreeMap<OsString, OsString>) -> BTreeMap<OsString, OsString> {
+/// Returns the environment of a child process. With an empty variable for the target, agencysh uses no server unless it
+/// is told one. Without the variable, it would start an emulator and succeed.
+pub(crate) fn child_environment(run: &Run) -> BTreeMap<OsString, OsString> {
+    let variables = run.extension::<EnvironmentVariables>();
+    let mut environment = own_environment(run);
     for name in TARGET_VARIABLES {
-        let is_set = lock(&run.extension::<EnvironmentVariables>().changes).contains_key(name);
-        let Some(value) = environment.get_mut(OsStr::new(name)) else {
+        let is_inherited = !lock(&variables.changes).contains_key(name);
+        let Some(value) = environment.get_mut(OsStr::new(name)).filter(|_| is_inherited) else {
             continue;
         };
-        if is_set || std::env::var_os(name).as_ref() != Some(value) {
-            continue;
-        }
 
-        if TargetGuard::is_left(run) {
-            environment.remove(OsStr::new(name));
+        if lock(&variables.unused).contains(&name) {
+            value.clear();
         } else if name == TOPOLOGY_VARIABLE
             && let Ok(absolute) = std::path::absolute(&*value)
         {
@@ -92,42 +81,9 @@ pub(crate) fn for_child(run: &Run, mut environment: BTreeMap<OsString, OsString>
     environment
 }
 
-/// Refuses to point a variable of the target at other servers, since the run would go on with its present ones.
-fn check_target_variable(run: &Run, name: &str, value: &str) -> Result<()> {
-    if !TARGET_VARIABLES.contains(&name)
-        || value.is_empty()
-        || !TargetGuard::is_enabled(run)
-        || TargetGuard::is_left(run)
-        || std::env::var_os(name).is_some_and(|own| own == value)
-    {
-        return Ok(());
-    }
-
-    let is_listed = |text: &str| {
-        Endpoint::parse(text.trim()).is_ok_and(|address| TargetAccess::lists_alias(run, &address).unwrap_or(false))
-    };
-    let is_target = if name == TOPOLOGY_VARIABLE {
-        let own = run.extension::<TargetSettings>().topology();
-        own.is_some_and(|own| agencysh_os::is_same_path(&own, Path::new(value)))
-    } else {
-        value.split(',').all(is_listed)
-    };
-    if is_target {
-        return Ok(());
-    }
-    let message = format!(
-        "setting {name} would not move this run from its target; connect to the other servers, or pass the variable \
-         only in the call that starts a program"
-    );
-    Err(NativeError::plain("usage.target", message))
-}
-
 /// The variables that a script may read and pass on. A child process could otherwise reveal the others.
-pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
+fn own_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    for name in lock(&run.extension::<EnvironmentVariables>().withheld).iter() {
-        environment.remove(OsStr::new(name));
-    }
     for (name, change) in lock(&run.extension::<EnvironmentVariables>().changes).iter() {
         match change {
             Some(value) => environment.insert(name.into(), value.into()),
@@ -172,8 +128,7 @@ pub(crate) mod natives {
     /// `value` is a string, number or boolean; `()` removes the variable. The environment of the process itself does
     /// not change.
     /// Errors: `argument.invalid` for an invalid name or a NUL in the value; `argument.type` for a value of another
-    /// type; `usage.target` if `AGENCYSH_ENDPOINT` or `AGENCYSH_TOPOLOGY` would name other servers than the running
-    /// ones of the target; `permission.environment`.
+    /// type; `permission.environment`.
     /// arangosh equivalent: `process.env.NAME = value`.
     ///
     /// ```rhai
@@ -201,9 +156,6 @@ pub(crate) mod natives {
             "an environment variable cannot hold a NUL character"
         );
 
-        if let Some(text) = &text {
-            check_target_variable(run, name, text)?;
-        }
         run.extension::<EnvironmentVariables>().set(name, text);
         Ok(())
     }

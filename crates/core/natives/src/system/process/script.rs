@@ -23,7 +23,6 @@ use crate::cluster::Clusters;
 use crate::cluster::arango::{ArangoTarget, TargetGuard};
 use crate::cluster::target::TargetSettings;
 use crate::cluster_error;
-use crate::system::env::{EnvironmentVariables, TARGET_VARIABLES};
 use crate::testing::test::TestRegistry;
 
 /// A longer error of a child is cut off.
@@ -153,19 +152,6 @@ pub(super) fn program(run: &Run) -> Result<String> {
         bail!("the path of agencysh is unknown: set AGENCYSH_PROGRAM");
     };
     Ok(program.to_string_lossy().into_owned())
-}
-
-/// Fails if the `variables` for a child name a target, which it would not use.
-pub(super) fn refuse_other_target(run: &Run, variables: Option<&Dynamic>) -> Result<()> {
-    let variables = variables.and_then(|variables| variables.read_lock::<Map>());
-    for name in TARGET_VARIABLES {
-        let value = variables.as_ref().and_then(|variables| variables.get(name));
-        ensure!(
-            value.is_none_or(Dynamic::is_unit) && !run.extension::<EnvironmentVariables>().has_new_value(name),
-            "a second client has the target of this run; for {name}, use process::start"
-        );
-    }
-    Ok(())
 }
 
 /// Adds the arguments with which agencysh runs `file` on the current connection.

@@ -15,7 +15,7 @@ use agencysh_runtime::prelude::*;
 use super::spawn::SpawnRequest;
 use super::{Child, Children, Communication, OutputPipe, script, status_map, with_pid};
 use crate::io_error;
-use crate::system::env::{for_child, inherited_environment};
+use crate::system::env::child_environment;
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
 use crate::testing::test::TestRegistry;
@@ -146,7 +146,7 @@ fn set_variable(environment: &mut BTreeMap<OsString, OsString>, name: &str, valu
 
 /// The inherited environment with the changes of option `env`.
 fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, OsString>> {
-    let mut environment = for_child(run, inherited_environment(run));
+    let mut environment = child_environment(run);
     let Some(changes) = options.value("env")? else {
         return Ok(environment);
     };
@@ -171,14 +171,6 @@ fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, Os
     } else {
         return Err(wrong_type("option 'env'", "a map or an array", changes));
     }
-
-    // It may be a copy of the whole environment, or be meant so.
-    let count = environment.len();
-    let environment = for_child(run, environment);
-    ensure!(
-        environment.len() == count,
-        "option 'env' names the target, which arango has left; leave that variable out, or pass it on with env::set"
-    );
     Ok(environment)
 }
 
@@ -397,7 +389,6 @@ pub(crate) mod natives {
     fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.control.check()?;
-        script::refuse_other_target(run, options.value("env")?)?;
 
         let mut request = spawn_request(run, &script::program(run)?, Vec::new(), &options)?;
         let target = script::configure(run, &mut request, file)?;
