@@ -362,7 +362,6 @@ fn run_input(options: &GlobalOptions, args: &repl::ReplArgs) -> CommandResult {
         return repl::run_piped(options, args, language);
     }
 
-    repl::startup_file::check_skipped(options, args)?;
     match options.front_end.run_stdin {
         Some(run_stdin) => run_stdin(options),
         None => run::run_stdin(options, &[]),

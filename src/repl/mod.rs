@@ -9,8 +9,7 @@
 //! modules have these parts:
 //!
 //! * Running an entry: `runner` (code), `command` (commands such as `:load`), `target` (`:target`, and moves to another
-//!   cluster), and `transcript` with `saved_code` and `saved_functions` (`:save`). `startup_file` checks a pipe against
-//!   `~/.agencyshrc`.
+//!   cluster), and `transcript` with `saved_code` and `saved_functions` (`:save`).
 //! * Languages: `languages` lists them. Each is a `PromptLanguage`, of which `rhai_language` is the one for Rhai.
 //!   `rhai_entries` splits its pastes.
 //! * Output: `show` (values and help), `value_help` (the methods of a value), and `pager`.
@@ -37,7 +36,6 @@ mod runner;
 mod saved_code;
 mod saved_functions;
 mod show;
-pub(crate) mod startup_file;
 mod target;
 mod tokens;
 mod transcript;

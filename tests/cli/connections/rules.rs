@@ -88,3 +88,17 @@ fn with_an_empty_variable_a_run_uses_only_the_servers_that_it_is_told() {
     let result = output_of(shell.args(["eval", "print(arango::endpoint())"]));
     assert_eq!(result.stdout, format!("{UNREACHABLE}\n"));
 }
+
+#[test]
+fn a_startup_file_that_does_not_run_has_no_say() {
+    let folder = Folder::new();
+    folder.file(".agencyshrc", "arango::reconnect(`tcp://127.0.0.1:2`);");
+    let mut shell = program();
+    shell
+        .env("HOME", folder.path())
+        .write_stdin("print(arango::endpoint())");
+    assert_prints(
+        &output_of(shell.args(["--endpoint", UNREACHABLE])),
+        &format!("{UNREACHABLE}\n"),
+    );
+}

@@ -51,41 +51,6 @@ fn the_managers_notice_an_edited_list_of_addresses() {
 }
 
 #[test]
-fn a_pipe_is_refused_however_the_startup_file_reconnects() {
-    let folder = Folder::new();
-    folder.file("moving.rhai", "arango::reconnect(`tcp://127.0.0.1:2`);");
-    folder.file(
-        "tools.rhai",
-        "fn visit() { arango::reconnect(`tcp://127.0.0.1:2`); } fn help() {}",
-    );
-    folder.file("outer.rhai", r#"import "tools" as tools;"#);
-    folder.file("leaving.js", "arango.reconnect('tcp://127.0.0.1:2', '_system');");
-    let run = |code: &str| {
-        folder.file(".agencyshrc", code);
-        output_of(
-            program()
-                .env("HOME", folder.path())
-                .args(["--endpoint", UNREACHABLE, "repl"]),
-        )
-    };
-
-    for code in [
-        r#"import "moving" as moving;"#,
-        r#"js::require("./leaving.js");"#,
-        r#"import "outer" as outer; outer::tools::visit();"#,
-        r#"import "tools" as tools; tools::visit();"#,
-        r#"import "tools" as tools; fn start() { tools::visit() } Fn("start").call();"#,
-    ] {
-        assert_exit(&run(code), 2, "runs only on a terminal");
-    }
-    assert_prints(&run(r#"import "tools" as tools; tools::help();"#), "");
-    assert_prints(
-        &run(r#"import "tools" as tools; let visit = #{ reconnect: false };"#),
-        "",
-    );
-}
-
-#[test]
 fn a_module_that_has_used_the_cluster_is_not_imported_for_another_one() {
     let [first, second] = [embedded(1, 1, 2), embedded(1, 1, 1)];
     let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);

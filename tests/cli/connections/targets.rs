@@ -793,29 +793,6 @@ fn a_reconnect_is_not_lost_with_its_host() {
     assert_contains(&shown, "1 passed, 1 failed");
     let shown = run(format!("fn cluster() {{ {reconnect} #{{}} }}"));
     assert_contains(&shown, "does not apply to the tests");
-
-    folder.file(".agencyshrc", format!("fn elsewhere() {{ {reconnect} }}"));
-    assert_prints(
-        &output_of(
-            program()
-                .env("HOME", folder.path())
-                .args(["--endpoint", &target, "repl"]),
-        ),
-        "",
-    );
-    folder.file(".agencyshrc", format!("fn elsewhere() {{ {reconnect} }} elsewhere();"));
-    let result = output_of(
-        program()
-            .env("HOME", folder.path())
-            .args(["--endpoint", &target, "repl"]),
-    );
-    assert_exit(&result, 2, "runs only on a terminal");
-    let result = output_of(
-        program()
-            .env("HOME", folder.path())
-            .args(["--server.endpoint", &target]),
-    );
-    assert_exit(&result, 2, "runs only on a terminal");
 }
 
 #[test]

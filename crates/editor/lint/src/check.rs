@@ -113,15 +113,7 @@ impl Linter<'_> {
     /// For a script in Rhai, the search ends at JavaScript. A library such as ArangoDB's test framework has many
     /// functions that the script never calls, and their findings must not fail the script.
     pub fn imported_files(&self, name: &str, text: &str) -> Vec<(String, String)> {
-        self.search_imports(name, text, self.interpreter.sources.is_translated(name))
-    }
-
-    /// As [`Self::imported_files`], with the translations of all JavaScript.
-    pub fn loaded_files(&self, name: &str, text: &str) -> Vec<(String, String)> {
-        self.search_imports(name, text, true)
-    }
-
-    fn search_imports(&self, name: &str, text: &str, includes_javascript: bool) -> Vec<(String, String)> {
+        let includes_javascript = self.interpreter.sources.is_translated(name);
         let mut seen = HashSet::from([file_id(name)]);
         let mut files = vec![(name.to_owned(), text.to_owned())];
 
