@@ -160,8 +160,6 @@ pub(crate) struct Vocabulary {
     pub(crate) list_collections: &'static str,
     pub(crate) list_databases: &'static str,
     pub(crate) use_database: &'static str,
-    /// The methods that change the connection.
-    pub(crate) connecting_methods: &'static [&'static str],
     /// The objects that its entries have without a declaration, each with its namespace in the reference.
     pub(crate) objects: &'static [(&'static str, &'static str)],
 }

@@ -254,7 +254,7 @@ fn names() -> Vec<String> {
 }
 
 /// The most similar command.
-pub(super) fn nearest_command(name: &str) -> Option<String> {
+fn nearest_command(name: &str) -> Option<String> {
     let names = names();
     nearest(name, names.iter().map(String::as_str)).map(str::to_owned)
 }

@@ -49,7 +49,6 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
-use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_os::text::TextReader;
 use agencysh_runtime::script::MAX_SCRIPT_BYTES;
 use clap::Args;
@@ -370,8 +369,8 @@ fn read_unedited(prompt: &str, helper: &LineHelper) -> rustyline::Result<String>
 
 /// Runs each statement on stdin as soon as it is complete, as arangosh does with a pipe.
 ///
-/// An entry that fails makes the exit code a failure. It stops the later ones only if it was to leave the server, or if
-/// no script could have caught its error.
+/// An entry that fails makes the exit code a failure. It stops the later ones only if it is `:target`, or if no script
+/// could have caught its error.
 pub(crate) fn run_piped(
     options: &GlobalOptions,
     args: &ReplArgs,
@@ -391,18 +390,11 @@ pub(crate) fn run_piped(
         output::note("note: the input is skipped, since the startup file was aborted; --no-init leaves that out");
         return Ok(ExitCode::FAILED);
     }
-    let target = session.borrow().host().context.extension::<ArangoTarget>();
-    if target.excursion().is_some() {
-        return Err(UsageError::Other(
-            "the startup file has failed to reconnect; pass --no-init to run this input on the target".to_owned(),
-        ));
-    }
 
     // As in a file of JavaScript, invalid bytes are replaced.
     let mut input = TextReader::lossy(std::io::stdin());
     let mut exit_code = ExitCode::OK;
     while let Some(entry) = read_piped_entry(&mut input, &session)? {
-        let uses = target.use_number();
         let next = runner.run(&entry);
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
@@ -411,9 +403,7 @@ pub(crate) fn run_piped(
             exit_code = ExitCode::FAILED;
         }
 
-        // It may have failed before the call, for example at an undefined password.
-        let has_stayed = target.use_number() == uses && names_reconnect(&entry, language);
-        let is_move = target.excursion().is_some() || has_stayed || is_meant_as_target(&entry);
+        let is_move = ReplCommand::parse(&entry).is_some_and(|command| command.action == ReplAction::Target);
         match next {
             ControlFlow::Continue(()) if runner.code != ExitCode::OK && is_move => {
                 output::note("note: the rest of the input is skipped, since it may be meant for another server");
@@ -431,29 +421,6 @@ pub(crate) fn run_piped(
         }
     }
     Ok(exit_code)
-}
-
-/// Returns whether an entry is `:target`, perhaps misspelt. The entries after it are meant for another cluster.
-fn is_meant_as_target(entry: &str) -> bool {
-    ReplCommand::parse(entry).is_some_and(|command| match command.action {
-        ReplAction::Other => command::nearest_command(command.name).as_deref() == Some(":target"),
-        action => action == ReplAction::Target,
-    })
-}
-
-/// Returns whether an entry calls a method that changes the connection, perhaps misspelt.
-fn names_reconnect(entry: &str, language: &dyn PromptLanguage) -> bool {
-    let mut methods = entry
-        .split('.')
-        .skip(1)
-        .filter_map(|rest| Some(rest.split_once('(')?.0));
-    methods.any(|name| {
-        language
-            .vocabulary()
-            .connecting_methods
-            .iter()
-            .any(|known| strsim::damerau_levenshtein(known, name) <= 1)
-    })
 }
 
 /// Whether the lines that have been read from a pipe form an entry.

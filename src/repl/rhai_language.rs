@@ -25,7 +25,6 @@ static VOCABULARY: Vocabulary = Vocabulary {
     list_collections: "db::collections",
     list_databases: "db::databases",
     use_database: "db::use_database",
-    connecting_methods: &["reconnect"],
     objects: &[],
 };
 

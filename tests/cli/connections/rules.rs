@@ -102,3 +102,32 @@ fn a_startup_file_that_does_not_run_has_no_say() {
         &format!("{UNREACHABLE}\n"),
     );
 }
+
+#[test]
+fn a_pipe_goes_on_after_a_failed_reconnect_but_has_no_connection() {
+    let cluster = embedded(1, 1, 1);
+    let target = cluster.find("coordinator1").unwrap().url;
+    let folder = Folder::new();
+    let arangosh = folder.install_program("arangosh");
+
+    let failing = "arango.reconnect('tpc://127.0.0.1:1', '_system')";
+    for (startup, entry, is_connected) in [
+        ("", failing, false),
+        (failing, "missing()", false),
+        // This one fails before the call.
+        (
+            "",
+            "arango.reconnect('tcp://127.0.0.1:1', '_system', 'root', password)",
+            true,
+        ),
+    ] {
+        folder.file(".arangosh.rc", startup);
+        let mut shell = assert_cmd::Command::new(&arangosh);
+        shell.current_dir(folder.path()).env("HOME", folder.path());
+        shell.write_stdin(format!("{entry}\nprint(db._databases().length + 1000)\nprint(6 * 7)\n"));
+
+        let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
+        assert!(result.code == Some(1) && result.stdout.ends_with("42\n"), "{result:?}");
+        assert_eq!(result.stdout.contains("1001\n"), is_connected, "{result:?}");
+    }
+}

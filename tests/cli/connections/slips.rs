@@ -84,41 +84,6 @@ fn a_module_that_has_used_the_cluster_is_not_imported_for_another_one() {
 }
 
 #[test]
-fn a_pipe_ends_after_a_reconnect_that_has_not_left_the_server() {
-    let cluster = embedded(1, 1, 1);
-    let target = cluster.find("coordinator1").unwrap().url;
-    let folder = Folder::new();
-    let arangosh = folder.install_program("arangosh");
-
-    for call in [
-        "reconnect('tpc://127.0.0.1:1', '_system')",
-        "reconnect(process.env.NOT_SET, '_system')",
-        "reconnect('tcp://127.0.0.1:1', '_system', 'root', password)",
-        "reconect('tcp://127.0.0.1:1', '_system')",
-        "connectHandle('expired')",
-    ] {
-        let mut shell = assert_cmd::Command::new(&arangosh);
-        shell.current_dir(folder.path()).env("HOME", folder.path());
-        shell.write_stdin(format!("missing()\nprint('first')\narango.{call}\nprint('second')\n"));
-
-        let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
-        assert!(
-            result.stdout.contains("first") && !result.stdout.contains("second"),
-            "{result:?}"
-        );
-    }
-
-    folder.file(".arangosh.rc", "arango.reconnect('tpc://127.0.0.1:1', '_system');");
-    let mut shell = assert_cmd::Command::new(&arangosh);
-    shell.env("HOME", folder.path()).write_stdin("print('first')");
-    let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
-    assert!(
-        !result.stdout.contains("first") && result.stderr.contains("has failed to reconnect"),
-        "{result:?}"
-    );
-}
-
-#[test]
 fn a_repeat_command_has_the_route_of_a_variable() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "throw random::int32();");

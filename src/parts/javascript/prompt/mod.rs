@@ -55,7 +55,6 @@ static VOCABULARY: Vocabulary = Vocabulary {
     list_collections: "db._collections",
     list_databases: "db._databases",
     use_database: "db._useDatabase",
-    connecting_methods: &["reconnect", "connectHandle"],
     objects: &[
         (AGENCY_MANAGER, AGENCY_MANAGER_MODULE),
         ("arango", "arangosh/arango"),
