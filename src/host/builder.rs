@@ -428,10 +428,6 @@ impl HostBuilder {
 
         let interpreter = new_interpreter(&context, search, modules).into_shared();
         (contributions.connect)(&builder, &interpreter);
-        interpreter
-            .resolver
-            .import_check
-            .get_or_init(|| &super::kept_handles::SameCluster);
 
         agencysh_natives::cluster::Clusters::observe_requests(&context);
         context

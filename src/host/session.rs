@@ -25,7 +25,7 @@ use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
-use super::kept_handles::{has_stayed_behind, reaches};
+use super::kept_handles::leads_elsewhere;
 use super::run::is_data;
 use super::target::first_connection;
 use super::{Host, HostError, RunResult, TargetProbe};
@@ -162,19 +162,16 @@ impl ReplSession {
         error.stop().is_none().then(|| error.message().to_owned())
     }
 
-    /// After a move to another cluster, finds the `variables` that have not followed, and drops such modules.
+    /// After [`Self::connect`], finds the `variables` that have not followed, and drops the modules.
     ///
     /// These are not loaded again unasked, because their statements may change the new cluster.
-    pub(crate) fn leave_behind(&self, mut variables: Vec<(String, Dynamic)>, has_left_target: bool) -> LeftBehind {
+    pub(crate) fn leave_behind(&self, mut variables: Vec<(String, Dynamic)>) -> LeftBehind {
         self.host.start_run(None, self.host.timeout);
-        let run = &self.host.context;
-        let is_behind = |value: &Dynamic| has_stayed_behind(run, value, has_left_target);
-
         variables.extend(self.shadowed_constants());
 
         let resolver = &self.host.interpreter.resolver;
-        variables.retain(|(_, value)| reaches(resolver, vec![value.clone()], Vec::new(), is_behind));
-        resolver.drop_modules(|file| reaches(resolver, Vec::new(), vec![file], is_behind));
+        variables.retain(|(_, value)| leads_elsewhere(resolver, value.clone()));
+        resolver.drop_modules();
         let modules = resolver.take_dropped_modules();
         LeftBehind {
             variables: variables.into_iter().map(|(name, _)| name).collect(),
@@ -435,7 +432,7 @@ impl ReplSession {
     }
 
     /// See [`ArangoTarget::selection_number`].
-    pub(crate) fn selection_number(&self) -> u32 {
+    fn selection_number(&self) -> u32 {
         self.host.context.extension::<ArangoTarget>().selection_number()
     }
 
@@ -470,7 +467,7 @@ impl ReplSession {
     }
 
     /// The constants that a variable of the same name hides, as `global::NAME`. Functions still use them by that name.
-    pub(crate) fn shadowed_constants(&self) -> BTreeMap<String, Dynamic> {
+    fn shadowed_constants(&self) -> BTreeMap<String, Dynamic> {
         let scope = lock(&self.scope);
         scope
             .iter_raw()

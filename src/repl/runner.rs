@@ -4,7 +4,7 @@
 //! `run_entry` evaluates the Rhai, and `finish` reports the result. They pass along a callback `show`, with which
 //! commands such as `:time` and `:type` choose what to print for the value.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::rc::Rc;
@@ -39,8 +39,6 @@ pub(super) struct EntryRunner<'o> {
     pub(super) target: TargetSummary,
     /// Why the target is refused, while `arango` is connected to another cluster.
     pub(super) target_refusal: Option<String>,
-    /// Whether the session has moved to another cluster.
-    pub(super) has_moved: Cell<bool>,
     /// Set while pasted entries are waiting to run. A pager would block them.
     pub(super) has_more_entries: bool,
     /// The same for the commands and the code that follow in a paste.
@@ -78,7 +76,6 @@ impl<'o> EntryRunner<'o> {
             probe,
             target,
             target_refusal: None,
-            has_moved: Cell::new(false),
             has_more_entries: false,
             has_more_parts: false,
             shown_rows: None,
@@ -136,26 +133,12 @@ impl<'o> EntryRunner<'o> {
         interrupt::set_deadline(self.options.deadline);
         self.has_only_findings = false;
 
-        let shadowed = self.session.borrow().shadowed_constants().len();
-        let selection = self.session.borrow().selection_number();
         let begin = Instant::now();
         let next = self.dispatch(text);
         self.last_duration = begin.elapsed();
         run::note_unsupported(self.options, self.session.borrow().host());
         if next.is_continue() {
-            let former_refusal = self.target_refusal.clone();
             self.note_left_target();
-
-            // An entry that has visited another server and returned may have bound its handles.
-            let moves = self.session.borrow().selection_number() - selection;
-            if moves > 1 && self.target_refusal == former_refusal && output::is_interactive() {
-                self.note_left_behind();
-            }
-
-            // `let` seems to replace a constant that has stayed behind, but functions keep using it.
-            if self.has_moved.get() && self.session.borrow().shadowed_constants().len() > shadowed {
-                self.note_left_behind();
-            }
         }
         next
     }

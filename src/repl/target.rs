@@ -88,19 +88,17 @@ impl EntryRunner<'_> {
             output::note(&format!("note: {text}"));
         }
         self.target_refusal = refusal;
-        self.note_left_behind();
     }
 
-    /// Names the variables and modules that have not followed to another cluster.
-    pub(super) fn note_left_behind(&self) {
-        self.has_moved.set(true);
+    /// Names the variables and modules that have not followed to a new target.
+    fn note_left_behind(&self) {
         let session = self.session.borrow();
         let values = session.language.reachable_values(&session);
-        let left_behind = session.leave_behind(values, self.target_refusal.is_some());
+        let left_behind = session.leave_behind(values);
         for (text, names) in [
             ("these variables still use the former cluster", left_behind.variables),
             (
-                "these modules used the former cluster, and need a new `import` or `require`",
+                "these modules are unloaded, and need a new `import` or `require`",
                 left_behind.modules,
             ),
         ] {

@@ -131,3 +131,51 @@ fn a_pipe_goes_on_after_a_failed_reconnect_but_has_no_connection() {
         assert_eq!(result.stdout.contains("1001\n"), is_connected, "{result:?}");
     }
 }
+
+#[test]
+fn a_script_copies_a_collection_to_another_cluster_with_helper_modules() {
+    let clusters = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [source, destination] = clusters
+        .each_ref()
+        .map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let eval = |url: &str, code: &str| agencysh_in(&folder, &["--endpoint", url, "eval", code]);
+    assert_exit(
+        &eval(&source, "db::create(`orders`).insert([#{ n: 1 }, #{ n: 2 }]);"),
+        0,
+        "",
+    );
+
+    folder.file("shop.rhai", "export const ORDERS = db::collection(`orders`);");
+    folder.file(
+        "copy.rhai",
+        r#"import "shop" as shop;
+        fn copy(to) { db::create(to).insert(shop::ORDERS.find(#{}).map(|order| #{ n: order.n })); }"#,
+    );
+    folder.file(
+        "main.rhai",
+        r#"import "shop" as shop; arango::reconnect(env::args()[0]); import "copy" as copy; copy::copy("by_rhai");"#,
+    );
+    folder.file(
+        "rows.js",
+        "exports.from = arango.getEndpoint(); exports.all = db.orders.toArray();",
+    );
+    folder.file(
+        "store.js",
+        "exports.store = to => db._create(to).insert(require('./rows').all.map(({ n }) => ({ n })));",
+    );
+    folder.file(
+        "main.js",
+        "require('./rows'); arango.reconnect(ARGUMENTS[0], '_system'); require('./store').store('by_js');",
+    );
+
+    for (script, name) in [("main.rhai", "by_rhai"), ("main.js", "by_js")] {
+        assert_exit(
+            &agencysh_in(&folder, &["--endpoint", &source, script, &destination]),
+            0,
+            "",
+        );
+        assert_prints(&eval(&destination, &format!("db::collection(`{name}`).count()")), "2\n");
+        assert_prints(&eval(&source, &format!("`{name}` !in db::collections()")), "true\n");
+    }
+}

@@ -51,39 +51,6 @@ fn the_managers_notice_an_edited_list_of_addresses() {
 }
 
 #[test]
-fn a_module_that_has_used_the_cluster_is_not_imported_for_another_one() {
-    let [first, second] = [embedded(1, 1, 2), embedded(1, 1, 1)];
-    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
-    let sibling = first.find("coordinator2").unwrap().url;
-    let folder = Folder::new();
-    folder.file("url.js", "exports.url = instanceManager.url;");
-    folder.file("endpoint.js", "exports.endpoint = arango.getEndpoint();");
-    folder.file("agents.rhai", "export const URLS = agency::endpoints();");
-    folder.file("copy.js", "exports.url = require('./url').url;");
-    folder.file("home.js", format!("arango.reconnect('{target}', '_system');"));
-    let run = |module: &str, url: &str| {
-        let import = format!("require('./{module}');");
-        let code = format!("require('./url'); {import} arango.reconnect('{url}', '_system'); {import}");
-        folder.file("main.js", code);
-        agencysh_in(&folder, &["--endpoint", &target, "main.js"])
-    };
-
-    for module in ["url", "endpoint", "agents.rhai", "copy", "home"] {
-        assert_exit(&run(module, &elsewhere), 2, "was loaded for another cluster");
-        assert_exit(&run(module, &sibling), 0, "");
-    }
-
-    // After `:target`, it is loaded again.
-    let mut shell = assert_cmd::Command::new(folder.install_program("arangosh"));
-    shell.current_dir(folder.path()).env("HOME", folder.path());
-    shell.write_stdin(format!(
-        "require('./url').url\n:target {elsewhere}\nrequire('./url').url\n"
-    ));
-    let result = output_of(shell.args(["--server.endpoint", &target, "--server.password", ""]));
-    assert_eq!(result.stdout.lines().last(), Some(elsewhere.as_str()), "{result:?}");
-}
-
-#[test]
 fn a_repeat_command_has_the_route_of_a_variable() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "throw random::int32();");
@@ -160,22 +127,6 @@ fn a_failover_is_no_move_to_another_cluster() {
     let code = format!("{reconnect} process::run(`sh`, [`-c`, `echo $AGENCYSH_ENDPOINT`])");
     let result = output_of(program().env("AGENCYSH_ENDPOINT", &first).args(["eval", &code]));
     assert_contains(&result.stdout, &first);
-}
-
-#[test]
-fn a_module_of_running_servers_is_not_imported_for_a_launched_cluster() {
-    let cluster = embedded(1, 0, 0);
-    let folder = Folder::new();
-    folder.file("keep.rhai", "export const URL = arango::endpoint();");
-    let scratch = "arango::reconnect(cluster::launch(#{ backend: `embedded`, agents: 1 }).leader().url);";
-    folder.file(
-        "a.rhai",
-        format!(r#"import "keep" as a; {scratch} import "keep" as b;"#),
-    );
-
-    let result = agencysh_in(&folder, &["--endpoint", &cluster.find("agent1").unwrap().url, "a.rhai"]);
-    assert_exit(&result, 2, "was loaded for another cluster");
-    assert_exit(&agencysh_in(&folder, &["--embedded=1", "a.rhai"]), 0, "");
 }
 
 #[test]

@@ -796,68 +796,6 @@ fn a_reconnect_is_not_lost_with_its_host() {
 }
 
 #[test]
-fn a_module_with_a_handle_is_not_imported_for_another_cluster() {
-    let [first, second] = [embedded(1, 1, 2), embedded(1, 1, 1)];
-    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
-    let sibling = first.find("coordinator2").unwrap().url;
-    let folder = Folder::new();
-    folder.file(
-        "shop.rhai",
-        "const ALL = #{ orders: db::create(`c${random::alphanumeric(12)}`) };",
-    );
-    folder.file("report.rhai", r#"import "shop" as shop;"#);
-    folder.file(
-        "keys.rhai",
-        "const AGENCY = agency::current(); fn clear() { global::AGENCY.remove(`Shop`) }",
-    );
-    folder.file("plain.rhai", "fn create() { db::create(`orders`) }");
-    let run = |module: &str, url: &str| {
-        let code = format!(r#"import "{module}" as a; arango::reconnect("{url}"); import "{module}" as b;"#);
-        folder.file("main.rhai", code);
-        agencysh_in(&folder, &["--endpoint", &target, "main.rhai"])
-    };
-
-    for module in ["shop", "report", "keys"] {
-        assert_exit(&run(module, &elsewhere), 2, "was loaded for another cluster");
-        assert_exit(&run(module, &sibling), 0, "");
-        assert_exit(&run(module, &first.find("dbserver1").unwrap().url), 0, "");
-    }
-    assert_exit(&run("plain", &elsewhere), 0, "");
-
-    folder.file(
-        "wrapper.js",
-        "const shop = require('./keys.rhai'); exports.shop = () => shop;",
-    );
-    folder.file(
-        "servers.js",
-        "const all = instanceManager.arangods; exports.first = () => all[0];",
-    );
-    folder.file(
-        "large.js",
-        "const rows = Array.from({ length: 120000 }, () => []); const last = { rows, cycle: null };
-        last.cycle = last; rows[60000].push(instanceManager.arangods[0]); module.exports = last;",
-    );
-    folder.file(
-        "cycle.js",
-        "const own = { db, count: () => own }; own.own = own; module.exports = own;",
-    );
-    folder.file(
-        "getter.js",
-        "module.exports = (server => ({ get first() { return server; } }))(instanceManager.arangods[0]);",
-    );
-    let run = |module: &str, url: &str| {
-        let code = format!("require('./{module}'); arango.reconnect('{url}', '_system'); require('./{module}');");
-        folder.file("main.js", code);
-        agencysh_in(&folder, &["--endpoint", &target, "main.js"])
-    };
-    for module in ["wrapper", "servers", "large", "getter"] {
-        assert_exit(&run(module, &elsewhere), 2, "was loaded for another cluster");
-    }
-    assert_exit(&run("servers", &sibling), 0, "");
-    assert_exit(&run("cycle", &elsewhere), 0, "");
-}
-
-#[test]
 fn a_missing_definition_does_not_swallow_the_target() {
     let result = output_of(program().args(["--define", "--endpoint=none", "eval", "1"]));
     assert_exit(&result, 2, "expected NAME=VALUE");

@@ -155,15 +155,15 @@ fn objects_of_arangosh_do_not_follow_to_a_new_target() {
 }
 
 #[test]
-fn each_move_names_the_variables_that_stay_behind() {
+fn only_a_new_target_names_the_variables_that_stay_behind() {
     let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
     let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
     let reconnect = |cluster| format!("arango::reconnect(`{}`);", url(cluster, "coordinator1"));
     repl.run("let a = agency::current(); let old = db::create(`orders`); let w = old.start_writer();");
 
     let shown = repl.run(&format!("{} let fresh = db::create(`orders`);", reconnect(&second)));
-    assert_contains(&shown, "former cluster: a, old, w\r\n");
-    assert_contains(&repl.run(&reconnect(&first)), "former cluster: fresh\r\n");
+    assert!(!shown.contains("former cluster"), "{shown}");
+    repl.run(&reconnect(&first));
 
     repl.run("old");
     let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
@@ -172,7 +172,7 @@ fn each_move_names_the_variables_that_stay_behind() {
 }
 
 #[test]
-fn modules_that_keep_a_handle_are_unloaded() {
+fn a_new_target_unloads_the_modules() {
     let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
     let folder = Folder::new();
     folder.file(
@@ -201,17 +201,21 @@ fn modules_that_keep_a_handle_are_unloaded() {
 
     let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
     assert_contains(&shown, "former cluster: wiper\r\n");
-    assert_contains(&shown, "`require`: kept.rhai, outer.rhai, shop.js, wipe.js\r\n");
+    assert_contains(
+        &shown,
+        "`require`: kept.rhai, outer.rhai, plain.rhai, shop.js, wipe.js\r\n",
+    );
     assert_contains(&repl.run("outer::mark()"), "error");
-    assert_contains(&repl.run("plain::COUNT.get() + 1"), "1001");
 
     repl.run(r#"import "./outer" as outer; outer::mark();"#);
     assert_eq!([has_mark(&first), has_mark(&second)], [false, true]);
     repl.run(r#"wiper = js::require("./wipe");"#);
     assert_contains(&repl.run("db::collection(`orders`).count() + 1000 + 1"), "1001");
 
-    let shown = repl.run(&format!("arango::reconnect(`{}`)", url(&first, "coordinator1")));
-    assert_contains(&shown, "`require`: kept.rhai, outer.rhai, shop.js, wipe.js\r\n");
+    // A reconnect leaves them alone.
+    repl.run(&format!("arango::reconnect(`{}`)", url(&first, "coordinator1")));
+    assert_contains(&repl.run("outer::mark(); 1000 + 2"), "1002");
+    assert!(!has_mark(&first));
     repl.leave();
 }
 
@@ -260,8 +264,6 @@ fn a_shadowed_constant_that_stays_behind_is_named() {
 
     let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
     assert_contains(&shown, "former cluster: B, global::A\r\n");
-    let shown = repl.run("let B = agency::current();");
-    assert_contains(&shown, "former cluster: global::A, global::B\r\n");
     repl.leave();
 }
 
@@ -334,15 +336,5 @@ fn an_edited_module_does_not_run_again_on_another_cluster() {
     repl.run("arango::reconnect(arango::endpoint())");
     folder.file("mark.rhai", "agency::set(`Mark`, 1); // edited again");
     assert_contains(&repl.run("1 + 1"), "note: reloaded");
-    repl.leave();
-}
-
-#[test]
-fn an_entry_that_visits_another_cluster_names_what_it_has_bound_there() {
-    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "coordinator1")]);
-    let visit = format!("arango::reconnect(`{}`);", url(&second, "coordinator1"));
-    let entry = format!("let home = arango::handle(); {visit} let c = db::create(`c`); arango::use_handle(home);");
-    assert_contains(&repl.run(&entry), "still use the former cluster: c");
     repl.leave();
 }

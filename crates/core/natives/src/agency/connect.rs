@@ -7,7 +7,7 @@ use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
-use crate::cluster::arango::{ArangoTarget, TargetGuard};
+use crate::cluster::arango::TargetGuard;
 use crate::cluster::connection_settings;
 
 /// Returns the client of the agency that a run was started with, with the permissions of the run; `None` if there is
@@ -26,7 +26,6 @@ pub fn target_client(run: &Run) -> Result<Option<AgencyClient>> {
 /// `agency.no_target` if the run has no agency. Also fails if it does not start, or `arango` has left it.
 pub fn current_client(run: &Run) -> Result<AgencyClient> {
     TargetGuard::check(run)?;
-    run.extension::<ArangoTarget>().record_use();
     target_client(run)?.ok_or_else(|| {
         let message = "this run has no agency: give it a target, or use agency::connect(#{ endpoints: [...] })";
         NativeError::arango("agency.no_target", ErrorCode::SimpleClientCouldNotConnect, message)

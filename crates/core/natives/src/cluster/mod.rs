@@ -192,7 +192,6 @@ pub mod natives {
     /// assert::equal(cluster::of_target(), cluster::current());
     /// ```
     fn of_target(run: &Run) -> Result<Cluster> {
-        run.extension::<arango::ArangoTarget>().record_use();
         let cluster = Clusters::of_target(run)?;
         cluster
             .backend()

@@ -182,19 +182,12 @@ handle_types!(
     ScriptedHandle<scripted::TransactionKind>
 );
 
-/// Returns whether a value is a handle that has stayed behind when `arango` was connected to another cluster.
-///
-/// `has_left_target` tells whether that is another one than the run's target. A handle of `db` may send requests.
-pub fn is_left_behind(run: &Run, value: &Dynamic, has_left_target: bool) -> bool {
+/// Returns whether a value is a handle that has not followed to a new target. A handle of `db` may send requests.
+pub fn is_left_behind(run: &Run, value: &Dynamic) -> bool {
     if let Some(origin) = origin_of(value) {
         return !origin.follows_current(run);
     }
-    is_of_target(run, value) == Some(has_left_target)
-}
-
-/// Returns whether a value is a handle of `db` from another cluster than the one that `arango` is connected to.
-pub fn is_of_other_connection(run: &Run, value: &Dynamic) -> bool {
-    origin_of(value).is_some_and(|origin| origin.is_left(run))
+    is_of_target(run, value) == Some(false)
 }
 
 /// Returns whether a handle has a client of the run's target; `None` if the value has no client.

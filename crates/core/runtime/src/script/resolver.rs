@@ -10,7 +10,7 @@ mod reloading;
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 
 use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
@@ -31,21 +31,6 @@ pub(crate) use lazy::add_library_functions;
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
-
-/// Lets the host refuse a module of the user, which runs only once however often it is imported.
-pub trait ImportCheck: Send + Sync {
-    /// Called before a module runs. Returns a value for [`Self::has_run`].
-    fn begin(&self, resolver: &Resolver) -> u32;
-
-    /// Called when a module has run to its end.
-    fn has_run(&self, resolver: &Resolver, file: &Arc<File>, begun: u32);
-
-    /// Called for each later import.
-    ///
-    /// # Errors
-    /// The import is refused.
-    fn check(&self, resolver: &Resolver, file: Arc<File>) -> Result<(), NativeError>;
-}
 
 /// The places where modules are found, besides the standard library and the directory of the importing script.
 #[derive(Default)]
@@ -117,8 +102,6 @@ pub struct Resolver {
     pub search: ModuleSearch,
     /// The context of the host's runs.
     pub context: Arc<NativeContext>,
-    /// Set by the host.
-    pub import_check: OnceLock<&'static dyn ImportCheck>,
     /// The modules that have run to their end, by `ModuleSource::id`.
     loaded: Mutex<HashMap<String, Shared<Module>>>,
     used: Mutex<reloading::UsedModules>,
@@ -144,7 +127,6 @@ impl Resolver {
             sources: context.extension(),
             search,
             context,
-            import_check: OnceLock::new(),
             loaded: Mutex::default(),
             used: Mutex::default(),
             loading: Mutex::default(),
@@ -670,32 +652,14 @@ impl Resolver {
 
     /// Returns the cached exports of a module, or loads it.
     fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
-        let is_library = source.id.starts_with(library::SOURCE_PREFIX);
-        let check = if is_library { None } else { self.import_check.get() };
-        let file_of = |module: &Module| self.linker.module(module.id()?);
-
-        let loaded = lock(&self.loaded).get(&source.id).cloned();
-        if let Some(module) = loaded {
-            if let Some(check) = check
-                && let Some(file) = file_of(&module)
-            {
-                check
-                    .check(self, file)
-                    .map_err(|error| error.into_engine_error(position))?;
-            }
-            return Ok(module);
+        if let Some(module) = lock(&self.loaded).get(&source.id) {
+            return Ok(Arc::clone(module));
         }
 
-        let begun = check.map(|check| (check, check.begin(self)));
         let module = self
             .load(engine, &source)
             .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
         lock(&self.loaded).insert(source.id.clone(), Arc::clone(&module));
-        if let Some((check, begun)) = begun
-            && let Some(file) = file_of(&module)
-        {
-            check.has_run(self, &file, begun);
-        }
         Ok(module)
     }
 }

@@ -170,7 +170,6 @@ pub mod natives {
     /// ```
     fn endpoint(run: &Run) -> Result<String> {
         run.control.check()?;
-        target(run).record_use();
         Ok(target(run).usable(&run.control)?.configured_address().to_owned())
     }
 
@@ -483,7 +482,6 @@ pub mod natives {
     /// ```
     fn handle(run: &Run) -> Result<String> {
         let target = target(run);
-        target.record_use();
         let connection = target.usable(&run.control)?;
         Ok(format!(
             "{}/{}",

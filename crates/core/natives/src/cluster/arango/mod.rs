@@ -25,7 +25,6 @@ use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 use error::to_script_error;
 
-pub use origin::has_left_origin;
 pub use position::ClusterPosition;
 pub use target_guard::TargetGuard;
 pub(crate) use task_connections::TaskConnections;
@@ -52,8 +51,6 @@ pub struct ArangoTarget {
     excursion: Mutex<Option<excursion::Excursion>>,
     /// How often the target has been replaced.
     replacements: AtomicU32,
-    /// See [`Self::use_number`].
-    uses: AtomicU32,
     /// How often another server has been selected, and the URL of the last one.
     moves: Mutex<(u32, Option<String>)>,
     /// The connections that have been current. The latest is last.
@@ -89,7 +86,6 @@ impl ArangoTarget {
             has_reconnected: AtomicBool::new(false),
             excursion: Mutex::default(),
             replacements: AtomicU32::new(0),
-            uses: AtomicU32::new(0),
             moves: Mutex::default(),
             selected: Mutex::default(),
             no_server: "there is no current server: give the run a target, or use arango::reconnect(endpoint)"
@@ -215,7 +211,6 @@ impl ArangoTarget {
     fn mark_reconnected(&self) {
         self.has_reconnected.store(true, Ordering::Relaxed);
         *lock(&self.first) = None;
-        self.record_use();
         self.record_selection();
     }
 

@@ -85,17 +85,6 @@ impl Binding {
 #[derive(Default)]
 struct Origins(Mutex<Vec<Origin>>);
 
-/// Returns whether a handle of `db` exists whose cluster `arango` has left.
-pub fn has_left_origin(run: &Run) -> bool {
-    let origins = run.extension::<Origins>();
-    let in_use: Vec<Origin> = lock(&origins.0)
-        .iter()
-        .filter(|origin| origin.is_in_use())
-        .cloned()
-        .collect();
-    in_use.iter().any(|origin| origin.is_left(run))
-}
-
 impl Origin {
     /// Returns whether a handle has it, besides the list of [`Origins`].
     fn is_in_use(&self) -> bool {
@@ -200,16 +189,6 @@ impl Origin {
         };
         self.follow(run)
             .is_ok_and(|binding| Arc::ptr_eq(&binding.followed, &current))
-    }
-
-    /// Returns whether the current connection leads to another cluster. A DB-server of the target does not, nor does
-    /// a server that is down, although the handles follow to neither.
-    pub(crate) fn is_left(&self, run: &Run) -> bool {
-        let is_in_target =
-            |connection: &Connection| matches!(membership::is_in_target(run, connection), Ok(Some(true)));
-        let current = run.extension::<ArangoTarget>().existing();
-        let chosen = Arc::clone(&lock(&self.binding).chosen);
-        !self.follows_current(run) && !current.is_some_and(|current| is_in_target(&current) && is_in_target(&chosen))
     }
 
     /// Returns whether one run has told the clusters of two origins apart.

@@ -31,7 +31,7 @@ impl ClusterPosition {
         }
     }
 
-    /// Refuses the connection until the next reconnect if this [is left](Self::is_left), for code that relies on it.
+    /// Refuses the connection until the next reconnect if this has been left, for code that relies on it.
     pub fn refuse_if_left(&self, run: &Run) {
         let target = run.extension::<ArangoTarget>();
         if let Some(current) = target.existing()
@@ -43,7 +43,7 @@ impl ClusterPosition {
 
     /// Returns whether the target has been replaced since, or `arango` is known to be in another cluster. A server
     /// that is down is no evidence of that, since a failover looks the same.
-    pub fn is_left(&self, run: &Run) -> bool {
+    fn is_left(&self, run: &Run) -> bool {
         let target = run.extension::<ArangoTarget>();
         if self.replacements != target.replacements.load(Ordering::Relaxed) {
             return true;
@@ -90,16 +90,4 @@ fn target_connections(run: &Run) -> Vec<Arc<Connection>> {
         Connection::new(options).ok()
     });
     connections.map(Arc::new).collect()
-}
-
-impl ArangoTarget {
-    /// Returns a number that changes whenever a script chooses a server, or asks for the present server or cluster.
-    pub fn use_number(&self) -> u32 {
-        self.uses.load(Ordering::Relaxed)
-    }
-
-    /// Changes the [`Self::use_number`].
-    pub fn record_use(&self) {
-        self.uses.fetch_add(1, Ordering::Relaxed);
-    }
 }

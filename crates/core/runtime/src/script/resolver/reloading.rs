@@ -6,11 +6,9 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hasher};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use super::{ModuleSource, Resolver};
 use crate::library;
-use crate::link::File;
 use crate::lock;
 use crate::script::script_text;
 
@@ -81,20 +79,14 @@ impl Resolver {
         self.drop_with_importers(outdated);
     }
 
-    /// Drops the loaded modules for which `is_outdated` is true, and their importers, unless a script is paused.
-    ///
-    /// Those of the standard library are not considered.
-    pub fn drop_modules(&self, is_outdated: impl Fn(Arc<File>) -> bool) {
+    /// Drops all loaded modules except those of the standard library, unless a script is paused.
+    pub fn drop_modules(&self) {
         if self.linker.is_paused() {
             return;
         }
 
         let mut ids: Vec<String> = lock(&self.used).by_id.keys().cloned().collect();
-        ids.retain(|id| {
-            let exports = lock(&self.loaded).get(id).cloned();
-            let file = exports.and_then(|exports| self.linker.module(exports.id()?));
-            file.is_some_and(&is_outdated)
-        });
+        ids.retain(|id| lock(&self.loaded).contains_key(id));
         self.drop_with_importers(ids);
     }
 
