@@ -41,9 +41,6 @@ const FAULTS = #{
 const DEFAULT_FAULTS = ["kill", "suspend", "restart", "election", "move_shard"];
 const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
 
-// For each schedule that was drawn with the option `cluster`: that `cluster`, and the running `test`.
-const OWNERS = cell::create([]);
-
 /// Generates a fault schedule from the run's seed. It changes nothing.
 ///
 /// `nemesis::schedule(options?: map) -> array`
@@ -91,11 +88,6 @@ fn schedule(options) {
         check_fault(cluster, fault);
     }
 
-    let owners = global::OWNERS;
-    let owner = #{ cluster: cluster, test: test::name() };
-    if options.cluster != () && owner !in owners.get() {
-        owners.modify(|| this.push(owner));
-    }
     draw_steps(cluster, faults, names, options)
 }
 
@@ -130,7 +122,7 @@ private fn draw_steps(cluster, faults, names, options) {
 /// succeed within the cleanup time limit. Healing a network fault also heals those that the script has injected
 /// itself. If the test or the script fails, even after this call, the schedule is printed.
 /// Option `timeout: seconds`: without it, each wait may take 120 s.
-/// Option `cluster: Cluster`: the current one by default; required once a schedule was drawn for another one.
+/// Option `cluster: Cluster`: the current one by default, whichever the steps were drawn for.
 /// Errors: those of `schedule` and `cluster.unknown_server`, before anything is changed; those of `server.restart`,
 /// `job.wait_until_finished` and `cluster::wait_until_healthy`.
 ///
@@ -146,9 +138,6 @@ fn run(steps, work, options) {
     let inject_all = || {
         let cluster = operation::cluster_in(options);
         let groups = checked_groups(cluster, steps);
-        if options.cluster == () {
-            check_owners(cluster);
-        }
 
         let lines = groups.flat().map(|step| `    ${source_of(step)},` + "\n").join("");
         // Without a placeholder, the pasted call would inject the faults into the current cluster.
@@ -171,13 +160,6 @@ fn run(steps, work, options) {
 }
 fn run(steps, work) { if type_of(work) == "map" { run(steps, (), work) } else { run(steps, work, #{}) } }
 fn run(steps) { run(steps, (), #{}) }
-
-/// Throws if any schedule was drawn for another cluster. Steps have only names, and scripts edit and combine them.
-private fn check_owners(cluster) {
-    let message = "a schedule was drawn for another cluster; pass the option 'cluster' to say which one is meant";
-    let owners = global::OWNERS.get().filter(|owner| owner.test == () || owner.test == test::name());
-    require(owners.all(|owner| owner.cluster == cluster), message);
-}
 
 /// Returns a number below `limit` that depends only on `key`. The workload can therefore use `random` freely.
 private fn draw(key, limit) { parse_int(crypto::sha256(key).sub_string(0, 12), 16) % limit }

@@ -113,14 +113,12 @@ fn test_an_error_of_the_work_ends_the_schedule_after_the_fault_is_healed() {
     assert::equal(servers_down(), []);
 }
 
-fn test_a_schedule_for_another_cluster_needs_that_option() {
+fn test_a_schedule_is_plain_data_that_runs_on_any_cluster() {
     let other = cluster::launch(#{ agents: 1, dbservers: 1, coordinators: 1 });
-    let options = #{ count: 2, faults: ["suspend"], roles: ["coordinator"], max_seconds: 1, cluster: other };
-    let steps = [nemesis::schedule(options)[1] + #{ seconds: 0.5 }];
-    assert::contains(assert::throws(|| nemesis::run(steps), "argument.invalid").message, "another cluster");
-    nemesis::run(steps, #{ cluster: other });
-}
+    let options = #{ count: 1, faults: ["suspend"], roles: ["coordinator"], max_seconds: 1, cluster: other };
+    let steps = nemesis::schedule(options);
 
-fn test_a_schedule_of_another_test_needs_no_option() {
-    nemesis::run([]);
+    let down = [];
+    nemesis::run(steps, || down += servers_down().map(|server| server.name));
+    assert::contains(down, "coordinator1");
 }
