@@ -64,6 +64,15 @@ impl ExitCode {
         crate::host::script_error(error).map_or(Self::FAILED, Self::of_script_error)
     }
 
+    /// The code for a user's script that has failed. It may have changed data, so it has the code for an invalid
+    /// command line only if it has chosen that, by `exit` or `env::parse`.
+    pub(crate) fn of_failed_script(error: &HostError) -> Self {
+        match Self::of_error(error) {
+            Self::USAGE if error.exit_code().is_none() && error.kind() != "usage.arguments" => Self::FAILED,
+            code => code,
+        }
+    }
+
     /// The code for a run that was ended.
     pub(crate) fn of_stop(stop: &Stop) -> Self {
         match stop {

@@ -248,7 +248,7 @@ pub(crate) fn report_result(
             if error.exit_code().is_none() {
                 final_error::remember(error.message());
             }
-            ExitCode::of_error(error)
+            ExitCode::of_failed_script(error)
         }
         Err(error) => {
             options.reporter().host_error(error);
@@ -257,7 +257,7 @@ pub(crate) fn report_result(
                 final_error::forget();
             }
             parent::report(error);
-            options.profile().exit_code(ExitCode::of_error(error))
+            options.profile().exit_code(ExitCode::of_failed_script(error))
         }
     }
 }

@@ -179,3 +179,16 @@ fn a_script_copies_a_collection_to_another_cluster_with_helper_modules() {
         assert_prints(&eval(&source, &format!("`{name}` !in db::collections()")), "true\n");
     }
 }
+
+#[test]
+fn a_script_that_has_begun_has_exit_code_2_only_by_its_own_choice() {
+    for (code, expected) in [
+        ("cluster::launch(#{ agents: 2 })", 1),
+        ("cluster::leader().remove()", 1),
+        ("env::parse(#{ about: `Takes nothing` })", 2),
+        ("exit(2)", 2),
+    ] {
+        let result = output_of(program().args(["--simulated=1", "eval", code, "word"]));
+        assert_eq!(result.code, Some(expected), "{code}: {result:?}");
+    }
+}

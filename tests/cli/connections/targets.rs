@@ -364,7 +364,7 @@ fn a_script_that_has_reconnected_elsewhere_needs_a_handle_for_its_target() {
             "arango.reconnect(URL, '_system'); instanceManager.agencyMgr.set('Mark', 1);",
         ),
     ] {
-        assert_exit(&run(name, code), 2, "is not known to belong to the target");
+        assert_exit(&run(name, code), 1, "is not known to belong to the target");
     }
     assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
 
@@ -665,7 +665,7 @@ fn a_query_refuses_the_collection_of_another_cluster() {
         count.call(former)"
     );
     let result = output_of(program().args(["--endpoint", &target, "eval", &code]));
-    assert_exit(&result, 2, "the collection orders belongs to another cluster");
+    assert_exit(&result, 1, "the collection orders belongs to another cluster");
 
     let code = "let former = db::create(`items`);
         db::create_database(`shop`);
@@ -675,7 +675,7 @@ fn a_query_refuses_the_collection_of_another_cluster() {
     let result = output_of(program().args(["--endpoint", &target, "eval", code]));
     assert_exit(
         &result,
-        2,
+        1,
         "the collection items belongs to another cluster or database",
     );
 }
@@ -700,7 +700,7 @@ fn a_name_of_another_cluster_is_not_passed_over() {
     let run = |args: &[&str]| agencysh_in(&folder, &[&["--endpoint", &target], args].concat());
 
     let code = format!("let former = db::create(`orders`); arango::reconnect(`{elsewhere}`); db::collection(former)");
-    assert_exit(&run(&["eval", &code]), 2, "belongs to another cluster");
+    assert_exit(&run(&["eval", &code]), 1, "belongs to another cluster");
 
     folder.file(
         "a.js",
