@@ -126,7 +126,6 @@ impl ConnectionDefaults {
 /// The scripts that the options of a front end name.
 #[derive(Clone, derive_more::Debug)]
 pub(crate) struct Scripts {
-    pub(crate) arguments: Vec<String>,
     #[debug(skip)]
     pub(crate) run: Arc<dyn Fn(&GlobalOptions) -> ExitCode + Send + Sync>,
 }

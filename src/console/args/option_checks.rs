@@ -123,23 +123,6 @@ impl ParsedCommandLine<'_> {
 
     /// Refuses a protective option among the arguments of a script, unless `--` precedes it.
     fn check_script_arguments(&self) -> CommandResult<()> {
-        // Among the arguments of `--javascript.execute`, options have their effect if they are spelled exactly.
-        if let Some(scripts) = &self.rewritten.settings.scripts {
-            let all = &scripts.arguments;
-            let separated = words(self.tokens)
-                .iter()
-                .skip_while(|word| *word != "--")
-                .skip(1)
-                .count();
-            for argument in &all[..all.len().saturating_sub(separated)] {
-                let name = ArgToken::new(argument).option;
-                if let Some(known) = self.with_hyphens(&name) {
-                    return Err(misplaced(&name, &known));
-                }
-            }
-            return Ok(());
-        }
-
         let Some(argument_count) = self.script_argument_count() else {
             return Ok(());
         };

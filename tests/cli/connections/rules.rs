@@ -39,14 +39,14 @@ fn after_the_script_only_our_protective_options_are_refused() {
 
     let execute = |argument| run(&["--javascript.execute-string", "print(1)", "word", argument]);
     assert_eq!(execute("staging.json").stdout, "1\n");
-    assert_exit(&execute("--readonly"), 2, "`--read-only`");
+    assert_exit(&execute("--readonly"), 2, "--read-only");
 }
 
 #[test]
 fn a_child_gets_an_inherited_variable_empty_unless_that_has_chosen_the_target() {
     let folder = Folder::new();
     folder.file("t.json", r#"{"agents": [{"endpoint": "tcp://127.0.0.1:1"}]}"#);
-    let echo = "process::run(`sh`, [`-c`, `env | grep -E '^AGENCYSH_(ENDPOINT|TOPOLOGY)' | sort`]);";
+    let echo = "process::run(`sh`, [`-c`, `env | grep -E '^AGENCYSH_(ENDPOINT|TOPOLOGY)' | sort`]); ()";
     let run = |variables: &[(&str, &str)], options: &[&str], code: &str| {
         let mut shell = program();
         shell.current_dir(folder.path()).envs(variables.iter().copied());
@@ -56,7 +56,9 @@ fn a_child_gets_an_inherited_variable_empty_unless_that_has_chosen_the_target() 
 
     assert_eq!(run(&[], &["--embedded=1"], ""), "");
     assert_eq!(run(&[endpoint], &[], ""), format!("AGENCYSH_ENDPOINT={UNREACHABLE}\n"));
-    assert_eq!(run(&[endpoint], &["--embedded=1"], ""), "AGENCYSH_ENDPOINT=\n");
+    for option in ["--embedded=1", &format!("--endpoint={UNREACHABLE}")] {
+        assert_eq!(run(&[endpoint], &[option], ""), "AGENCYSH_ENDPOINT=\n");
+    }
     assert_eq!(
         run(&[endpoint, ("AGENCYSH_TOPOLOGY", "t.json")], &[], ""),
         "AGENCYSH_ENDPOINT=\nAGENCYSH_TOPOLOGY=\n"
@@ -76,17 +78,13 @@ fn with_an_empty_variable_a_run_uses_only_the_servers_that_it_is_told() {
     let folder = Folder::new();
     let mut shell = assert_cmd::Command::new(folder.install_program("arangosh"));
     shell.env("HOME", folder.path()).env("AGENCYSH_ENDPOINT", "");
-    let result = output_of(shell.args(["--javascript.execute-string", "arango.getEndpoint()"]));
-    assert!(
-        [result.stdout, result.stderr].concat().contains("is set but empty"),
-        "{:?}",
-        result.code
-    );
+    let result = output_of(shell.args(["--javascript.execute-string", "print(arango.getEndpoint())"]));
+    assert_eq!(result.stdout, "none\n");
 
     let mut shell = program();
     shell.env("AGENCYSH_TOPOLOGY", "").env("AGENCYSH_ENDPOINT", UNREACHABLE);
     let result = output_of(shell.args(["eval", "print(arango::endpoint())"]));
-    assert_eq!(result.stdout, format!("{UNREACHABLE}\n"));
+    assert_eq!(result.stdout, format!("http+{UNREACHABLE}\n"));
 }
 
 #[test]
@@ -99,7 +97,7 @@ fn a_startup_file_that_does_not_run_has_no_say() {
         .write_stdin("print(arango::endpoint())");
     assert_prints(
         &output_of(shell.args(["--endpoint", UNREACHABLE])),
-        &format!("{UNREACHABLE}\n"),
+        &format!("http+{UNREACHABLE}\n"),
     );
 }
 

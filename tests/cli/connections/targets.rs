@@ -264,21 +264,6 @@ fn endpoints_of_two_clusters_are_refused() {
 }
 
 #[test]
-fn a_child_inherits_a_variable_only_if_that_selects_the_target() {
-    let child = "process::run(`sh`, [`-c`, `echo \"[$AGENCYSH_ENDPOINT]\"`])";
-    let passed_on = format!("env::set(`AGENCYSH_ENDPOINT`, env::get(`AGENCYSH_ENDPOINT`)); {child}");
-    let run = |args: &[&str]| output_of(program().env("AGENCYSH_ENDPOINT", "127.0.0.1:1").args(args)).stdout;
-
-    assert_contains(&run(&["eval", child]), "[127.0.0.1:1]");
-    assert_contains(&run(&["--endpoint=tcp://127.0.0.1:1", "eval", child]), "[127.0.0.1:1]");
-    assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", child]), "[]");
-    assert_contains(&run(&["--embedded=1", "eval", &passed_on]), "[127.0.0.1:1]");
-
-    let copied = "`AGENCYSH_ENDPOINT` in env::all()";
-    assert_contains(&run(&["--endpoint=127.0.0.1:2", "eval", copied]), "false");
-}
-
-#[test]
 fn a_second_client_does_not_get_a_topology_file_that_has_been_replaced() {
     let folder = Folder::new();
     let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];

@@ -257,11 +257,10 @@ impl CommandLine {
             let steps = Steps {
                 test_filters: self.options.test_filters().to_vec(),
                 actions: self.options.steps,
-                arguments: self.script_args.clone(),
+                arguments: self.script_args,
                 is_arangosh,
             };
             settings.scripts = Some(Scripts {
-                arguments: self.script_args,
                 run: Arc::new(move |options| steps.run(options)),
             });
         }
