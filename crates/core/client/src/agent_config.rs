@@ -34,7 +34,7 @@ pub(crate) fn leader_id(config: &Value) -> Option<&str> {
 }
 
 /// Returns the addresses of the agents that a coordinator or DB-server names in its `/_admin/status`.
-pub fn used_agents(status: &Value) -> impl Iterator<Item = &str> {
+pub(crate) fn used_agents(status: &Value) -> impl Iterator<Item = &str> {
     let used = status["agency"]["agencyComm"]["endpoints"].as_array();
     used.into_iter().flatten().filter_map(Value::as_str)
 }

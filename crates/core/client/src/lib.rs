@@ -5,6 +5,7 @@
 //! * [`client`]: the protocol of the agency, with redirects, retries and inquiries
 //! * [`connection`]: requests to one server of any role, as arangosh sends them
 //! * [`http`], [`auth`]: the HTTP client below both, and its tokens
+//! * [`membership()`]: whether a server belongs to a cluster
 //! * [`unsupported`]: what an emulated server was asked for and does not emulate
 //! * [`simulation`]: the network of a simulated run
 
@@ -17,18 +18,20 @@ pub mod connection;
 mod credential_file;
 pub mod http;
 mod log;
+mod membership;
 mod settings;
 pub mod simulation;
 mod temporary;
 pub mod unsupported;
 
 pub use access::ServerAccess;
-pub use agent_config::{Agent, MAX_AGENTS, has_complete_pool, parse_agents, used_agents};
+pub use agent_config::{Agent, MAX_AGENTS, has_complete_pool, parse_agents};
 pub use async_transport::{AsyncTransport, BoxFuture};
 use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;
 pub use credential_file::CredentialFile;
+pub use membership::{ClusterMembers, Membership, ServerIdentity, membership};
 pub use settings::{ConnectionSettings, ConnectionSettingsError};
 pub use temporary::is_temporary;
 

@@ -269,7 +269,7 @@ impl AgencyClient {
             return Ok(Liveness::Unknown);
         };
 
-        let mut request = Request::new("GET", format!("{}/_api/version", endpoint.url())).timeout(PROBE_TIMEOUT);
+        let mut request = Request::to(&endpoint, "GET", "/_api/version").timeout(PROBE_TIMEOUT);
         request.recipient = self.recipient(&endpoint, Identity::Server(vec![server.id.to_owned()]));
         let result = match self.http.send(request, self.control()) {
             Err(HttpError::Unidentified { answer, .. }) if answer.status == 503 => Ok(*answer),

@@ -12,6 +12,7 @@ use super::retry::ApiCall;
 use super::{AgencyClient, ClientAuth, ClientError, ClientOptions, Result, finish};
 use crate::agent_config::{Agent, CONFIG_PATH, has_complete_pool, parse_agents, used_agents};
 use crate::http::{Endpoint, HttpError, Request};
+use crate::{Membership, ServerIdentity, membership};
 
 /// How long an endpoint gets to show its cluster. Several are given so that a run outlasts one that hangs.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -30,11 +31,11 @@ impl AgencyClient {
 
         let mut first: Option<(&Endpoint, ServerList)> = None;
         let mut rejecting = Vec::new();
+        let is_listed = |endpoint: &Endpoint, servers: &ServerList| {
+            membership(&ServerIdentity::at(endpoint.clone()), &servers.into()) == Membership::Member
+        };
         for endpoint in endpoints {
-            if first
-                .as_ref()
-                .is_some_and(|(_, servers)| has_address(servers, endpoint))
-            {
+            if first.as_ref().is_some_and(|(_, servers)| is_listed(endpoint, servers)) {
                 continue;
             }
             let shown = self.servers_shown_at(endpoint);
@@ -42,12 +43,15 @@ impl AgencyClient {
 
             match (shown, &first) {
                 (Err(error), _) if error.status() == Some(401) => rejecting.push(endpoint),
+                (Err(_), _) => {}
                 (Ok(servers), _) if servers.agents.is_empty() => {}
                 (Ok(servers), None) => first = Some((endpoint, servers)),
-                (Ok(servers), Some((first, known))) if !share_an_agent(known, &servers) => {
-                    return Err(two_clusters(first, endpoint));
+                (Ok(servers), Some((first, known))) => {
+                    let server = ServerIdentity::at(endpoint.clone()).with_agents(&servers.agents);
+                    if membership(&server, &known.into()) == Membership::Foreign {
+                        return Err(two_clusters(first, endpoint));
+                    }
                 }
-                _ => {}
             }
         }
 
@@ -55,7 +59,7 @@ impl AgencyClient {
         let Some((first, known)) = first else { return Ok(()) };
         let may_be_coordinator = !known.members.is_empty() || known.agents.iter().any(|agent| agent.id.is_empty());
         let may_be_user = may_be_coordinator && matches!(self.auth(), ClientAuth::Basic { .. } | ClientAuth::Token(_));
-        match rejecting.into_iter().find(|endpoint| !has_address(&known, endpoint)) {
+        match rejecting.into_iter().find(|endpoint| !is_listed(endpoint, &known)) {
             Some(other) if !may_be_user => Err(two_clusters(first, other)),
             _ => Ok(()),
         }
@@ -81,7 +85,7 @@ impl AgencyClient {
             .iter()
             .filter_map(|member| Endpoint::parse(member.endpoint.as_ref()?).ok());
         for endpoint in endpoints.filter(|endpoint| self.may_use(endpoint)) {
-            let request = Request::new("GET", endpoint.url() + "/_api/version").timeout(PROBE_TIMEOUT);
+            let request = Request::to(&endpoint, "GET", "/_api/version").timeout(PROBE_TIMEOUT);
             if let Err(
                 error @ HttpError::WrongServer {
                     has_other_agency: true, ..
@@ -134,27 +138,6 @@ impl AgencyClient {
             members: Vec::new(),
         })
     }
-}
-
-fn has_address(servers: &ServerList, endpoint: &Endpoint) -> bool {
-    let agents = servers.agents.iter().map(|agent| &agent.endpoint);
-    let members = servers.members.iter().flat_map(|member| &member.endpoint);
-    agents
-        .chain(members)
-        .any(|address| Endpoint::parse(address).is_ok_and(|address| address == *endpoint))
-}
-
-fn share_an_agent(first: &ServerList, second: &ServerList) -> bool {
-    let is_same = |one: &Agent, other: &Agent| {
-        if one.id.is_empty() || other.id.is_empty() {
-            let addresses = (Endpoint::parse(&one.endpoint), Endpoint::parse(&other.endpoint));
-            matches!(addresses, (Ok(one), Ok(other)) if one == other || one.is_local_alias_of(&other))
-        } else {
-            one.id == other.id
-        }
-    };
-    let mut agents = first.agents.iter();
-    agents.any(|agent| second.agents.iter().any(|other| is_same(agent, other)))
 }
 
 fn two_clusters(first: &Endpoint, second: &Endpoint) -> ClientError {

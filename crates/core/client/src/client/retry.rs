@@ -484,16 +484,16 @@ impl AgencyClient {
     fn http_request(&self, call: &ApiCall<'_>, endpoint: &Endpoint, budget: &RetryBudget<'_>) -> Result<Request> {
         let remaining = budget.remaining();
         let mut timeout = self.attempt_timeout(call);
-        let mut url = endpoint.url() + call.target;
+        let mut path = call.target.to_owned();
         if let Some(end) = call.poll_until {
             let wait = end.saturating_duration_since(self.runtime().now());
             // The wait is rounded up to milliseconds, so that the poll does not end early.
             let seconds = (wait.as_secs_f64() * 1000.0).ceil() / 1000.0;
-            url.push_str(&format!("&timeout={seconds}"));
+            path.push_str(&format!("&timeout={seconds}"));
             timeout += wait;
         }
 
-        let mut request = Request::new(call.method, url)
+        let mut request = Request::to(endpoint, call.method, &path)
             .auth(self.auth().header()?)
             .max_body_bytes(MAX_RESPONSE_BYTES)
             .timeout(timeout.min(remaining))

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_os::lock;
+use md5::{Digest, Md5};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 
@@ -104,6 +105,22 @@ impl Connection {
             ClientAuth::Basic { username, .. } => username,
             _ => "",
         }
+    }
+
+    /// Returns its handle: the MD5 of server and credentials, in hex. The `salt` prevents guessing passwords from it.
+    pub fn handle(&self, salt: u128) -> String {
+        let credentials = match self.auth() {
+            ClientAuth::None => Vec::new(),
+            ClientAuth::Signed(source) => vec!["secret".as_bytes(), source.secret().identity()],
+            ClientAuth::Token(token) => vec!["token".as_bytes(), token.as_bytes()],
+            ClientAuth::Basic { username, password } => {
+                vec!["user".as_bytes(), username.as_bytes(), password.as_bytes()]
+            }
+        };
+
+        let identity = (salt.to_le_bytes(), self.endpoint().to_string(), credentials);
+        // This never fails, because the parts are strings and bytes.
+        hex::encode(Md5::digest(serde_json::to_vec(&identity).unwrap_or_default()))
     }
 
     /// Database of paths without `/_db/`.
@@ -244,8 +261,7 @@ impl Connection {
         let method = request.method;
         let agents = std::mem::take(&mut request.agents);
         let (headers, body) = request.encode(settings);
-        let url = format!("{}{path}", self.options.endpoint.url());
-        let mut request = Request::new(method, url)
+        let mut request = Request::to(&self.options.endpoint, method, path)
             .body(body)
             .auth(auth)
             .timeout(timeout)

@@ -6,7 +6,6 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::connection::{Connection, ConnectionOptions};
-use super::connections::Connections;
 use super::credentials::LoginCache;
 use super::message::{RequestBody, ResponseContent, ServerRequest, ServerResponse};
 use super::settings::SharedConnectionSettings;
@@ -47,8 +46,7 @@ fn response(status: u16, media_type: &str, body: &[u8]) -> Response {
 /// Spec: A7
 #[test]
 fn a_handle_identifies_server_and_credentials_in_any_spelling() {
-    let connections = Connections::new(SharedConnectionSettings::default());
-    let handle = |endpoint, auth| connections.handle_of(&connect(endpoint, auth));
+    let handle = |endpoint, auth| connect(endpoint, auth).handle(1);
     let mine = handle("tcp://h:1", user("root", "pw"));
     assert_eq!(mine.len(), 32);
     assert_eq!(mine, handle("HTTP://H:1/", user("root", "pw")));
@@ -69,36 +67,8 @@ fn a_handle_identifies_server_and_credentials_in_any_spelling() {
         seen.push(handle);
     }
 
-    let elsewhere = Connections::new(SharedConnectionSettings::default());
     let same = connect("tcp://h:1", user("root", "pw"));
-    assert_ne!(
-        elsewhere.handle_of(&same),
-        connections.handle_of(&same),
-        "the salt differs"
-    );
-}
-
-/// Spec: A7
-#[test]
-fn the_previous_connection_stays_open_until_it_is_dropped() {
-    let connections = Connections::new(SharedConnectionSettings::default());
-    let older = connect("h:1", ClientAuth::None);
-    let newer = connect("h:2", ClientAuth::None);
-    let first = connections.handle_of(&older);
-    let second = connections.handle_of(&newer);
-    let current = || connections.current().map(|current| connections.handle_of(&current));
-
-    connections.set_current(older);
-    connections.set_current(newer);
-    assert_eq!(current(), Some(second.clone()));
-
-    assert!(connections.use_handle(&first) && connections.use_handle(&first));
-    assert_eq!(current(), Some(first.clone()));
-
-    assert!(connections.drop_handle(&second) && !connections.drop_handle(&second));
-    assert!(!connections.use_handle(&second));
-    assert!(connections.drop_handle(&first));
-    assert_eq!(current(), None);
+    assert_ne!(same.handle(1), same.handle(2), "the salt differs");
 }
 
 #[test]

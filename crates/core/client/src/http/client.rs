@@ -147,10 +147,7 @@ impl HttpClient {
         let mut client = Cow::Borrowed(self);
         let mut redirected_by = None;
         loop {
-            let (endpoint, _) = Endpoint::split_url(&request.url).map_err(|error| HttpError::BadUrl {
-                url: request.url.clone(),
-                reason: error.to_string(),
-            })?;
+            let endpoint = request.server()?;
             self.check_allowed(&request, &endpoint)?;
             if let Some(previous) = &redirected_by {
                 check_redirect(previous, &endpoint, is_confidential)?;

@@ -334,7 +334,8 @@ pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
 
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || b"-._[]:".contains(&byte);
     let is_address = !host.is_empty() && host.bytes().all(is_valid) && url[Position::AfterPort..].is_empty();
-    if !is_address {
+    // `HOST:` is what remains of `HOST:$PORT` without the variable.
+    if !is_address || text.ends_with(':') {
         return None;
     }
     Some((host.to_owned(), url.port()))

@@ -20,9 +20,9 @@ use serde::{Deserialize, Serialize};
 
 use super::record::decode;
 use super::{Auth, Endpoint, HttpError, Request, Response, Result, TlsOptions};
-use crate::ClientAuth;
-use crate::agent_config::{Agent, CONFIG_PATH, MAX_AGENTS, has_complete_pool, own_id, parse_agents, used_agents};
+use crate::agent_config::{Agent, CONFIG_PATH, MAX_AGENTS, has_complete_pool, own_id, parse_agents};
 use crate::temporary::is_temporary_status;
+use crate::{ClientAuth, ClusterMembers, Membership, ServerIdentity, membership};
 
 const STATUS_PATH: &str = "/_admin/status";
 
@@ -89,8 +89,8 @@ pub(super) struct ShownIdentity {
     pool: Vec<Agent>,
     /// Whether it is an agent that has not joined an agency, for example because it has lost its data.
     has_incomplete_pool: bool,
-    /// The endpoints of the agents that it works with, if it is a DB-server or coordinator.
-    used_agents: Vec<String>,
+    /// What a DB-server or coordinator says of itself and its agents.
+    server: ServerIdentity,
 }
 
 impl ShownIdentity {
@@ -102,7 +102,7 @@ impl ShownIdentity {
             id: None,
             pool: Vec::new(),
             has_incomplete_pool: false,
-            used_agents: Vec::new(),
+            server: ServerIdentity::at(recipient.endpoint.clone()),
         };
         if answer.status != 200 {
             return shown;
@@ -110,8 +110,8 @@ impl ShownIdentity {
 
         let body = decode(&answer.body).unwrap_or_default();
         if let Identity::Server(_) | Identity::WithAgents { .. } = recipient.identity {
-            shown.id = body["serverInfo"]["persistedId"].as_str().map(str::to_owned);
-            shown.used_agents = used_agents(&body).map(str::to_owned).collect();
+            shown.server = ServerIdentity::of_status(recipient.endpoint.clone(), &body);
+            shown.id = shown.server.id().map(str::to_owned);
             return shown;
         }
 
@@ -314,8 +314,7 @@ impl KnownServers {
                 shown.id.as_ref().is_some_and(|id| ids.contains(id)) && !self.has_other_agency(recipient, shown)
             }
             Identity::WithAgents { agents, .. } => {
-                let mut used = shown.used_agents.iter().filter_map(|used| Endpoint::parse(used).ok());
-                shown.used_agents.is_empty() || used.any(|used| agents.contains(&used))
+                membership(&shown.server, &ClusterMembers::with_agents_at(agents.clone())) != Membership::Foreign
             }
             Identity::AnyAgent => self.admits_as_agent(recipient, shown, request),
         }
@@ -325,15 +324,9 @@ impl KnownServers {
     /// addresses of the pool as soon as it has reached its agency, under whatever name.
     fn has_other_agency(&self, recipient: &Recipient, shown: &ShownIdentity) -> bool {
         let known = lock(&self.0);
-        if known.given.contains(&recipient.endpoint) || known.pool.is_empty() || shown.used_agents.is_empty() {
-            return false;
-        }
-
-        let is_in_pool = |used: &String| {
-            let used = Endpoint::parse(used);
-            known.pool.iter().any(|agent| Endpoint::parse(&agent.endpoint) == used)
-        };
-        !shown.used_agents.iter().any(is_in_pool)
+        let agents = known.pool.iter().flat_map(|agent| Endpoint::parse(&agent.endpoint));
+        !known.given.contains(&recipient.endpoint)
+            && membership(&shown.server, &ClusterMembers::with_agents_at(agents)) == Membership::Foreign
     }
 
     /// Returns whether a server may get a request that is meant for any member of the agency.

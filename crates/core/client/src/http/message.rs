@@ -83,6 +83,8 @@ pub struct Request {
     pub method: String,
     /// URL with scheme `http` or `https`; see [`Endpoint::url`](super::Endpoint::url) for Unix sockets.
     pub url: String,
+    /// The server in that URL, if the request was made [for one](Self::to).
+    pub(super) server: Option<Endpoint>,
     /// Additional headers; `Content-Length` is ignored.
     pub headers: Vec<(String, String)>,
     /// Body; empty for none.
@@ -126,11 +128,32 @@ impl Request {
         possible_methods(&self.method, &self.headers).all(|method| crate::is_read_only_request(method, &self.url))
     }
 
+    /// As [`Self::new`], for a path on a server. The path begins with a slash, and may have a query.
+    pub fn to(server: &Endpoint, method: impl Into<String>, path: &str) -> Self {
+        Self {
+            server: Some(server.origin()),
+            ..Self::new(method, server.url() + path)
+        }
+    }
+
+    /// The server to which it goes, without a prefix.
+    pub(super) fn server(&self) -> Result<Endpoint> {
+        if let Some(server) = &self.server {
+            return Ok(server.clone());
+        }
+        let (server, _) = Endpoint::split_url(&self.url).map_err(|error| super::HttpError::BadUrl {
+            url: self.url.clone(),
+            reason: error.to_string(),
+        })?;
+        Ok(server)
+    }
+
     /// Creates a request with no headers and no body. It does not follow redirects.
     pub fn new(method: impl Into<String>, url: impl Into<String>) -> Self {
         Self {
             method: method.into(),
             url: url.into(),
+            server: None,
             headers: Vec::new(),
             body: Vec::new(),
             auth: None,

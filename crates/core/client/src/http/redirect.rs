@@ -55,6 +55,7 @@ pub(super) fn readdress(request: &mut Request, location: String, control: &RunCo
     });
     request.recipient = None;
     request.url = location;
+    request.server = None;
 
     // The caller's headers were meant for the first server; only the type of a body is kept.
     let has_body = !request.body.is_empty();
