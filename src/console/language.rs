@@ -90,11 +90,6 @@ pub(crate) trait PromptLanguage: Sync {
 
     fn variable(&self, session: &ReplSession, name: &str) -> Option<Dynamic>;
 
-    /// All that its entries can reach by a name, with that name.
-    fn reachable_values(&self, session: &ReplSession) -> Vec<(String, Dynamic)> {
-        self.variables(session)
-    }
-
     /// Returns whether it has declared a variable itself, which is therefore not one of the user's.
     fn is_predefined(&self, _session: &ReplSession, _name: &str, _value: &Dynamic) -> bool {
         false

@@ -7,13 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::{AgencyClient, ClientOptions};
-use agencysh_natives::NativeError;
-use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::cluster::Clusters;
-use agencysh_natives::cluster::arango::{ArangoTarget, TargetGuard};
-use agencysh_natives::cluster::target::TargetSettings;
-use agencysh_natives::system::env::{EnvironmentVariables, TARGET_VARIABLES};
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
 use agencysh_runtime::objects::Objects;
@@ -21,13 +14,13 @@ use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::ModuleSource;
+use agencysh_runtime::run_target::rules;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
-use super::kept_handles::leads_elsewhere;
+use super::new_target;
 use super::run::is_data;
-use super::target::first_connection;
 use super::{Host, HostError, RunResult, TargetProbe};
 
 /// The maximum number of values that are inspected to tell the linter what a variable contains.
@@ -56,8 +49,6 @@ struct SessionImport {
     /// The name of the input that has imported it, such as `<input 3>`.
     importer: String,
     path: String,
-    /// The [`ArangoTarget::selection_number`] when that input began.
-    selection: u32,
 }
 
 /// The result of [`ReplSession::reload_changed_modules`].
@@ -71,12 +62,12 @@ pub(crate) struct ReloadedModules {
     pub(crate) error: Option<HostError>,
 }
 
-/// The result of [`ReplSession::leave_behind`].
-pub(crate) struct LeftBehind {
-    /// The names of the variables that lead to another cluster.
-    pub(crate) variables: Vec<String>,
-    /// The names of the modules that have been dropped.
-    pub(crate) modules: Vec<String>,
+/// What has not come along to a new target.
+pub(crate) struct Dropped {
+    /// The variables, with their former values.
+    pub(crate) variables: Vec<(String, Dynamic)>,
+    /// The aliases of the imports.
+    pub(crate) imports: Vec<String>,
 }
 
 /// A REPL session.
@@ -89,8 +80,8 @@ pub(crate) struct ReplSession {
     /// The imports of the script that has paused for this session.
     script_imports: Imports,
     input_count: usize,
-    /// False if a paused script has a guard of its own.
-    has_guarded_target: bool,
+    /// The hosts of former targets. They own servers, programs, and the objects that have come along.
+    former_hosts: Vec<Host>,
 }
 
 impl ReplSession {
@@ -105,8 +96,6 @@ impl ReplSession {
             host.interpreter.resolver.parser.declare_module(alias);
         }
 
-        let has_guarded_target = guard_target(&host);
-
         let mut scope = names.variables;
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         let scope = Arc::new(Mutex::new(scope));
@@ -117,7 +106,7 @@ impl ReplSession {
             script_imports: names.imports,
             modules: BTreeMap::new(),
             input_count: 0,
-            has_guarded_target,
+            former_hosts: Vec::new(),
         }
     }
 
@@ -126,57 +115,29 @@ impl ReplSession {
         TargetProbe::new(&self.host.context, may_connect)
     }
 
-    /// Switches the target to other running servers. Handles keep their client; see [`Self::leave_behind`].
+    /// Goes on in a host with another target; see [`new_target`].
     ///
     /// # Errors
-    /// The options are invalid, or a team's own manager is in use. The servers are not contacted yet.
-    pub(crate) fn connect(&self, agency: ClientOptions) -> Result<(), HostError> {
-        let context = &self.host.context;
-        if self.objects().own_manager(context).is_some() {
-            let message = "your own agency.js may remember servers of the present target; start another session";
-            return Err(NativeError::plain("usage.target", message).into());
+    /// A module of the standard library does not load. The session is unchanged then.
+    pub(crate) fn move_to(&mut self, host: Host) -> Result<Dropped, HostError> {
+        let mut scope = lock(&self.scope);
+        let mut variables = new_target::hand_over(&self.host, &host, &mut scope)?;
+        variables.retain(|(name, _)| name != LAST_VALUE_VARIABLE);
+        if !scope.contains(LAST_VALUE_VARIABLE) {
+            scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         }
 
-        let connection = first_connection(&agency, super::Frontend::FirstEndpoint);
-        let client = AgencyClient::new(agency.clone(), context.control.clone()).map_err(NativeError::from)?;
-
-        if let Some(connection) = connection {
-            context.extension::<ArangoTarget>().replace(connection)?;
-        }
-        context.extension::<AgencyTarget>().replace(client);
-        context.extension::<TargetSettings>().replace(agency);
-        context.extension::<Clusters>().leave_current();
-        context
-            .extension::<EnvironmentVariables>()
-            .mark_unused(&TARGET_VARIABLES);
-        Ok(())
+        self.former_hosts.push(std::mem::replace(&mut self.host, host));
+        let imports = std::mem::take(&mut self.modules).into_keys().collect();
+        Ok(Dropped { variables, imports })
     }
 
     /// Returns why the target is refused, if an input has connected `arango` to another cluster.
     pub(crate) fn refusal_of_target(&self) -> Option<String> {
-        if !self.host.context.extension::<ArangoTarget>().has_reconnected() {
-            return None;
-        }
+        self.host.context.target.connections.reconnected()?;
         self.host.start_run(None, self.host.timeout);
-        let error = TargetGuard::check(&self.host.context).err()?;
+        let error = rules::check_target(&self.host.context).err()?;
         error.stop().is_none().then(|| error.message().to_owned())
-    }
-
-    /// After [`Self::connect`], finds the `variables` that have not followed, and drops the modules.
-    ///
-    /// These are not loaded again unasked, because their statements may change the new cluster.
-    pub(crate) fn leave_behind(&self, mut variables: Vec<(String, Dynamic)>) -> LeftBehind {
-        self.host.start_run(None, self.host.timeout);
-        variables.extend(self.shadowed_constants());
-
-        let resolver = &self.host.interpreter.resolver;
-        variables.retain(|(_, value)| leads_elsewhere(resolver, value.clone()));
-        resolver.drop_modules();
-        let modules = resolver.take_dropped_modules();
-        LeftBehind {
-            variables: variables.into_iter().map(|(name, _)| name).collect(),
-            modules: modules.into_iter().map(|module| module.name).collect(),
-        }
     }
 
     /// The host that runs the inputs.
@@ -225,7 +186,6 @@ impl ReplSession {
     /// Drops the modules that have been edited and their importers, and loads those again that have an alias.
     ///
     /// If one fails, later inputs do not try it again until it changes, since its statements may have effects.
-    /// For the same reason, none is loaded that was imported before a move to another server.
     pub(crate) fn reload_changed_modules(&self) -> ReloadedModules {
         let resolver = &self.host.interpreter.resolver;
         resolver.drop_changed_modules();
@@ -242,9 +202,7 @@ impl ReplSession {
             // The alias may now lead to the other version of its module, such as a new port.
             let stem = |source: &ModuleSource| Path::new(&source.id).with_extension("");
             let is_dropped = source.is_ok_and(|source| dropped.iter().any(|other| stem(other) == stem(&source)));
-            if is_dropped
-                && module.selection == self.selection_number()
-                && let Err(error) = self.load_module(module.clone())
+            if is_dropped && let Err(error) = self.load_module(module.clone())
             {
                 result.error.get_or_insert(error);
             }
@@ -260,7 +218,7 @@ impl ReplSession {
     }
 
     /// Loads the module of an alias unless it is loaded, and reports its new warnings.
-    fn load_module(&self, SessionImport { importer, path, .. }: SessionImport) -> RunResult {
+    fn load_module(&self, SessionImport { importer, path }: SessionImport) -> RunResult {
         self.host.start_run(None, self.host.timeout);
         self.host.checker().report_imported_warnings(
             &self.host,
@@ -385,7 +343,6 @@ impl ReplSession {
     fn run(&mut self, name: &str, text: &str, file: Option<&Path>) -> RunResult {
         self.host.start_run(file, self.host.timeout);
 
-        let selection = self.selection_number();
         let scope = Arc::clone(&self.scope);
         let functions = self.functions.clone();
         let modules = self.modules.clone();
@@ -414,7 +371,7 @@ impl ReplSession {
             let Interpreter { engine, resolver, .. } = interpreter;
             let inherited = modules
                 .iter()
-                .filter_map(|(alias, SessionImport { importer, path, .. })| {
+                .filter_map(|(alias, SessionImport { importer, path })| {
                     Some((alias.into(), resolver.loaded_module(importer, path)?))
                 });
             let inherited = script_imports.into_iter().chain(inherited);
@@ -426,31 +383,19 @@ impl ReplSession {
         let outcome = self.host.to_outcome(name, result);
         if let Some((functions, imports)) = kept {
             self.functions = functions;
-            self.keep_modules(name, selection, imports);
+            self.keep_modules(name, imports);
         }
         outcome
     }
 
-    /// See [`ArangoTarget::selection_number`].
-    fn selection_number(&self) -> u32 {
-        self.host.context.extension::<ArangoTarget>().selection_number()
-    }
-
     /// Makes imported modules available to later inputs.
-    fn keep_modules(&mut self, importer: &str, selection: u32, imports: Vec<ImportStatement>) {
+    fn keep_modules(&mut self, importer: &str, imports: Vec<ImportStatement>) {
         let resolver = &self.host.interpreter.resolver;
         for ImportStatement { path, alias } in imports {
             if resolver.loaded_module(importer, &path).is_some() {
                 resolver.parser.declare_module(&alias);
                 let importer = importer.to_owned();
-                self.modules.insert(
-                    alias,
-                    SessionImport {
-                        importer,
-                        path,
-                        selection,
-                    },
-                );
+                self.modules.insert(alias, SessionImport { importer, path });
             }
         }
     }
@@ -463,16 +408,6 @@ impl ReplSession {
         visible
             .into_iter()
             .map(|(name, value)| (name.to_owned(), value.flatten()))
-            .collect()
-    }
-
-    /// The constants that a variable of the same name hides, as `global::NAME`. Functions still use them by that name.
-    fn shadowed_constants(&self) -> BTreeMap<String, Dynamic> {
-        let scope = lock(&self.scope);
-        scope
-            .iter_raw()
-            .filter(|(name, is_constant, _)| *is_constant && scope.is_constant(name) == Some(false))
-            .map(|(name, _, value)| (format!("global::{name}"), value.flatten_clone()))
             .collect()
     }
 
@@ -496,7 +431,7 @@ impl ReplSession {
         });
         let mut all: Vec<FunctionSignature> = entered.collect();
 
-        for (alias, SessionImport { importer, path, .. }) in &self.modules {
+        for (alias, SessionImport { importer, path }) in &self.modules {
             let Some(module) = self.host.interpreter.resolver.loaded_module(importer, path) else {
                 continue;
             };
@@ -535,25 +470,6 @@ impl ReplSession {
     pub(crate) fn type_name<'a>(&'a self, value: &'a Dynamic) -> &'a str {
         self.host.interpreter.engine.map_type_name(value.type_name())
     }
-}
-
-/// A paused script resumes with the same context.
-impl Drop for ReplSession {
-    fn drop(&mut self) {
-        if self.has_guarded_target {
-            TargetGuard::disable(&self.host.context);
-        }
-    }
-}
-
-/// Makes a reconnect to another cluster block the target of a session. Returns false if it does so already.
-fn guard_target(host: &Host) -> bool {
-    let remedy = if host.is_paused() {
-        "to use commands, agency and cluster, reconnect to the cluster of the script"
-    } else {
-        "to use commands, agency and cluster, switch with `:target URL`, or reconnect to the target"
-    };
-    TargetGuard::enable(&host.context, remedy)
 }
 
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.

@@ -58,6 +58,11 @@ impl LineHelper {
         }
     }
 
+    /// Completes the names of another target from now on.
+    pub(super) fn set_probe(&mut self, probe: TargetProbe) {
+        self.names = ClusterNames::new(probe);
+    }
+
     /// Returns whether the lines that have been typed form an entry.
     pub(super) fn is_complete(&self, lines: &str) -> bool {
         let session = self.session.borrow();

@@ -184,7 +184,7 @@ impl<'a> TerminalRepl<'a> {
         Ok(Self {
             options,
             args,
-            runner: EntryRunner::new(options, Rc::clone(&session), probe, target),
+            runner: EntryRunner::new(options, Rc::clone(&session), probe, target, interrupt::on_ctrl_c_in_repl),
             editor,
             history,
             prompt,
@@ -287,12 +287,16 @@ impl<'a> TerminalRepl<'a> {
     fn run_entry(&mut self, entry: &str) -> ControlFlow<()> {
         self.history.add(&mut self.editor, entry);
 
-        let old_endpoint = self.runner.target.endpoint.clone();
+        let former_probe = self.runner.probe.clone();
         self.runner.run(entry)?;
 
-        // The entry may have been `:target URL`, and a prompt describes only the target that it was created for.
-        if self.runner.target.endpoint != old_endpoint {
+        // The entry may have been `:target URL`.
+        if !self.runner.probe.is_same(&former_probe) {
+            self.background_probe = self.runner.probe.clone();
             self.prompt = new_prompt(self.options, self.args, &self.runner.target, &self.background_probe);
+            if let Some(helper) = self.editor.helper_mut() {
+                helper.set_probe(self.background_probe.clone());
+            }
         }
         ControlFlow::Continue(())
     }
@@ -382,7 +386,7 @@ pub(crate) fn run_piped(
 
     let probe = session.probe(target.exists);
     let session = Rc::new(RefCell::new(session));
-    let mut runner = EntryRunner::new(options, Rc::clone(&session), probe, target);
+    let mut runner = EntryRunner::new(options, Rc::clone(&session), probe, target, interrupt::on_ctrl_c);
     if !args.no_init && runner.run_init_file().is_break() {
         return Ok(runner.code);
     }

@@ -4,7 +4,6 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh_client::connection::Connection;
 use agencysh_client::{AgencyClient, Agent, ClientError};
 use agencysh_natives::escape_control_characters;
 use agencysh_os::detached::spawn_detached;
@@ -102,20 +101,15 @@ impl Prompt {
         escape_control_characters(database.as_deref().unwrap_or("_system"))
     }
 
-    /// Returns the connection of `db` and `arango` if an entry has chosen it. It takes the place of the target.
-    fn reconnected(&self) -> Option<Arc<Connection>> {
-        self.probe.connection().filter(|_| self.probe.has_reconnected())
-    }
-
     fn endpoint(&self) -> Option<String> {
-        match self.reconnected() {
+        match self.probe.reconnected() {
             Some(connection) => Some(connection.endpoint().to_string()),
             None => self.target.endpoint.clone(),
         }
     }
 
     fn user(&self) -> String {
-        match self.reconnected() {
+        match self.probe.reconnected() {
             Some(connection) => escape_control_characters(connection.user()),
             None => self.target.user.clone().unwrap_or_default(),
         }
@@ -123,7 +117,7 @@ impl Prompt {
 
     fn target_name(&self) -> Option<String> {
         if let Some(name) = &self.target.name
-            && self.reconnected().is_none()
+            && self.probe.reconnected().is_none()
         {
             return Some(name.clone());
         }

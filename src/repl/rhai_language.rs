@@ -71,15 +71,6 @@ impl PromptLanguage for Rhai {
         session.rhai_variable(name)
     }
 
-    /// `:load` runs the other language, too.
-    fn reachable_values(&self, session: &ReplSession) -> Vec<(String, Dynamic)> {
-        let mut values = session.rhai_variables();
-        let others = TRANSLATED_LANGUAGE.variables(session).into_iter();
-        values.extend(others.filter(|(name, _)| session.rhai_variable(name).is_none()));
-        values.extend(session.objects().own_manager(&session.host().context));
-        values
-    }
-
     fn expression(&self, _: &ReplSession, name: &str, _: &Dynamic) -> String {
         name.to_owned()
     }

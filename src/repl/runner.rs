@@ -20,7 +20,7 @@ use super::{completion, pasted, tokens};
 use crate::console::args::connection::TargetSummary;
 use crate::console::language::{PromptLanguage, PromptSession, Refusal, TranslatedEntry};
 use crate::console::{ExitCode, GlobalOptions, Reporter, interrupt, output, run};
-use crate::host::{HostError, RunResult, ScriptError, TargetProbe};
+use crate::host::{HostError, InterruptHandle, RunResult, ScriptError, TargetProbe};
 
 /// Precedes each line when the translation of an entry is shown.
 pub(super) const TRANSLATION_PROMPT: &str = "rhai> ";
@@ -37,6 +37,8 @@ pub(super) struct EntryRunner<'o> {
     pub(super) reporter: Reporter,
     pub(super) probe: TargetProbe,
     pub(super) target: TargetSummary,
+    /// Lets Ctrl-C interrupt the host of a new target.
+    pub(super) handle_interrupts: fn(InterruptHandle),
     /// Why the target is refused, while `arango` is connected to another cluster.
     pub(super) target_refusal: Option<String>,
     /// Set while pasted entries are waiting to run. A pager would block them.
@@ -66,6 +68,7 @@ impl<'o> EntryRunner<'o> {
         session: Rc<RefCell<PromptSession>>,
         probe: TargetProbe,
         target: TargetSummary,
+        handle_interrupts: fn(InterruptHandle),
     ) -> Self {
         let first_language = session.borrow().language;
         Self {
@@ -75,6 +78,7 @@ impl<'o> EntryRunner<'o> {
             reporter: options.reporter(),
             probe,
             target,
+            handle_interrupts,
             target_refusal: None,
             has_more_entries: false,
             has_more_parts: false,

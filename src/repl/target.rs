@@ -5,11 +5,13 @@ use agencysh_logging::secrets::mask_endpoint;
 use agencysh_natives as natives;
 
 use super::command::expand_path;
+use super::languages;
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::runner::EntryRunner;
 use crate::console::args::connection::TargetSummary;
+use crate::console::args::options;
 use crate::console::{UsageError, output};
-use crate::host::Target;
+use crate::host::{Dropped, Target, new_target};
 
 impl EntryRunner<'_> {
     /// Runs `:target URL`.
@@ -31,30 +33,36 @@ impl EntryRunner<'_> {
             return;
         }
         match self.connect(url) {
-            Ok(()) => {
+            Ok(dropped) => {
                 self.transcript.add_target(&format!(":target {}", mask_endpoint(url)));
                 self.show_target();
                 self.target_refusal = None;
-                self.note_left_behind();
+                self.note_dropped(dropped);
             }
             Err(error) => self.fail(&error.to_string(), None),
         }
     }
 
-    /// Connects the session to the agents at an endpoint.
-    fn connect(&mut self, url: &str) -> Result<(), UsageError> {
-        let Target::Running { agency, .. } = self.options.connection.target_from_url(url)? else {
+    /// Moves the session to a new host, whose target is the servers at an endpoint.
+    fn connect(&mut self, url: &str) -> Result<Dropped, UsageError> {
+        let target @ Target::Running { .. } = self.options.connection.target_from_url(url)? else {
             return Err(UsageError::Needs("`:target`", "the endpoint of an agent"));
         };
 
-        self.session.borrow().connect(*agency).map_err(UsageError::of)?;
+        let mut session = self.session.borrow_mut();
+        let mut builder = new_target::builder_for(session.host(), target);
+        builder.guards_target = true;
+        let dropped = session.move_to(options::build(builder)?).map_err(UsageError::of)?;
+
+        (self.handle_interrupts)(session.host().interrupt_handle());
+        self.probe = session.probe(true);
         self.target = TargetSummary {
             endpoint: Some(mask_endpoint(url)),
             user: self.target.user.take(),
             exists: true,
             ..TargetSummary::default()
         };
-        Ok(())
+        Ok(dropped)
     }
 
     /// Prints endpoints, leader and term.
@@ -82,25 +90,26 @@ impl EntryRunner<'_> {
             return;
         }
 
-        if let Some(text) = &refusal
-            && self.target.name.as_ref().or(self.target.endpoint.as_ref()).is_some()
-        {
-            output::note(&format!("note: {text}"));
+        if let Some(text) = &refusal {
+            let is_paused = self.session.borrow().host().is_paused();
+            let alternative = if is_paused { "" } else { ", or switch with `:target URL`" };
+            output::note(&format!("note: {text}{alternative}"));
         }
         self.target_refusal = refusal;
     }
 
-    /// Names the variables and modules that have not followed to a new target.
-    fn note_left_behind(&self) {
+    /// Names the variables and imports that have not come along to a new target.
+    fn note_dropped(&self, dropped: Dropped) {
         let session = self.session.borrow();
-        let values = session.language.reachable_values(&session);
-        let left_behind = session.leave_behind(values);
+        let variables = dropped.variables.into_iter();
+        let own = variables.filter(|(name, value)| !languages::is_predefined(&session, name, value));
+        let mut variables: Vec<String> = own.map(|(name, _)| name).collect();
+        variables.sort();
+        variables.dedup();
+
         for (text, names) in [
-            ("these variables still use the former cluster", left_behind.variables),
-            (
-                "these modules are unloaded, and need a new `import` or `require`",
-                left_behind.modules,
-            ),
+            ("these variables are dropped, as they hold more than plain data", variables),
+            ("these imports are dropped", dropped.imports),
         ] {
             if !names.is_empty() {
                 let names = natives::escape_control_characters(&names.join(", "));

@@ -18,14 +18,17 @@ pub trait Objects: Send + Sync {
         BTreeMap::new()
     }
 
-    /// If the scripts of a run use an agency manager of their own, returns how they refer to it, and the object.
-    fn own_manager(&self, _run: &Run) -> Option<(String, Dynamic)> {
-        None
+    /// As [`Self::globals`], with those that are hidden or stand for a predefined name.
+    fn all_globals(&self, _run: &Run) -> Vec<(String, Dynamic)> {
+        Vec::new()
     }
 
-    /// Returns the object that stands for a file, if that has used one.
-    fn of_file(&self, _file: &File) -> Option<Dynamic> {
-        None
+    /// Gives the global variables of a run, except for the `dropped` ones, to a run that has none yet.
+    fn move_globals(&self, _from: &Run, _to: &Run, _dropped: &[&str]) {}
+
+    /// Returns the objects that a file keeps, such as the properties of its functions.
+    fn kept_by_file(&self, _file: &File) -> Vec<Dynamic> {
+        Vec::new()
     }
 
     /// Returns a number that no other living object has.
@@ -33,9 +36,9 @@ pub trait Objects: Send + Sync {
         None
     }
 
-    /// Returns all values that an object keeps alive.
-    fn parts(&self, _value: &Dynamic) -> Vec<Dynamic> {
-        Vec::new()
+    /// Returns all values that an object keeps alive; `None` if it also depends on its run, as a module does.
+    fn parts(&self, _value: &Dynamic) -> Option<Vec<Dynamic>> {
+        None
     }
 
     /// Returns the own and inherited properties of an object, except getters.
@@ -55,11 +58,6 @@ pub trait Objects: Send + Sync {
 
     /// Returns the module of the standard library that has the methods of an object.
     fn module(&self, _value: &Dynamic) -> Option<String> {
-        None
-    }
-
-    /// Returns the URL of an object that stands for a server, but has no handle.
-    fn server_url(&self, _value: &Dynamic) -> Option<String> {
         None
     }
 }

@@ -16,7 +16,7 @@ use rhai::{
 
 use super::{Imports, NOT_RUN, VisibleNames, hidden_methods, linker_of};
 use crate::language::Translation;
-use crate::library::Catalogue;
+use crate::library::{Catalogue, SOURCE_PREFIX};
 use crate::rewrite::{CLOSURE_PREFIX, Names, node};
 use crate::source::Sources;
 use crate::{EngineResult, lock};
@@ -290,6 +290,23 @@ impl File {
         of_module.map(|(alias, _)| alias.clone()).collect()
     }
 
+    /// Returns whether it is code that was evaluated from a string, and imports only modules of the standard library.
+    pub fn is_self_contained_text(&self) -> bool {
+        let is_of_library = |import: &Module| import.id().is_some_and(|id| id.starts_with(SOURCE_PREFIX));
+        self.is_text() && self.visible_names().imports.iter().all(|(_, import)| is_of_library(import))
+    }
+
+    /// Lets its functions run in another engine, with the modules that this has for its imports.
+    pub(crate) fn move_to(&self, engine: &Engine, imports: Imports) {
+        let FileEnvironment { state, idle_frames, .. } = &mut *lock(&self.environment);
+        idle_frames.clear();
+        if let Some(state) = state {
+            state.tag = engine.default_tag().clone();
+            state.truncate_imports(0);
+            state.extend(imports);
+        }
+    }
+
     /// Returns the values that outlast its top level: its constants and its exported variables.
     pub fn kept_values(&self) -> Vec<Dynamic> {
         let constants = self.visible_names().variables;
@@ -299,7 +316,7 @@ impl File {
     }
 
     /// Returns the constants, imports and functions that all its code can use.
-    pub(super) fn visible_names(&self) -> VisibleNames {
+    pub(crate) fn visible_names(&self) -> VisibleNames {
         let mut names = VisibleNames::default();
         for FileFunction { gateway, .. } in &self.functions {
             if !gateway.name.starts_with(CLOSURE_PREFIX) {

@@ -404,13 +404,27 @@ impl Linker {
         file.cloned()
     }
 
-    /// Returns the modules that a file has imported at its top level.
-    pub fn imports_of(&self, file: &File) -> Vec<Arc<File>> {
-        let imports = file.visible_names().imports;
-        imports
-            .iter()
-            .filter_map(|(_, import)| self.module(import.id()?))
-            .collect()
+    /// Takes over texts from an earlier linker, before any file has been linked here. They keep their numbers, which
+    /// are part of the names in function pointers.
+    pub(crate) fn adopt(&self, earlier: &Self, texts: &[Arc<File>]) -> EngineResult<()> {
+        self.require_nesting(earlier.nesting.load(Ordering::Relaxed));
+
+        let count = texts.iter().map(|text| text.number).max().unwrap_or_default();
+        let mut files = lock(&self.files);
+        for number in 1..=count {
+            let file = match texts.iter().find(|text| text.number == number) {
+                Some(text) => Arc::clone(text),
+                None => {
+                    let mut unused = File::new(number, &AST::empty(), &self.sources, self.catalogue)?;
+                    unused.text_level = Some(0);
+                    Arc::new(unused)
+                }
+            };
+            files.add_gateways(&file);
+            files.modules.push(file);
+        }
+        self.publish(&files);
+        Ok(())
     }
 
     /// Runs a module that has been prepared. Returns its exports, for [`Self::view`].

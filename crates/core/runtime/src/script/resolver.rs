@@ -650,6 +650,31 @@ impl Resolver {
             .map_err(|error| EvalAltResult::ErrorInModule(name.to_owned(), error, call.call_position()).into())
     }
 
+    /// Makes the functions in [self-contained texts](File::is_self_contained_text) of an earlier host callable in this
+    /// new one, without running the texts again. Errors can quote all sources of that host.
+    ///
+    /// # Errors
+    /// A module that they import does not load.
+    pub fn adopt_texts(&self, engine: &Engine, earlier: &Self, texts: &[Arc<File>]) -> EngineResult<()> {
+        self.sources.inherit(&earlier.sources);
+        self.linker.adopt(&earlier.linker, texts)?;
+
+        let mut loaded = Vec::new();
+        for text in texts {
+            let mut imports = Vec::new();
+            for (alias, former) in text.visible_names().imports {
+                let path = former.id().unwrap_or_default();
+                imports.push((alias, self.exports(engine, text.name(), path, Position::NONE)?));
+            }
+            loaded.push((text, imports));
+        }
+        // The earlier host stays usable if a module fails.
+        for (text, imports) in loaded {
+            text.move_to(engine, imports);
+        }
+        Ok(())
+    }
+
     /// Returns the cached exports of a module, or loads it.
     fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
         if let Some(module) = lock(&self.loaded).get(&source.id) {

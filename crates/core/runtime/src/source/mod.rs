@@ -24,7 +24,7 @@ pub struct Sources {
     translations: Mutex<HashMap<String, Arc<dyn Translation>>>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Clone)]
 struct CompiledSource {
     text: Arc<str>,
     /// The parameters of the source's functions and closures, by name. Only one overload of each name is kept.
@@ -33,6 +33,13 @@ struct CompiledSource {
 }
 
 impl Sources {
+    /// Takes over the sources of an earlier host, some of whose functions live on.
+    pub(crate) fn inherit(&self, earlier: &Self) {
+        lock(&self.texts).clone_from(&lock(&earlier.texts));
+        lock(&self.repl_inputs).clone_from(&lock(&earlier.repl_inputs));
+        lock(&self.translations).clone_from(&lock(&earlier.translations));
+    }
+
     /// Stores a source text before it is compiled.
     pub(crate) fn add_text(&self, name: &str, text: &str) {
         let source = CompiledSource {

@@ -30,7 +30,7 @@ use crate::{Call, Result, error};
 /// The identity and origin that `js::function` attaches to a closure.
 pub(crate) struct ClosureIdentity {
     pub(crate) origin: Arc<FunctionOrigin>,
-    object: OnceLock<JsObject>,
+    pub(crate) object: OnceLock<JsObject>,
     /// The closure drops its identity last, so these references are the ones that free the captured variables.
     captured: Vec<Dynamic>,
 }
@@ -74,6 +74,12 @@ pub(crate) struct FunctionObjects {
     objects: Mutex<HashMap<HolderKey, JsObject>>,
     /// The origins that a standalone script has given to its `fn`s, by their names.
     origins: Mutex<HashMap<String, Arc<FunctionOrigin>>>,
+}
+
+impl FunctionObjects {
+    pub(crate) fn all(&self) -> Vec<JsObject> {
+        lock(&self.objects).values().cloned().collect()
+    }
 }
 
 /// The owned form of `function_key`, which identifies a function pointer.

@@ -155,6 +155,28 @@ pub fn assigned(run: &NativeContext) -> BTreeMap<String, Dynamic> {
         .collect()
 }
 
+/// Returns all members that the global object of a run stores.
+pub(crate) fn all(run: &NativeContext) -> Vec<(String, Dynamic)> {
+    let content = run.extension::<Globals>().0.get().map(JsObject::content);
+    let members = content.into_iter().flat_map(|content| content.properties.into_entries());
+    members.map(|(name, value)| (name.into(), value)).collect()
+}
+
+/// Gives another run the global object itself, since functions refer to it. The `dropped` members are removed.
+pub(crate) fn move_to(from: &NativeContext, to: &NativeContext, dropped: &[&str]) {
+    let Some(object) = from.extension::<Globals>().0.get().cloned() else {
+        return;
+    };
+    object.with(|content| {
+        for &name in dropped {
+            content.properties.remove(name);
+            content.hidden.remove(name);
+            content.read_only.remove(name);
+        }
+    });
+    to.extension::<Globals>().0.get_or_init(|| object);
+}
+
 /// The global object.
 pub(crate) fn object(ctx: &Call) -> Result<JsObject> {
     let globals = run_of(ctx)?.extension::<Globals>();

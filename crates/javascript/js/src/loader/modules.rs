@@ -47,6 +47,15 @@ pub(crate) struct FileObjects {
     pub(crate) outer_variables: OnceLock<JsObject>,
 }
 
+impl FileObjects {
+    /// Those that exist so far.
+    pub(crate) fn all(&self) -> Vec<Dynamic> {
+        let own = [&self.exports, &self.module, &self.outer_variables].map(|object| object.get().cloned());
+        let objects = own.into_iter().flatten().chain(self.function_objects.all());
+        objects.map(Into::into).collect()
+    }
+}
+
 /// Caches the results of `require`.
 #[derive(Default)]
 struct LoadedValues {
@@ -60,11 +69,6 @@ struct LoadedValues {
 struct JsonSource {
     path: String,
     text: String,
-}
-
-/// Returns the object `module` of a file, if it has used one.
-pub(crate) fn existing_module_object(file: &File) -> Option<Dynamic> {
-    Some(file.extension::<FileObjects>()?.module.get()?.clone().into())
 }
 
 fn objects_of<'a>(ctx: &Call, file: Option<&'a File>) -> Result<&'a FileObjects> {

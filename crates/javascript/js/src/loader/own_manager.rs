@@ -3,10 +3,8 @@
 //! ArangoDB's file is the exception, since it needs the servers of ArangoDB's framework.
 
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use agencysh_runtime::NativeContext;
 use agencysh_runtime::log::notice;
 use agencysh_runtime::script::abort;
 use agencysh_runtime::script::paths::shortest_path;
@@ -24,15 +22,6 @@ const MODULE: &str = "@arangodb/testutils/agency";
 /// Set from the moment that the file is looked for, since it may use the instance manager itself.
 #[derive(Default)]
 struct HasLooked(AtomicBool);
-
-/// The team's manager, once it has been created.
-#[derive(Default)]
-struct Installed(OnceLock<Dynamic>);
-
-/// Returns the team's `agencyMgr` if a script has used the instance manager. This loads nothing.
-pub fn installed(run: &NativeContext) -> Option<Dynamic> {
-    run.extension::<Installed>().0.get().cloned()
-}
 
 /// A file `@arangodb/testutils/agency.js`, or its port.
 enum ManagerFile {
@@ -100,8 +89,6 @@ fn replace_manager(ctx: &Call, file: &Path, instance_manager: &Dynamic) -> Resul
     let support = modules::require(ctx, "<stdlib>/arangosh/support/own_manager")?;
     let create = members::of_any(ctx, support, &"create".into())?;
     let manager = call(ctx, &create, None, vec![exports, instance_manager.clone()])?;
-
-    run_of(ctx)?.extension::<Installed>().0.get_or_init(|| manager.clone());
 
     // No script has seen the former value, so this needs none of the checks for a replaced member.
     if let Some(object) = JsObject::of(instance_manager) {

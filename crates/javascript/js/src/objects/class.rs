@@ -61,6 +61,17 @@ impl Class {
         }
     }
 
+    /// The values that it keeps alive.
+    pub(crate) fn parts(&self) -> Vec<Dynamic> {
+        let mut parts = vec![self.parent.clone(), lock(&self.prototype).clone().into()];
+        parts.extend(self.constructor.clone());
+        for (_, field) in self.fields.iter() {
+            let initializer = field.read_lock::<Initializer>().map(|initializer| initializer.0.clone());
+            parts.push(initializer.unwrap_or_else(|| field.clone()));
+        }
+        parts
+    }
+
     /// Creates the object that holds the properties of a function pointer.
     pub(crate) fn object_of_pointer(name: ImmutableString, pointer: &Dynamic) -> JsObject {
         let class = Arc::new(Self {

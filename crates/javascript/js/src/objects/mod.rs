@@ -9,6 +9,7 @@ pub(crate) mod methods;
 pub(crate) mod object;
 pub(crate) mod object_registry;
 pub(crate) mod ordered_map;
+pub(crate) mod parts;
 pub mod private_members;
 pub(crate) mod properties;
 pub(crate) mod prototypes;

@@ -8,14 +8,13 @@ use agencysh_runtime::objects::{ObjectHeap, Objects};
 use agencysh_runtime::printing::escape_control_characters;
 use rhai::Dynamic;
 
-use crate::collections::collection::iterable_elements;
-use crate::functions::function::Function;
 use crate::loader::arangosh_module::ArangoshModule;
-use crate::loader::modules::existing_module_object;
-use crate::loader::{globals, own_manager};
+use crate::loader::globals;
+use crate::loader::modules::FileObjects;
 use crate::objects::handles::handle_in;
 use crate::objects::object::{Accessor, JsObject};
 use crate::objects::object_registry::Heap;
+use crate::objects::parts;
 use crate::objects::prototypes::BuiltinMethod;
 
 /// The members in which the handles of arangosh keep their names.
@@ -33,45 +32,24 @@ impl Objects for Inspector {
         globals::assigned(run)
     }
 
-    fn own_manager(&self, run: &NativeContext) -> Option<(String, Dynamic)> {
-        Some(("instanceManager.agencyMgr".to_owned(), own_manager::installed(run)?))
+    fn all_globals(&self, run: &NativeContext) -> Vec<(String, Dynamic)> {
+        globals::all(run)
     }
 
-    fn of_file(&self, file: &File) -> Option<Dynamic> {
-        existing_module_object(file)
+    fn move_globals(&self, from: &NativeContext, to: &NativeContext, dropped: &[&str]) {
+        globals::move_to(from, to, dropped);
+    }
+
+    fn kept_by_file(&self, file: &File) -> Vec<Dynamic> {
+        file.extension::<FileObjects>().map(FileObjects::all).unwrap_or_default()
     }
 
     fn identity(&self, value: &Dynamic) -> Option<usize> {
         Some(JsObject::of(value)?.id())
     }
 
-    fn parts(&self, value: &Dynamic) -> Vec<Dynamic> {
-        let Some(object) = JsObject::of(value) else {
-            return Vec::new();
-        };
-        match object.function().as_deref() {
-            Some(Function::OfHandle { handle, .. }) => return vec![handle.clone()],
-            Some(Function::Variadic { function, .. }) => return vec![function.clone()],
-            Some(Function::Bound {
-                function,
-                this,
-                arguments,
-            }) => {
-                return [function, this].into_iter().chain(arguments).cloned().collect();
-            }
-            _ => {}
-        }
-
-        let mut parts = iterable_elements(&object).unwrap_or_default();
-        parts.extend(handle_in(value));
-        parts.extend(object.prototype().map(Into::into));
-        for (_, member) in object.content().properties.into_entries() {
-            match member.try_cast_result::<Accessor>() {
-                Ok(accessor) => parts.extend(accessor.getter.into_iter().chain(accessor.setter)),
-                Err(member) => parts.push(member),
-            }
-        }
-        parts
+    fn parts(&self, value: &Dynamic) -> Option<Vec<Dynamic>> {
+        parts::of(value)
     }
 
     fn properties(&self, value: &Dynamic) -> Vec<(String, Dynamic)> {
@@ -91,13 +69,6 @@ impl Objects for Inspector {
 
     fn module(&self, value: &Dynamic) -> Option<String> {
         Some(ArangoshModule::of(&JsObject::of(value)?)?.path.to_string())
-    }
-
-    fn server_url(&self, value: &Dynamic) -> Option<String> {
-        if self.module(value)? != "arangosh/server" {
-            return None;
-        }
-        JsObject::of(value)?.property("url")?.into_string().ok()
     }
 }
 

@@ -79,17 +79,6 @@ impl Resolver {
         self.drop_with_importers(outdated);
     }
 
-    /// Drops all loaded modules except those of the standard library, unless a script is paused.
-    pub fn drop_modules(&self) {
-        if self.linker.is_paused() {
-            return;
-        }
-
-        let mut ids: Vec<String> = lock(&self.used).by_id.keys().cloned().collect();
-        ids.retain(|id| lock(&self.loaded).contains_key(id));
-        self.drop_with_importers(ids);
-    }
-
     fn drop_with_importers(&self, mut outdated: Vec<String>) {
         let UsedModules { by_id, dropped } = &mut *lock(&self.used);
         while let Some(id) = outdated.pop() {
