@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use agencysh_client::AgencyClient;
-use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::{open_source, source_error};
 
 use crate::console::args::options;
@@ -56,7 +55,7 @@ fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostErr
         }
 
         let client = AgencyClient::of_snapshot(snapshot, run.control.clone())?;
-        run.extension::<AgencyTarget>().replace(client);
+        run.target.agency.replace(client);
         Ok(())
     })
 }

@@ -16,13 +16,13 @@ use std::path::PathBuf;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::console::args::front_end::Profile;
+use crate::console::args::options::GlobalArgs;
 use crate::console::args::shared_options::SelectedCommand;
 use crate::console::args::{self, option_checks, secrets, shared_options, tokens};
 use crate::console::help::{MAX_COLUMNS, examples};
 use crate::console::program::Program;
-use crate::console::{CommandResult, ExitCode, GlobalOptions, code_or_report, keys, output, run};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, code_or_report, keys, output, run, used_seed};
 use crate::host::debugging::PausedFailures;
-use crate::host::target_choice::RunKind;
 use crate::parts::commands::FRONT_END;
 use crate::parts::doc;
 use crate::parts::emulation::arangod;
@@ -48,7 +48,7 @@ pub(crate) static PROGRAM: Program = Program {
 #[command(name = "agencysh", version = VERSION, max_term_width = MAX_COLUMNS)]
 pub(crate) struct Cli {
     #[command(flatten)]
-    pub(crate) options: GlobalOptions,
+    options: GlobalArgs,
     #[command(flatten)]
     repl: repl::ReplArgs,
 }
@@ -207,8 +207,17 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         .map_err(|error| command.explain(help::with_suggestion(error, &words), &program))
         .map_err(|error| rewritten.origins.rename_in_error(error))?;
 
-    let mut cli = Cli::from_arg_matches(&matches)?;
-    cli.options.complete(&PROGRAM, &matches, &rewritten);
+    let Cli { options, repl } = Cli::from_arg_matches(&matches)?;
+    let is_own_command = matches.subcommand().is_some() && keys::selected_command(&matches).is_none();
+    let selected = if is_own_command {
+        Some(Command::from_arg_matches(&matches)?)
+    } else {
+        None
+    };
+    let of_tests = match &selected {
+        Some(Command::Part(command)) => command.settings_of_tests(),
+        _ => None,
+    };
     let line = option_checks::ParsedCommandLine {
         program: &program,
         front_end: FRONT_END,
@@ -217,17 +226,16 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         command: &command,
         matches: &matches,
     };
+    let options = GlobalOptions::new(options, &PROGRAM, &line, of_tests);
     if let Err(error) = line.check() {
-        return Ok(code_or_report(&cli.options, Err(error)));
+        // This message spells the options as they were typed.
+        options.reporter().usage_error(&error.to_string());
+        return Ok(options.profile().exit_code(ExitCode::USAGE));
     }
-    cli.options.target_option = line.typed_target_option();
-    cli.options.tokens = tokens;
-    // Only from here on, since the checks above also name options that are arguments of the script.
-    cli.options.origins.clone_from(&rewritten.origins);
 
-    let log_outputs = cli.options.log_output.clone();
-    let log_json = cli.options.log_json;
-    let code = run_parsed(cli, &matches)?;
+    let log_outputs = options.log_output.clone();
+    let log_json = options.log_json;
+    let code = run_parsed(options, &repl, &matches, selected);
     if code != ExitCode::OK {
         output::final_error::write_to_files(&log_outputs, log_json);
     }
@@ -235,28 +243,29 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
 }
 
 /// Runs what a valid command line asks for. After a failure that depends on the seed, says how to repeat it.
-fn run_parsed(cli: Cli, matches: &clap::ArgMatches) -> clap::error::Result<ExitCode> {
-    if cli.options.front_end.checks_configuration {
-        let checked = cli.options.builder().and_then(|_| cli.options.connection.target());
-        return Ok(code_or_report(&cli.options, checked.map(|_| ExitCode::OK)));
+fn run_parsed(
+    options: GlobalOptions,
+    repl: &repl::ReplArgs,
+    matches: &clap::ArgMatches,
+    selected: Option<Command>,
+) -> ExitCode {
+    if options.front_end.checks_configuration {
+        let checked = options.builder().and_then(|_| options.connection.target());
+        return code_or_report(&options, checked.map(|_| ExitCode::OK));
     }
 
     if let Some((name, arguments)) = keys::selected_command(matches) {
-        let result = keys::run(&cli.options, name, arguments);
-        return Ok(code_or_report(&cli.options, result));
+        return code_or_report(&options, keys::run(&options, name, arguments));
     }
 
-    let selected = matches.subcommand().map(|_| Command::from_arg_matches(matches));
     // The name is empty for the REPL, for stdin and for the scripts of the front end.
     let name = matches.subcommand_name().unwrap_or_default();
-    // The run consumes the options, and fills in this shared cell.
-    let used_seed = cli.options.connection.used_seed();
-    let mut tokens = cli.options.tokens.clone();
-    let has_seed = cli.options.connection.seed.is_some();
-    let target = cli.options.connection.configured_target(RunKind::Script, &[]);
+    used_seed::reset(&options);
+    let mut tokens = options.tokens.clone();
+    let has_seed = options.connection.seed.is_some();
+    let target = options.connection.configured_target();
 
     // Only the script knows which of its arguments are secrets.
-    let selected = selected.transpose()?;
     let mut has_script_arguments = false;
     if let Some(Command::Run { file, arguments, .. }) = &selected {
         let script = tokens
@@ -267,12 +276,12 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches) -> clap::error::Result<ExitC
         has_script_arguments = !arguments.is_empty();
     }
 
-    let code = match cli.options.front_end.scripts.clone() {
-        Some(scripts) => (scripts.run)(&repl::pause::enable(cli.options, PausedFailures::None)),
-        None => dispatch(cli, name, selected),
+    let code = match options.front_end.scripts.clone() {
+        Some(scripts) => (scripts.run)(&repl::pause::enable(options, PausedFailures::None)),
+        None => dispatch(options, repl, name, selected),
     };
     // `test` reports the seed of each file itself.
-    if let Some(seed) = *agencysh_runtime::lock(&used_seed)
+    if let Some(seed) = used_seed::get()
         && name != "test"
         && output::failure().is_none()
         && ![ExitCode::OK, ExitCode::USAGE].contains(&code)
@@ -285,7 +294,7 @@ fn run_parsed(cli: Cli, matches: &clap::ArgMatches) -> clap::error::Result<ExitC
             );
         }
     }
-    Ok(code)
+    code
 }
 
 /// Says how to repeat a failed command. `has_seed` is true if an option or the environment has set the seed.
@@ -342,14 +351,13 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 }
 
 /// Runs a command, which is `repl` by default.
-fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
-    let Cli { options, repl } = cli;
+fn dispatch(options: GlobalOptions, repl: &repl::ReplArgs, name: &str, command: Option<Command>) -> ExitCode {
     let options = match command.as_ref().and_then(paused_failures) {
         Some(failures) => repl::pause::enable(options, failures),
         None => options.into(),
     };
 
-    let result = run_command(&options, &repl, name, command.unwrap_or(Command::Repl));
+    let result = run_command(&options, repl, name, command.unwrap_or(Command::Repl));
     code_or_report(&options, result)
 }
 

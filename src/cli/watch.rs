@@ -11,7 +11,7 @@ use crate::console::run::{after_run, read_file, reject_test_file, report_result,
 use crate::console::watch::FileWatch;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt};
 use crate::host::script_file::TEST_FILE_KIND;
-use crate::host::target_choice::{RunKind, Servers};
+use crate::host::target_choice::Servers;
 use crate::host::{Script, ScriptKind, Target};
 use crate::parts::CATALOGUE;
 use crate::parts::javascript::script_path;
@@ -41,7 +41,7 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
     let scripts = [file.to_owned()];
     let watch = FileWatch::new(&scripts);
     let starts_servers = matches!(
-        options.connection.choose(RunKind::Script, &[])?.servers,
+        options.connection.choice()?.servers,
         Servers::Started(_)
     );
 

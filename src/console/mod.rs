@@ -23,6 +23,7 @@ pub(crate) mod program;
 pub(crate) mod prompt_commands;
 pub(crate) mod run;
 pub(crate) mod script_files;
+pub(crate) mod used_seed;
 pub(crate) mod watch;
 
 pub(crate) use args::options::GlobalOptions;

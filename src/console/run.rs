@@ -8,17 +8,14 @@
 //! the host, it is dropped first, so that the error message follows any output of that shutdown.
 
 use std::path::Path;
-use std::sync::atomic::Ordering;
 
 use agencysh_cluster::BackendKind;
 use agencysh_model::words;
-use agencysh_natives::cluster::Clusters;
-use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_runtime::script::read_script_lossy_from;
 
 use crate::console::args::options;
 use crate::console::output::{self, final_error};
-use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt, parent};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt, parent, used_seed};
 use crate::host::script_file::TEST_FILE_KIND;
 use crate::host::{Host, HostError, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, read_script_from};
 
@@ -31,19 +28,25 @@ pub(crate) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
     }
 
     let host = options::build((options.program().file_builder)(options, file)?.leak_data())?;
-    let result = read_and_run(
-        options,
-        &host,
-        || read_file(&host, file),
-        |text| host.run(Script::of_kind(ScriptKind::File, file, text).arguments(arguments)),
-    );
+    let result = run_file_in(options, &host, file, arguments);
     drop(host);
 
-    Ok(match &result {
+    Ok(report_file_result(options, file, &result))
+}
+
+/// Reads a script file, and runs it in a host.
+pub(crate) fn run_file_in(options: &GlobalOptions, host: &Host, file: &Path, arguments: &[String]) -> RunResult {
+    let run = |text: &str| host.run(Script::of_kind(ScriptKind::File, file, text).arguments(arguments));
+    read_and_run(options, host, || read_file(host, file), run)
+}
+
+/// As [`report_result`], for a script file.
+pub(crate) fn report_file_result(options: &GlobalOptions, file: &Path, result: &RunResult) -> ExitCode {
+    match result {
         Err(error) if error.is_missing_script() => report_missing_script(options, file, error),
         Err(error) if error.kind() == TEST_FILE_KIND => reject_test_file(options, file, error),
-        _ => report_result(options, &result, |_| ExitCode::OK),
-    })
+        _ => report_result(options, result, |_| ExitCode::OK),
+    }
 }
 
 /// Reports that a script does not exist, and suggests a command with a similar name.
@@ -98,11 +101,7 @@ fn suggest_command(options: &GlobalOptions, file: &Path) -> String {
 /// Runs a script from stdin.
 pub(crate) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> CommandResult {
     let host = options.script_host()?;
-    let kind = if options.is_javascript(Path::new("-")) {
-        ScriptKind::JavaScript
-    } else {
-        ScriptKind::Program
-    };
+    let kind = kind_of_stdin(options);
     let read = || read_stdin(kind);
     let result = read_and_run(options, &host, read, |text| {
         host.run(Script::of_kind(kind, STDIN, text).arguments(arguments))
@@ -110,6 +109,15 @@ pub(crate) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> Comman
     drop(host);
 
     Ok(report_result(options, &result, |_| ExitCode::OK))
+}
+
+/// The language of the script `-`.
+pub(crate) fn kind_of_stdin(options: &GlobalOptions) -> ScriptKind {
+    if options.is_javascript(Path::new("-")) {
+        ScriptKind::JavaScript
+    } else {
+        ScriptKind::Program
+    }
 }
 
 /// Reads a script from stdin, and decodes it like a file of its language.
@@ -148,8 +156,8 @@ pub(crate) fn read_and_run(
     result
 }
 
-/// Returns the final result of a run, which a crashed server fails. Records the use of the seed, and a switch of the
-/// connection. Reports unsupported features, and after a failure the texts of `errors::add_note`.
+/// Returns the final result of a run, which a crashed server fails. Records the use of the seed. Reports
+/// unsupported features, and after a failure the texts of `errors::add_note`.
 pub(crate) fn after_run(options: &GlobalOptions, host: &Host, result: RunResult) -> RunResult {
     let result = match (result, crash_error(host)) {
         (Ok(_), Some(crash)) => Err(crash),
@@ -159,9 +167,7 @@ pub(crate) fn after_run(options: &GlobalOptions, host: &Host, result: RunResult)
         }
         (result, _) => result,
     };
-    options.connection.record_seed_use(host, result.as_ref().err());
-    let has_switched = host.context.extension::<ArangoTarget>().has_switched();
-    options.connection.has_switched.store(has_switched, Ordering::Relaxed);
+    used_seed::record(options, host, result.as_ref().err());
     note_unsupported(options, host);
 
     if let Err(error) = &result {
@@ -179,7 +185,7 @@ pub(crate) fn after_run(options: &GlobalOptions, host: &Host, result: RunResult)
 
 /// The error for the servers that the run has started as its target, and that have ended unasked.
 fn crash_error(host: &Host) -> Option<HostError> {
-    let cluster = host.context.extension::<Clusters>().current().ok()?.clone();
+    let cluster = host.context.target.clusters.current().ok()?.clone();
     if cluster.backend().kind() == BackendKind::Attached {
         return None;
     }

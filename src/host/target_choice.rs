@@ -87,7 +87,7 @@ impl TargetSetting {
         }
     }
 
-    fn is_empty_variable(&self) -> bool {
+    pub(crate) fn is_empty_variable(&self) -> bool {
         let is_empty = match &self.servers {
             Servers::Endpoints(endpoints) => endpoints.iter().all(|endpoint| endpoint.trim().is_empty()),
             Servers::Topology(file) => file.as_os_str().is_empty(),

@@ -13,6 +13,7 @@ use crate::console::args::front_end::FrontEnd;
 use crate::console::language::PromptLanguage;
 use crate::console::{CommandResult, GlobalOptions};
 use crate::host::debugging::PausedFailures;
+use crate::host::target_choice::TargetSetting;
 
 /// The other program whose command line this one takes.
 pub(crate) static FRONT_END: &dyn FrontEnd = &super::javascript::commands::arangosh::Arangosh;
@@ -50,6 +51,14 @@ impl Command {
     pub(crate) fn paused_failures(&self) -> Option<PausedFailures> {
         match self {
             Self::Testing(command) => command.paused_failures(),
+            _ => None,
+        }
+    }
+
+    /// If it runs tests, returns those of its own options that name servers.
+    pub(crate) fn settings_of_tests(&self) -> Option<Vec<TargetSetting>> {
+        match self {
+            Self::Testing(TestingCommand::Test(args)) => Some(args.target_settings()),
             _ => None,
         }
     }

@@ -1,5 +1,7 @@
 //! Options of all commands, and the host they configure.
 //!
+//! clap fills [`GlobalArgs`], of which [`GlobalOptions`] is made once, before a command runs.
+//!
 //! Hosts are configured in layers. `builder` has the permissions, limits and module directories, and `host_builder`
 //! adds the target, the deadline and the output. On top of these, `script_host` is for a user's script, which gets an
 //! emulated cluster by default. `command_host` is for our commands that insist on a selected agency, and
@@ -18,9 +20,9 @@ use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
 use rhai::Dynamic;
 
 use super::advised::advised_options;
-use super::argv::RewrittenArgs;
-use super::connection::ConnectionArgs;
+use super::connection::{ConnectionArgs, ServerOptions};
 use super::front_end::{FrontEndSettings, OwnProfile, Profile};
+use super::option_checks::ParsedCommandLine;
 use super::origins::OptionOrigins;
 use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
@@ -31,12 +33,12 @@ use crate::console::output::{self, LogOutput, OutputFormat, option_hints};
 use crate::console::program::Program;
 use crate::console::{CommandResult, UsageError};
 use crate::host::debugging::Debugging;
-use crate::host::target_choice::RunKind;
+use crate::host::target_choice::{Servers, TargetSetting};
 use crate::host::{Host, HostBuilder, Permissions, Target, WarningSink};
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "General")]
-pub(crate) struct GlobalOptions {
+pub(crate) struct GlobalArgs {
     /// Abort the whole run after this time, with exit code 124
     #[arg(
         long,
@@ -45,7 +47,7 @@ pub(crate) struct GlobalOptions {
         allow_negative_numbers = true
     )]
     #[arg(alias = "javascript.execution-deadline", value_parser = parse_seconds)]
-    pub(crate) deadline: Option<Duration>,
+    deadline: Option<Duration>,
     /// Directory that `import` and `require` search after the script's own and before those of agencysh.toml;
     /// repeatable
     #[arg(long, value_name = "DIR", env = "AGENCYSH_MODULE_PATH", value_delimiter = ':')]
@@ -60,50 +62,90 @@ pub(crate) struct GlobalOptions {
     /// Log destination: + for stderr, - for stdout, or file://PATH; TOPIC=DEST for one topic; repeatable
     #[arg(long, value_name = "DEST", env = "AGENCYSH_LOG_OUTPUT", value_delimiter = ',')]
     #[arg(allow_hyphen_values = true, alias = "log.output", default_value = "+")]
-    pub(crate) log_output: Vec<String>,
+    log_output: Vec<String>,
     /// Write log lines as JSON
     #[arg(long, env = "AGENCYSH_LOG_JSON", alias = "log.use-json-format")]
-    pub(crate) log_json: bool,
+    log_json: bool,
     /// Do not show warnings for scripts that are run
     #[arg(long, env = "AGENCYSH_NO_WARNINGS")]
     no_warnings: bool,
     /// Output format; `--json` is short for `--format json`
     #[arg(short = 'o', long, value_enum, default_value_t, overrides_with = "format")]
     #[arg(value_name = "FORMAT", env = "AGENCYSH_FORMAT")]
-    pub(crate) format: OutputFormat,
+    format: OutputFormat,
     #[arg(long, hide = true)]
     json: bool,
     /// Use colours; `auto` uses them if the output is a terminal
     #[arg(long, value_enum, default_value_t, value_name = "WHEN", env = "AGENCYSH_COLOR")]
     color: ColorChoice,
     #[command(flatten)]
-    pub(crate) connection: ConnectionArgs,
+    connection: ConnectionArgs,
     #[command(flatten)]
     restrictions: Restrictions,
-    /// The settings that clap does not see
-    #[arg(skip)]
+}
+
+/// The options of all commands, with all that follows from the command line and the environment.
+#[derive(Debug)]
+pub(crate) struct GlobalOptions {
+    pub(crate) deadline: Option<Duration>,
+    module_path: Vec<PathBuf>,
+    temp_dir: Option<PathBuf>,
+    log_level: Vec<String>,
+    pub(crate) log_output: Vec<String>,
+    pub(crate) log_json: bool,
+    no_warnings: bool,
+    pub(crate) format: OutputFormat,
+    color: ColorChoice,
+    pub(crate) connection: ServerOptions,
+    restrictions: Restrictions,
+    /// The settings that clap does not see.
     pub(crate) front_end: FrontEndSettings,
-    /// The option that selects servers, if it was typed rather than configured
-    #[arg(skip)]
+    /// The option that selects servers, if it was typed rather than configured.
     pub(crate) target_option: Option<&'static str>,
-    /// How the options were written, for usage errors
-    #[arg(skip)]
+    /// How the options were written, for usage errors.
     pub(crate) origins: OptionOrigins,
-    /// What the commands in advice need from this command line
-    #[arg(skip)]
+    /// What the commands in advice need from this command line.
     advised: Arc<AdvisedOptions>,
-    /// Set by `complete`
-    #[arg(skip)]
-    program: Option<&'static Program>,
-    /// The command line as it was typed
-    #[arg(skip)]
+    program: &'static Program,
+    /// The command line as it was typed.
     pub(crate) tokens: Vec<ArgToken>,
-    /// Set if scripts can pause for the REPL
-    #[arg(skip)]
+    /// Set if scripts can pause for the REPL.
     pub(crate) debugging: Option<Debugging>,
 }
 
 impl GlobalOptions {
+    /// Adds what clap does not derive: `--json`, the precedence of options, and the settings of the front end.
+    /// `of_tests` is as for [`ServerOptions::new`].
+    pub(crate) fn new(
+        args: GlobalArgs,
+        program: &'static Program,
+        line: &ParsedCommandLine<'_>,
+        of_tests: Option<Vec<TargetSetting>>,
+    ) -> Self {
+        let front_end = line.rewritten.settings.clone();
+        let is_json = args.json && !is_format_after_json(line.matches);
+        Self {
+            deadline: args.deadline,
+            module_path: [args.module_path, front_end.module_folders.clone()].concat(),
+            temp_dir: args.temp_dir,
+            log_level: args.log_level,
+            log_output: args.log_output,
+            log_json: args.log_json,
+            no_warnings: args.no_warnings,
+            format: if is_json { OutputFormat::Json } else { args.format },
+            color: args.color,
+            connection: ServerOptions::new(args.connection, line.matches, line.rewritten, of_tests),
+            restrictions: args.restrictions,
+            front_end,
+            target_option: line.typed_target_option(),
+            origins: line.rewritten.origins.clone(),
+            advised: Arc::new(advised_options(line.matches)),
+            program,
+            tokens: line.tokens.to_vec(),
+            debugging: None,
+        }
+    }
+
     /// Makes a host refuse a dump if an option has selected servers, which would be ignored.
     pub(crate) fn exclude_dumps(&self, host: &Host) {
         if let Some(option) = self.target_option {
@@ -112,30 +154,13 @@ impl GlobalOptions {
         }
     }
 
-    /// Adds what clap does not derive: `--json`, the precedence of options, and the settings of the front end.
-    pub(crate) fn complete(&mut self, program: &'static Program, matches: &ArgMatches, rewritten: &RewrittenArgs) {
-        self.program = Some(program);
-        if self.json && !is_format_after_json(matches) {
-            self.format = OutputFormat::Json;
-        }
-        self.front_end = rewritten.settings.clone();
-        self.module_path.extend_from_slice(&self.front_end.module_folders);
-
-        self.connection.collect_settings(rewritten);
-        self.connection.collect_route_variables(matches);
-        self.connection.register_secrets();
-        self.connection.prefer_command_line(matches);
-        self.advised = Arc::new(advised_options(matches));
-        self.connection.resolve_trust();
-    }
-
     /// The program that this process behaves as.
     pub(crate) fn profile(&self) -> &'static dyn Profile {
         self.front_end.profile.unwrap_or(&OwnProfile)
     }
 
     pub(crate) fn program(&self) -> &'static Program {
-        self.program.expect("the options are completed before they are used")
+        self.program
     }
 
     /// Returns whether a script is JavaScript, by its name or by the option that gives it.
@@ -185,9 +210,7 @@ impl GlobalOptions {
 
     /// The builder of [`Self::script_host`].
     pub(crate) fn script_builder(&self) -> CommandResult<HostBuilder> {
-        let mut builder = self.announcing_builder()?.seed(self.connection.script_seed());
-        builder.guards_target = self.connection.needs_guard()?;
-        Ok(builder)
+        Ok(self.announcing_builder()?.seed(self.connection.script_seed))
     }
 
     /// Like [`Self::target_builder`], but says on stderr if no option has selected the servers. Under cron, the
@@ -205,15 +228,14 @@ impl GlobalOptions {
 
     /// A host for a command that needs an explicitly selected agency.
     pub(crate) fn command_host(&self, command: &str) -> CommandResult<Host> {
-        let target = self
-            .connection
-            .target_of(self.connection.choose(RunKind::Command, &[])?)?;
-        if let Target::Missing(message) = target {
-            return Err(UsageError::Other(message));
-        }
-        if matches!(target, Target::None) {
-            let command = command.to_owned();
-            return Err(UsageError::NoAgency { command });
+        let target = self.connection.target()?;
+        match self.connection.named_servers() {
+            Servers::Missing(message) => return Err(UsageError::Other(message)),
+            Servers::None => {
+                let command = command.to_owned();
+                return Err(UsageError::NoAgency { command });
+            }
+            _ => {}
         }
 
         // Announce the variable only on first use, because the command may read a dump instead.
@@ -297,6 +319,7 @@ impl GlobalOptions {
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.front_end.javascript_files);
         builder.context = builder.context.extension(Arc::clone(&self.advised));
+        builder.guards_target = self.connection.needs_guard()?;
         builder.unused_variables = self.connection.unused_variables();
         if let Some(configure) = &self.front_end.configure_host {
             builder = configure(builder);

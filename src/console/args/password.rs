@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::os::fd::AsFd;
+use std::sync::OnceLock;
 
 use agencysh_os::text::{check_encoding, decode_stdin};
 use nix::sys::termios::{FlushArg, tcflush};
@@ -10,10 +11,33 @@ use nix::sys::termios::{FlushArg, tcflush};
 /// Far more than a server accepts in a header.
 const MAX_TOKEN_BYTES: u64 = 64 * 1024;
 
+/// The secrets that a command line leaves to be typed. Each is read on first use, and only once.
+#[derive(Default, derive_more::Debug)]
+#[debug("TypedSecrets")]
+pub(super) struct TypedSecrets {
+    token: OnceLock<String>,
+    password: OnceLock<Option<String>>,
+}
+
+impl TypedSecrets {
+    pub(super) fn token(&self) -> io::Result<String> {
+        if let Some(token) = self.token.get() {
+            return Ok(token.clone());
+        }
+        let token = read_token()?;
+        agencysh_logging::secrets::register(&token);
+        Ok(self.token.get_or_init(|| token).clone())
+    }
+
+    pub(super) fn password(&self, user: &str) -> Option<String> {
+        self.password.get_or_init(|| read_password(user)).clone()
+    }
+}
+
 /// Asks for the password of a user. Returns `None` without a terminal, and if the user gives no answer.
 ///
 /// Control characters are not part of the answer, so a password that contains a tab needs `--password-file`.
-pub(super) fn read_password(user: &str) -> Option<String> {
+fn read_password(user: &str) -> Option<String> {
     // `rpassword` opens `/dev/tty`, so it would also ask in a pipeline.
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return None;
@@ -23,7 +47,7 @@ pub(super) fn read_password(user: &str) -> Option<String> {
 }
 
 /// Asks the terminal for a token, or takes the first line of stdin.
-pub(super) fn read_token() -> io::Result<String> {
+fn read_token() -> io::Result<String> {
     let line = if io::stdin().is_terminal() {
         prompt("JWT token: ")?
     } else {

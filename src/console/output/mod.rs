@@ -140,7 +140,13 @@ pub(crate) fn note(line: &str) {
 
 /// Tells the user that an environment variable has selected the servers.
 pub(crate) fn announce(assignment: &str) {
-    eprintln(&format!("note: using {assignment}"));
+    static ANNOUNCED: std::sync::Mutex<Vec<String>> = std::sync::Mutex::new(Vec::new());
+
+    let mut announced = agencysh_os::lock(&ANNOUNCED);
+    if !announced.iter().any(|earlier| earlier == assignment) {
+        announced.push(assignment.to_owned());
+        eprintln(&format!("note: using {assignment}"));
+    }
 }
 
 /// Formats indented JSON, and escapes even the control characters that JSON allows in strings.

@@ -79,6 +79,10 @@ fn for_error(error: &ScriptError) -> Option<String> {
         return None;
     }
 
+    if error.kind == "arango.no_connection" && error.context.contains_key("in_doubt") {
+        return Some("reconnect to the server that the following code is meant for".to_owned());
+    }
+
     // An empty agency helps to try a script, but not a command such as `status`.
     if error.kind == "agency.unreachable" && error.hint.is_none() {
         return None;

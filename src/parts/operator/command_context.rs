@@ -10,7 +10,6 @@ use agencysh_client::AgencyClient;
 use agencysh_cluster::Role;
 use agencysh_dump::source::{Moment, Source};
 use agencysh_model::{Advice, AdvicePart, AdviceTarget, Refusal};
-use agencysh_natives::cluster::Clusters;
 use agencysh_natives::{self as natives, NativeContext, NativeError, NativeResult, escape_control_characters};
 use agencysh_os::lock;
 use clap::{Command, FromArgMatches, Subcommand};
@@ -162,14 +161,14 @@ impl<'a> CommandContext<'a> {
     }
 
     pub(crate) fn client(&self) -> NativeResult<AgencyClient> {
-        natives::agency::current_client(self.run)
+        agencysh_runtime::run_target::current_client(self.run)
     }
 
     /// Maps a name such as `dbserver1`, which only the run's cluster knows, to the server's name in the agency.
     pub(crate) fn agency_name(&self, name: &str) -> String {
         // Anything else is already a name in the agency, or is a dump.
         if Role::ALL.into_iter().any(|role| is_numbered(name, role))
-            && let Ok(cluster) = self.run.extension::<Clusters>().current()
+            && let Ok(cluster) = self.run.target.clusters.current()
             && let Ok(server) = cluster.find(name)
             && let Some(known) = cluster.short_name(&server).ok().flatten().or(server.id)
         {

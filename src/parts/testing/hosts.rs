@@ -8,8 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_natives::agency::target_client;
-use agencysh_natives::cluster::Clusters;
+use agencysh_runtime::run_target::target_client;
 use agencysh_natives::system::env::TARGET_VARIABLES;
 use agencysh_natives::testing::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
@@ -283,7 +282,7 @@ impl ScriptHost for RecordingHost {
     fn agency(&self, timeout: Duration) -> HostResult<Option<AgencyClient>> {
         self.host.start_run(None, Some(timeout));
         let context = &self.host.context;
-        let client = match context.extension::<Clusters>().current() {
+        let client = match context.target.clusters.current() {
             // A single server has no agency. Listing the servers still starts it, and reports a failure to do so.
             Ok(cluster) if cluster.backend().is_single() => cluster.servers().map(|_| None).map_err(cluster_error),
             _ => target_client(context),

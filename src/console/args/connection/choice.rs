@@ -1,20 +1,22 @@
-//! Collects the options and variables that name servers, and says which of them [`choose_target`] has picked.
+//! Collects the options and variables that name servers, and says which of them has chosen them.
 
 use std::path::PathBuf;
 
+use agencysh_client::http::Endpoint;
+use agencysh_client::{ClusterMembers, Membership, ServerIdentity, membership};
 use agencysh_cluster::BackendKind;
 use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_natives::system::env::{ENDPOINT_VARIABLE, TARGET_VARIABLES, TOPOLOGY_VARIABLE};
 
-use super::ConnectionArgs;
+use super::{ConnectionArgs, ServerOptions};
 use crate::console::args::argv::RewrittenArgs;
 use crate::console::args::secrets::without_credentials;
 use crate::console::{CommandResult, UsageError, output, parent};
-use crate::host::target_choice::{RunKind, Servers, SettingOrigin, TargetChoice, TargetSetting, choose_target};
+use crate::host::target_choice::{Servers, SettingOrigin, TargetChoice, TargetSetting};
 
 impl ConnectionArgs {
     /// Collects the settings that name servers.
-    pub(crate) fn collect_settings(&mut self, rewritten: &RewrittenArgs) {
+    pub(super) fn target_settings(&self, rewritten: &RewrittenArgs) -> Vec<TargetSetting> {
         let mut settings = Vec::new();
         let mut add = |name: &str, origin, servers| {
             let name = name.to_owned();
@@ -66,35 +68,35 @@ impl ConnectionArgs {
             );
         }
 
-        self.settings = settings;
-        self.defaults = rewritten.settings.connection.clone();
-        if rewritten.has_configured("--server.database") {
-            self.configured_database.clone_from(&self.database);
-        }
+        settings
+    }
+}
+
+impl ServerOptions {
+    /// The servers of the run, and the setting that names them.
+    pub(crate) fn choice(&self) -> CommandResult<&TargetChoice> {
+        self.choice.as_ref().map_err(UsageError::of)
     }
 
-    /// Chooses the servers of a run. `further` are the settings that only its command has.
-    pub(crate) fn choose(&self, kind: RunKind, further: &[TargetSetting]) -> CommandResult<TargetChoice> {
-        choose_target(
-            kind,
-            &[further, &self.settings].concat(),
-            self.defaults.servers_of(kind),
-        )
-        .map_err(UsageError::of)
+    fn chosen_setting(&self) -> Option<&TargetSetting> {
+        self.choice.as_ref().ok()?.setting.as_ref()
     }
 
-    /// The servers that do not depend on the kind of the run. A conflict is reported when the target is made.
+    /// The servers of the run; none if the settings conflict, or if the run would start servers by default.
     pub(crate) fn named_servers(&self) -> Servers {
-        self.choose(RunKind::Command, &[])
-            .map_or(Servers::None, |choice| choice.servers)
+        match &self.choice {
+            Ok(TargetChoice {
+                servers: Servers::Started(_),
+                setting: None,
+            })
+            | Err(_) => Servers::None,
+            Ok(choice) => choice.servers.clone(),
+        }
     }
 
     /// Returns whether an option, a variable or the name of the program selects the servers.
     pub(crate) fn has_target(&self) -> bool {
-        matches!(self.defaults.servers, Some(Servers::Endpoints(_)))
-            || self
-                .choose(RunKind::Command, &[])
-                .is_ok_and(|choice| choice.setting.is_some())
+        matches!(self.defaults.servers, Some(Servers::Endpoints(_))) || self.chosen_setting().is_some()
     }
 
     /// Returns whether a script that reconnects to another cluster has to be kept from the target.
@@ -104,8 +106,9 @@ impl ConnectionArgs {
     pub(crate) fn needs_guard(&self) -> CommandResult<bool> {
         Ok(match self.named_servers() {
             Servers::Endpoints(endpoints) => {
-                let of_framework = std::env::var(INSTANCE_INFO_VARIABLE).unwrap_or_default();
-                !endpoints.iter().any(|url| of_framework.contains(&format!("\"{url}\"")))
+                let of_harness = ClusterMembers::at(HarnessServers::from_environment().addresses());
+                let mut servers = endpoints.iter().flat_map(|text| Endpoint::parse(text));
+                !servers.any(|address| membership(&ServerIdentity::at(address), &of_harness) == Membership::Member)
             }
             Servers::Topology(_) => true,
             Servers::Shared => parent::target(self.inherit_target.as_deref())?.is_guarded,
@@ -115,11 +118,10 @@ impl ConnectionArgs {
 
     /// The options that name what variables and configuration files have chosen of the target, without credentials. A
     /// later command needs them, because a variable or a placeholder may have another value by then.
-    pub(crate) fn configured_target(&self, kind: RunKind, further: &[TargetSetting]) -> Vec<String> {
+    pub(crate) fn configured_target(&self) -> Vec<String> {
         let mut words = Vec::new();
-        let setting = self.choose(kind, further).ok().and_then(|choice| choice.setting);
-        let setting = setting.filter(|chosen| chosen.origin > SettingOrigin::Argument);
-        match setting.map(|chosen| chosen.servers) {
+        let setting = self.chosen_setting().filter(|chosen| chosen.origin > SettingOrigin::Argument);
+        match setting.map(|chosen| &chosen.servers) {
             Some(Servers::Endpoints(endpoints)) => {
                 for endpoint in endpoints {
                     words.extend(["--endpoint".to_owned(), without_credentials(endpoint.trim(), true)]);
@@ -139,16 +141,21 @@ impl ConnectionArgs {
 
     /// The variable that selects the servers, as `NAME=VALUE`.
     pub(crate) fn target_variable(&self) -> Option<String> {
-        variable_of(&self.choose(RunKind::Command, &[]).ok()?)
+        assignment_of(self.chosen_setting()?)
+    }
+
+    /// A variable that names servers although no setting has chosen any, as `NAME=VALUE`. Only tests ignore one.
+    pub(crate) fn ignored_variable(&self) -> Option<String> {
+        if self.chosen_setting().is_some() {
+            return None;
+        }
+        let mut named = self.settings.iter().filter(|setting| !setting.is_empty_variable());
+        named.find_map(assignment_of)
     }
 
     /// The variables for a target, except for one that selects the servers.
     pub(crate) fn unused_variables(&self) -> Vec<&'static str> {
-        let chosen = self
-            .choose(RunKind::Command, &[])
-            .ok()
-            .and_then(|choice| choice.setting);
-        let is_unused = |name: &&str| chosen.as_ref().is_none_or(|setting| setting.name != *name);
+        let is_unused = |name: &&str| self.chosen_setting().is_none_or(|setting| setting.name != *name);
         TARGET_VARIABLES.into_iter().filter(is_unused).collect()
     }
 
@@ -174,13 +181,12 @@ impl ConnectionArgs {
     /// Says once on stderr that the environment has selected the target, since an `export` is easily forgotten.
     pub(crate) fn announce_target(&self) {
         if let Some(assignment) = self.target_variable() {
-            self.announced.call_once(|| output::announce(&assignment));
+            output::announce(&assignment);
         }
     }
 
     /// Says once on stderr what else than the command line and the target's variables decides where requests go.
     pub(super) fn announce_route(&self, choice: &TargetChoice) {
-        self.announced_route.call_once(|| {
             if let Some(setting) = &choice.setting
                 && is_from_default_file(setting)
             {
@@ -193,21 +199,40 @@ impl ConnectionArgs {
             for (option, value) in &self.route_variables {
                 output::announce(&format!("AGENCYSH_{}={value}", option.to_uppercase().replace('-', "_")));
             }
-        });
     }
 
     /// The topology file for the `cluster` command, which ignores endpoints. Says on stderr if a variable selected it.
     pub(crate) fn announced_topology_file(&self) -> Option<PathBuf> {
-        let mut settings = self.settings.clone();
-        settings.retain(|setting| matches!(setting.servers, Servers::Topology(_)));
-        let choice = choose_target(RunKind::Command, &settings, None).ok()?;
-        if let Some(assignment) = variable_of(&choice) {
-            output::announce(&assignment);
-        }
-        match choice.servers {
-            Servers::Topology(file) => Some(file),
-            _ => None,
-        }
+        // The option comes before the variable.
+        let mut named = self.settings.iter().filter(|setting| !setting.is_empty_variable());
+        named.find_map(|setting| {
+            let Servers::Topology(file) = &setting.servers else {
+                return None;
+            };
+            assignment_of(setting).iter().for_each(|text| output::announce(text));
+            Some(file.clone())
+        })
+    }
+}
+
+/// The servers that a harness describes in `INSTANCEINFO`.
+#[derive(Default, serde::Deserialize)]
+struct HarnessServers {
+    endpoint: Option<String>,
+    url: Option<String>,
+    #[serde(default)]
+    arangods: Vec<Self>,
+}
+
+impl HarnessServers {
+    fn from_environment() -> Self {
+        let text = std::env::var(INSTANCE_INFO_VARIABLE).unwrap_or_default();
+        serde_json::from_str(&text).unwrap_or_default()
+    }
+
+    fn addresses(&self) -> Vec<Endpoint> {
+        let own = self.endpoint.iter().chain(&self.url).flat_map(|text| Endpoint::parse(text));
+        own.chain(self.arangods.iter().flat_map(Self::addresses)).collect()
     }
 }
 
@@ -216,12 +241,11 @@ pub(super) fn is_from_default_file(setting: &TargetSetting) -> bool {
     setting.origin == SettingOrigin::Variable && !TARGET_VARIABLES.contains(&setting.name.as_str())
 }
 
-/// The variable that has named the chosen servers, as `NAME=VALUE`.
-fn variable_of(choice: &TargetChoice) -> Option<String> {
-    let setting = choice
-        .setting
-        .as_ref()
-        .filter(|setting| setting.origin == SettingOrigin::Variable)?;
+/// Returns a setting as `NAME=VALUE`, if it is a variable.
+fn assignment_of(setting: &TargetSetting) -> Option<String> {
+    if setting.origin != SettingOrigin::Variable {
+        return None;
+    }
     let shown = without_credentials(&std::env::var(&setting.name).ok()?, setting.name == ENDPOINT_VARIABLE);
     Some(format!("{}={shown}", setting.name))
 }

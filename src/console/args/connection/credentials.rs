@@ -11,15 +11,14 @@ use agencysh_os::text::{decode, decode_document};
 use clap::ArgMatches;
 use clap::parser::ValueSource;
 
-use super::ConnectionArgs;
-use crate::console::args::password::{read_password, read_token};
+use super::{ConnectionArgs, ServerOptions};
 use crate::console::{CommandResult, UsageError, parent};
 use crate::host::HostSettings;
-use crate::host::target_choice::Servers;
+use crate::host::target_choice::{Servers, TargetChoice};
 
 impl ConnectionArgs {
     /// Drops the values of environment variables that contradict an option on the command line.
-    pub(crate) fn prefer_command_line(&mut self, matches: &ArgMatches) {
+    pub(super) fn prefer_command_line(&mut self, matches: &ArgMatches) {
         let is_given = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
         let has_token = is_given("jwt_secret_file") || is_given("jwt_token");
         let has_user = is_given("username") || is_given("password") || is_given("password_file");
@@ -46,7 +45,7 @@ impl ConnectionArgs {
     }
 
     /// Registers the credentials as secrets. The run may have no target that would do so.
-    pub(crate) fn register_secrets(&self) {
+    pub(super) fn register_secrets(&self) {
         // Reading a pipe may block, so that waits until a target needs it.
         let files = [&self.jwt_secret_file, &self.password_file].into_iter().flatten();
         let texts = files
@@ -57,21 +56,46 @@ impl ConnectionArgs {
         }
     }
 
-    /// Reads the token if it is given as `-`. It is kept, because a run may select its target several times.
-    pub(super) fn ask_for_token(&self) -> CommandResult<()> {
-        if self.jwt_token.as_deref() != Some("-") || self.typed_token.get().is_some() {
-            return Ok(());
+    /// Returns whether an option or the chosen topology file names a CA, so that certificates are verified.
+    pub(super) fn names_authority(&self, choice: Option<&TargetChoice>) -> bool {
+        match choice.map(|choice| &choice.servers) {
+            _ if self.ca_file.is_some() => true,
+            // An unreadable topology is reported when the target is made.
+            Some(Servers::Topology(file)) => !Topology::read(file).is_ok_and(|topology| topology.ca_file.is_none()),
+            _ => false,
         }
+    }
 
-        let token = read_token().map_err(|error| UsageError::option("--jwt-token", error))?;
-        agencysh_logging::secrets::register(&token);
-        self.typed_token.get_or_init(|| token);
-        Ok(())
+    /// The options of the route that come from the environment, with their values.
+    pub(super) fn route_variables(&self, matches: &ArgMatches) -> Vec<(&'static str, String)> {
+        let is_variable = |id: &str| matches.value_source(id) == Some(ValueSource::EnvVariable);
+        let mut options = Vec::new();
+        if let Some(proxy) = &self.proxy
+            && is_variable("proxy")
+        {
+            options.push(("proxy", mask_endpoint(proxy)));
+        }
+        if is_variable("connect_to") {
+            options.push(("connect-to", self.connect_to.join(",")));
+        }
+        options
+    }
+}
+
+impl ServerOptions {
+    /// The token, which is read if it is given as `-`.
+    pub(super) fn token(&self) -> CommandResult<Option<String>> {
+        if self.jwt_token.as_deref() != Some("-") {
+            return Ok(self.jwt_token.clone());
+        }
+        let token = self.typed.token();
+        token.map(Some).map_err(|error| UsageError::option("--jwt-token", error))
     }
 
     /// As [`Self::connection_settings`], with the user's password.
     pub(super) fn client_settings(&self, asks_for_root: bool) -> CommandResult<HostSettings> {
         let mut connection = self.connection_settings();
+        connection.jwt_token = self.token()?;
         connection.username = self.user(asks_for_root);
         connection.insecure = Some(self.insecure || self.trusts_target);
 
@@ -88,13 +112,13 @@ impl ConnectionArgs {
         })
     }
 
-    /// The settings for running servers, without a password that has to be read first.
+    /// The settings for running servers, without a password or a token that has to be read first.
     fn connection_settings(&self) -> ConnectionSettings {
         ConnectionSettings {
             // A secret on the command line would be visible in the process list.
             jwt_secret: None,
             jwt_secret_file: self.jwt_secret_file.clone(),
-            jwt_token: self.typed_token.get().or(self.jwt_token.as_ref()).cloned(),
+            jwt_token: self.jwt_token.clone(),
             username: self.username.clone(),
             password: self.password.clone(),
             ca_file: self.ca_file.clone(),
@@ -121,8 +145,7 @@ impl ConnectionArgs {
         }
     }
 
-    /// Takes the password from --password-file or --server.password, or else asks the terminal for it. The answer is
-    /// kept, because a run may select its target several times.
+    /// Takes the password from --password-file or --server.password, or else asks the terminal for it.
     fn obtain_password(&self, username: Option<&str>) -> CommandResult<Option<String>> {
         match (username, &self.password_file) {
             (Some(_), Some(file)) => {
@@ -134,7 +157,7 @@ impl ConnectionArgs {
             }
             (None, Some(_)) if self.jwt_token.is_none() => Err(UsageError::Needs("--password-file", "--username")),
             (Some(name), None) if self.password.is_none() => {
-                Ok(self.typed_password.get_or_init(|| read_password(name)).clone())
+                Ok(self.typed.password(name))
             }
             _ => Ok(self.password.clone()),
         }
@@ -146,35 +169,6 @@ impl ConnectionArgs {
             tls.ca_file = None;
         }
         tls
-    }
-
-    /// Accepts any certificate of the target if that is the default, unless an option or the topology names a CA.
-    pub(crate) fn resolve_trust(&mut self) {
-        if !self.defaults.trusts_target || self.ca_file.is_some() {
-            return;
-        }
-
-        if let Servers::Topology(file) = self.named_servers() {
-            // An unreadable topology is reported when the target is selected.
-            let Ok(topology) = Topology::read(&file) else { return };
-            if topology.ca_file.is_some() {
-                return;
-            }
-        }
-        self.trusts_target = true;
-    }
-
-    /// Records which parts of the route come from the environment.
-    pub(crate) fn collect_route_variables(&mut self, matches: &ArgMatches) {
-        let is_variable = |id: &str| matches.value_source(id) == Some(ValueSource::EnvVariable);
-        if let Some(proxy) = &self.proxy
-            && is_variable("proxy")
-        {
-            self.route_variables.push(("proxy", mask_endpoint(proxy)));
-        }
-        if is_variable("connect_to") {
-            self.route_variables.push(("connect-to", self.connect_to.join(",")));
-        }
     }
 
     /// The route of the run.

@@ -1,28 +1,29 @@
 //! Options that select the servers and the credentials for them.
 //!
+//! clap fills [`ConnectionArgs`], of which [`ServerOptions`] is made once.
+//!
 //! * `choice` finds the setting that names the servers, and `target` makes a target of it.
 //! * `credentials` adds what a client of running servers needs.
-//! * `seed` is here too, because scripts share it with a simulated target.
 
 mod choice;
 mod credentials;
-mod seed;
 mod target;
 
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, Once, OnceLock};
 use std::time::Duration;
 
 use agencysh_client::CredentialFile;
+use agencysh_control::{long_random_seed, random_seed};
 use agencysh_logging::secrets::mask_endpoint;
 use clap::builder::{PathBufValueParser, TypedValueParser};
-use clap::{Args, ValueHint};
+use clap::{ArgMatches, Args, ValueHint};
 
+use super::argv::RewrittenArgs;
 use super::cluster_size::{AGENTS_ONLY, ClusterSize, parse_servers, servers_json};
 use super::front_end::ConnectionDefaults;
+use super::password::TypedSecrets;
 use super::seconds::parse_seconds;
-use crate::host::target_choice::{Servers, TargetSetting};
+use crate::host::target_choice::{RunKind, Servers, TargetChoice, TargetConflict, TargetSetting, choose_target};
 
 pub(crate) use target::TargetSummary;
 
@@ -55,12 +56,6 @@ pub(crate) struct ConnectionArgs {
     /// Seed of `random` and of the simulation [default: a random one]
     #[arg(long, value_name = "N", env = "AGENCYSH_SEED")]
     pub(crate) seed: Option<u64>,
-    /// The seed that was chosen without --seed
-    #[arg(skip)]
-    chosen_seed: OnceLock<u64>,
-    /// The seed, once a script has depended on it
-    #[arg(skip)]
-    used_seed: Arc<Mutex<Option<u64>>>,
     /// Start servers as child processes, which stop when the run ends; takes the same value as --embedded
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(value_parser = parse_servers)]
@@ -77,9 +72,6 @@ pub(crate) struct ConnectionArgs {
     #[arg(long, value_name = "TOKEN", env = "AGENCYSH_JWT_TOKEN", hide_env_values = true)]
     #[arg(alias = "server.jwt-token")]
     jwt_token: Option<String>,
-    /// The token that was read for `--jwt-token -`
-    #[arg(skip)]
-    typed_token: OnceLock<String>,
     /// User name, for a coordinator; agents have no users
     #[arg(long, value_name = "NAME", env = "AGENCYSH_USERNAME", alias = "server.username")]
     username: Option<String>,
@@ -91,9 +83,6 @@ pub(crate) struct ConnectionArgs {
     #[arg(long = "server.password", value_name = "PASSWORD", hide = true)]
     #[arg(allow_hyphen_values = true)]
     password: Option<String>,
-    /// The password that was read from the terminal
-    #[arg(skip)]
-    typed_password: OnceLock<Option<String>>,
     /// CA or self-signed certificates to trust instead of the machine's CAs, as PEM
     #[arg(long, value_name = "FILE", env = "AGENCYSH_CA_FILE", alias = "ssl.cafile")]
     #[arg(value_parser = credential_file(), value_hint = ValueHint::AnyPath)]
@@ -136,30 +125,82 @@ pub(crate) struct ConnectionArgs {
     #[arg(long, value_name = "SECONDS", env = "AGENCYSH_TIMEOUT", value_parser = parse_seconds)]
     #[arg(alias = "server.request-timeout", allow_negative_numbers = true)]
     pub(crate) timeout: Option<Duration>,
-    /// The options and variables that name servers
-    #[arg(skip)]
-    settings: Vec<TargetSetting>,
-    /// The database, if a configuration file names it
-    #[arg(skip)]
-    configured_database: Option<String>,
-    /// Whether the latest script has ended on another connection or database than these options select
-    #[arg(skip)]
-    pub(crate) has_switched: AtomicBool,
-    #[arg(skip)]
-    defaults: ConnectionDefaults,
-    /// Whether the target may have any certificate. Unlike --insecure, this never applies to other servers.
-    #[arg(skip)]
-    trusts_target: bool,
-    #[arg(skip = Once::new())]
-    announced: Once,
-    /// The options of the route that variables give, with their values
-    #[arg(skip)]
-    route_variables: Vec<(&'static str, String)>,
-    #[arg(skip = Once::new())]
-    announced_route: Once,
 }
 
 impl ConnectionArgs {
+    pub(crate) fn is_simulated(&self) -> bool {
+        self.simulated.is_some()
+    }
+}
+
+/// What a command line says about its servers.
+#[derive(Debug)]
+pub(crate) struct ServerOptions {
+    args: ConnectionArgs,
+    /// The options and variables that name servers.
+    settings: Vec<TargetSetting>,
+    /// The servers of the run. A conflict is reported only by a command that needs them.
+    choice: Result<TargetChoice, TargetConflict>,
+    defaults: ConnectionDefaults,
+    /// The database, if a configuration file names it.
+    configured_database: Option<String>,
+    /// Whether the target may have any certificate. Unlike --insecure, this never applies to other servers.
+    trusts_target: bool,
+    /// The options of the route that variables give, with their values.
+    route_variables: Vec<(&'static str, String)>,
+    /// The seed of scripts, and of the simulation that --simulated selects.
+    pub(crate) script_seed: u64,
+    typed: TypedSecrets,
+}
+
+impl std::ops::Deref for ServerOptions {
+    type Target = ConnectionArgs;
+
+    fn deref(&self) -> &ConnectionArgs {
+        &self.args
+    }
+}
+
+impl ServerOptions {
+    /// Chooses the servers. `of_tests` has the settings that only `test` has, if that is the command.
+    pub(crate) fn new(
+        mut args: ConnectionArgs,
+        matches: &ArgMatches,
+        rewritten: &RewrittenArgs,
+        of_tests: Option<Vec<TargetSetting>>,
+    ) -> Self {
+        args.register_secrets();
+        args.prefer_command_line(matches);
+
+        let defaults = rewritten.settings.connection.clone();
+        let kind = if of_tests.is_some() {
+            RunKind::Test
+        } else {
+            RunKind::Script
+        };
+        let settings = [of_tests.unwrap_or_default(), args.target_settings(rewritten)].concat();
+        let choice = choose_target(kind, &settings, defaults.servers_of(kind));
+
+        // Runs on real servers rely on random names being unique, which a seed that is easy to type would not ensure.
+        let new_seed = if args.is_simulated() {
+            random_seed
+        } else {
+            long_random_seed
+        };
+        let is_database_configured = rewritten.has_configured("--server.database");
+        Self {
+            settings,
+            configured_database: if is_database_configured { args.database.clone() } else { None },
+            trusts_target: defaults.trusts_target && !args.names_authority(choice.as_ref().ok()),
+            route_variables: args.route_variables(matches),
+            script_seed: args.seed.unwrap_or_else(new_seed),
+            typed: TypedSecrets::default(),
+            choice,
+            defaults,
+            args,
+        }
+    }
+
     /// Members of `env::options()` that describe the connection; no secrets.
     pub(crate) fn to_json(&self) -> serde_json::Value {
         // An option may have overridden the endpoint of a configuration file.

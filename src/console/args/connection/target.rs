@@ -5,7 +5,7 @@ use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_logging::secrets::mask_endpoint;
 use agencysh_natives::with_causes;
 
-use super::ConnectionArgs;
+use super::ServerOptions;
 use super::choice::is_from_default_file;
 use super::credentials::blame_setting;
 use crate::console::args::cluster_size::{AGENTS_ONLY, ClusterSize, DEFAULT_SIZE};
@@ -35,16 +35,16 @@ pub(crate) struct TargetSummary {
     pub(crate) exists: bool,
 }
 
-impl ConnectionArgs {
-    /// The target of a script.
+impl ServerOptions {
+    /// The target of the run.
     pub(crate) fn target(&self) -> CommandResult<Target> {
-        self.target_of(self.choose(RunKind::Script, &[])?)
+        self.target_of(self.choice()?.clone())
     }
 
     /// Completes the chosen servers with the other options. This reads the files that they name.
-    pub(crate) fn target_of(&self, choice: TargetChoice) -> CommandResult<Target> {
+    fn target_of(&self, choice: TargetChoice) -> CommandResult<Target> {
         // This also happens if the servers need no token, which would otherwise be taken for a line of the script.
-        self.ask_for_token()?;
+        self.token()?;
 
         let option = match &choice.setting {
             // The report of the error adds the file and the line.
@@ -121,7 +121,7 @@ impl ConnectionArgs {
             .check()
             .map_err(|error| UsageError::option("--simulated", error))?;
 
-        options.seed = Some(self.script_seed());
+        options.seed = Some(self.script_seed);
         Ok(Target::Launched(Box::new(options)))
     }
 

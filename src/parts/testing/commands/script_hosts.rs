@@ -7,7 +7,7 @@ use agencysh_runtime::script::file_kind::follow_forwarder;
 
 use crate::console::output::option_hints;
 use crate::console::{CommandResult, GlobalOptions, UsageError};
-use crate::host::target_choice::{RunKind, Servers};
+use crate::host::target_choice::Servers;
 use crate::host::{HostBuilder, Target};
 use crate::parts::CATALOGUE;
 use crate::parts::testing::LaunchOverrides;
@@ -30,10 +30,10 @@ pub(crate) fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResul
     let builder = project.modules.apply(builder);
 
     let is_for_arangosh = is_suite || options.is_javascript(file);
-    let choice = options.connection.choose(RunKind::Script, &[])?;
+    let choice = options.connection.choice()?;
     if choice.setting.is_some() || !matches!(choice.servers, Servers::Started(_)) {
         if is_suite {
-            return Ok(builder.target(with_empty_agency(options.connection.target_of(choice)?)));
+            return Ok(builder.target(with_empty_agency(options.connection.target()?)));
         }
         return Ok(builder);
     }

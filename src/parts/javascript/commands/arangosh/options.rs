@@ -459,7 +459,8 @@ mod tests {
     use super::*;
     use crate::console::args::front_end::FrontEnd;
     use crate::console::args::tokens::{long_names, tokenize, words};
-    use crate::host::target_choice::{RunKind, Servers, TargetChoice};
+    use crate::console::args::connection::{ConnectionArgs, ServerOptions};
+    use crate::host::target_choice::{Servers, TargetChoice};
 
     #[test]
     fn the_documented_list_has_exactly_the_ignored_options() {
@@ -512,10 +513,10 @@ mod tests {
             let tokens = tokenize(vec!["a".into(), format!("--{name}{value}").into()], &program, &Arangosh);
             let rewritten = Arangosh.rewrite(&tokens, &program).ok()?;
             let matches = program.try_get_matches_from(words(&rewritten.args)).ok()?;
-            let mut cli = <crate::cli::Cli as clap::FromArgMatches>::from_arg_matches(&matches).ok()?;
-            cli.options.complete(&crate::cli::PROGRAM, &matches, &rewritten);
-            // This kind of run ignores the variables of the machine.
-            Some(cli.options.connection.choose(RunKind::Test, &[]).unwrap())
+            let args = <ConnectionArgs as clap::FromArgMatches>::from_arg_matches(&matches).ok()?;
+            // Tests ignore the variables of the machine.
+            let options = ServerOptions::new(args, &matches, &rewritten, Some(Vec::new()));
+            Some(options.choice().unwrap().clone())
         })
     }
 

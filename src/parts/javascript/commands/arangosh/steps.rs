@@ -1,13 +1,14 @@
 //! Runs what a command line for arangosh names: its `--javascript.*` options, or JavaScript from stdin.
 
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
+
+use agencysh_cluster::BackendKind;
 
 use crate::console::args::options;
 use crate::console::display::print_handles;
 use crate::console::run::{self, STDIN, print_result, read_and_run, read_stdin, report_result};
-use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, code_or_report, output};
-use crate::host::{ReplSession, Script, ScriptKind, ScriptOutcome};
+use crate::console::{CommandResult, ExitCode, GlobalOptions, OutputFormat, code_or_report, output};
+use crate::host::{Host, HostBuilder, ReplSession, RunResult, Script, ScriptKind, ScriptOutcome, Target};
 use crate::parts::editor::commands::check;
 use crate::parts::javascript::prompt::JavaScript;
 use crate::parts::testing::commands::script_hosts::file_builder;
@@ -56,18 +57,18 @@ impl Steps {
             return code_or_report(options, self.run_together(options));
         }
 
+        let mut hosts = ScriptHosts {
+            earlier: Vec::new(),
+            remaining: steps.iter().filter(|step| !matches!(step, ScriptAction::CheckFile(_))).count(),
+        };
         let mut test_files = Vec::new();
         for step in steps {
             if output::failure().is_some() {
                 break;
             }
             let result = match step {
-                ScriptAction::RunFile(file) => {
-                    refuse_after_switch(options).and_then(|()| run::run_file(options, file, arguments))
-                }
-                ScriptAction::RunCode(code) => {
-                    refuse_after_switch(options).and_then(|()| self.run_javascript(options, code))
-                }
+                ScriptAction::RunFile(file) => self.run_file(options, &mut hosts, file),
+                ScriptAction::RunCode(code) => self.run_javascript(options, &mut hosts, code),
                 ScriptAction::CheckFile(file) => check::run(options, std::slice::from_ref(file)),
                 ScriptAction::RunTests(file) => {
                     test_files.push(file.as_str());
@@ -80,20 +81,31 @@ impl Steps {
             }
         }
 
-        code_or_report(
-            options,
-            run_unit_tests(options, &test_files, &self.test_filters, arguments),
-        )
+        // All test files are one script.
+        hosts.remaining = 1;
+        let result = run_unit_tests(options, &mut hosts, &test_files, &self.test_filters, arguments);
+        code_or_report(options, result)
+    }
+
+    /// Runs the file of `--javascript.execute`.
+    fn run_file(&self, options: &GlobalOptions, hosts: &mut ScriptHosts, file: &Path) -> CommandResult {
+        if file == Path::new("-") {
+            let kind = run::kind_of_stdin(options);
+            let result = hosts.run(options.script_builder()?, |host| {
+                let run = |text: &str| host.run(Script::of_kind(kind, STDIN, text).arguments(&self.arguments));
+                read_and_run(options, host, || read_stdin(kind), run)
+            })?;
+            return Ok(report_result(options, &result, |_| ExitCode::OK));
+        }
+
+        let run = |host: &Host| run::run_file_in(options, host, file, &self.arguments);
+        let result = hosts.run(file_builder(options, file)?, run)?;
+        Ok(run::report_file_result(options, file, &result))
     }
 
     /// Runs the code of `--javascript.execute-string`, whose value is the exit code.
-    fn run_javascript(&self, options: &GlobalOptions, code: &str) -> CommandResult {
-        let arguments = &self.arguments;
-        let host = options.script_host()?;
-        let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
-        let result = read_and_run(options, &host, || Ok(code.to_owned()), run);
-        drop(host);
-
+    fn run_javascript(&self, options: &GlobalOptions, hosts: &mut ScriptHosts, code: &str) -> CommandResult {
+        let result = hosts.run_code(options, code, &self.arguments)?;
         Ok(report_result(options, &result, |outcome| self.code_of_value(outcome)))
     }
 
@@ -142,17 +154,44 @@ impl Steps {
     }
 }
 
-/// Fails if the previous script has ended on another connection or database. The next one gets a new host, and would
-/// be back on the first one.
-fn refuse_after_switch(options: &GlobalOptions) -> CommandResult<()> {
-    if !options.connection.has_switched.load(Ordering::Relaxed) {
-        return Ok(());
+/// Gives each script a host of its own, which goes on with the servers and the connection of the previous one.
+struct ScriptHosts {
+    /// They own the servers that have been started.
+    earlier: Vec<Host>,
+    /// The number of scripts that have not run yet.
+    remaining: usize,
+}
+
+impl ScriptHosts {
+    fn run(&mut self, mut builder: HostBuilder, run: impl FnOnce(&Host) -> RunResult) -> CommandResult<RunResult> {
+        let previous = self.earlier.last().map(|host| &host.context.target);
+        if let Some(cluster) = previous.and_then(|target| target.clusters.current().ok())
+            && cluster.backend().kind() != BackendKind::Attached
+        {
+            builder = builder.target(Target::Shared(cluster.clone()));
+        }
+        let host = options::build(builder.leak_data())?;
+        if let Some(previous) = previous {
+            host.context.target.connections.resume(&previous.connections);
+            host.context.target.clusters.inherit(&previous.clusters);
+        }
+
+        let result = run(&host);
+        self.earlier.push(host);
+        self.remaining -= 1;
+        // The message of an error follows any output of the shutdown.
+        if self.remaining == 0 || result.is_err() {
+            while self.earlier.pop().is_some() {}
+        }
+        Ok(result)
     }
-    Err(UsageError::Other(
-        "a script has switched to another connection or database, which would not carry over, so the remaining \
-         scripts have not run; select it with --server.endpoint and --server.database, or use one script"
-            .to_owned(),
-    ))
+
+    fn run_code(&mut self, options: &GlobalOptions, code: &str, arguments: &[String]) -> CommandResult<RunResult> {
+        self.run(options.script_builder()?, |host| {
+            let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
+            read_and_run(options, host, || Ok(code.to_owned()), run)
+        })
+    }
 }
 
 /// Pins the scripts, so that one cannot replace a later one with a link. Invalid permissions are ignored here, because
@@ -198,21 +237,17 @@ fn without_exit_command(text: &str) -> &str {
 }
 
 /// Runs the files of `--javascript.unit-tests`, if there are any.
-fn run_unit_tests(options: &GlobalOptions, files: &[&str], filters: &[String], arguments: &[String]) -> CommandResult {
+fn run_unit_tests(options: &GlobalOptions, hosts: &mut ScriptHosts, files: &[&str], filters: &[String], arguments: &[String]) -> CommandResult {
     if files.is_empty() {
         return Ok(ExitCode::OK);
     }
 
-    refuse_after_switch(options)?;
     options.connection.refuse_variable_for_tests()?;
 
     let files = serde_json::json!(files);
     let filters = serde_json::json!(filters);
     let code = format!("require('arangosh/unit_tests').run({files}, {filters}).status ? 0 : 1");
-    let host = options.script_host()?;
-    let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
-    let result = read_and_run(options, &host, || Ok(code), run);
-    drop(host);
+    let result = hosts.run_code(options, &code, arguments)?;
 
     // Even `exit(0)` is a failure here, because it ends the run before the verdict of the tests is known.
     let has_exited = match &result {

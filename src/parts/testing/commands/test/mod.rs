@@ -25,7 +25,7 @@ use crate::console::args::secrets;
 use crate::console::watch::FileWatch;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::HostBuilder;
-use crate::host::target_choice::{RunKind, Servers};
+use crate::host::target_choice::Servers;
 use crate::parts::testing::project::ProjectSettings;
 use crate::parts::testing::{FileResult, Observer, Selection, StopReason, TestEvent, TestRun, TestRunner, TestTarget};
 use jsonl::JsonLines;
@@ -98,12 +98,11 @@ fn run_files(
     options: &GlobalOptions,
     args: &TestArgs,
     paths: &TestPaths,
-    mut builder: HostBuilder,
+    builder: HostBuilder,
     servers: TestTarget,
     files: &[PathBuf],
     selection: &Selection,
 ) -> CommandResult {
-    builder.guards_target = matches!(servers, TestTarget::Existing(_)) && options.connection.needs_guard()?;
     let restrictions = &builder.restrictions();
     let settings = args.settings(options);
     let ends_at = settings.ends_at;
@@ -206,9 +205,7 @@ fn begin_reports(
 
     // A report on stdout must not be mixed with readable text.
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
-    let target = options
-        .connection
-        .configured_target(RunKind::Test, &args.target_settings());
+    let target = options.connection.configured_target();
     let repeat = RepeatCommand::new([target, argv].concat(), args, args.failed || paths.names_tests());
     let text = TextReport::new(options, args, repeat, to_stderr);
     Ok(LiveReports { text, jsonl })
@@ -288,8 +285,7 @@ fn print_errors(options: &GlobalOptions, messages: &[String]) {
 /// The exit code of a run that failed only because running servers were unreachable or rejected the credentials.
 fn connection_exit_code(options: &GlobalOptions, run: &TestRun) -> Option<ExitCode> {
     // If the test started its own servers, a lost connection is an ordinary test failure.
-    let choice = options.connection.choose(RunKind::Test, &[]).ok()?;
-    if !matches!(choice.servers, Servers::Endpoints(_) | Servers::Topology(_)) {
+    if !matches!(options.connection.named_servers(), Servers::Endpoints(_) | Servers::Topology(_)) {
         return None;
     }
 

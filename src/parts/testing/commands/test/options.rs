@@ -17,7 +17,7 @@ use super::report::ReportOption;
 use crate::console::args::options::GlobalOptions;
 use crate::console::args::seconds::parse_seconds;
 use crate::console::{CommandResult, UsageError};
-use crate::host::target_choice::{RunKind, Servers, TargetSetting};
+use crate::host::target_choice::{Servers, TargetSetting};
 use crate::parts::testing::{
     CheckNameError, FileTags, Glob, IdleClusters, LaunchOverrides, Selection, TestSettings, TestShard, TestTarget,
     validate_isolation_check,
@@ -125,24 +125,24 @@ impl TestArgs {
             return Err(UsageError::Conflict("--single", "numbers of servers"));
         }
 
-        let choice = connection.choose(RunKind::Test, &self.target_settings())?;
-        let backend = match choice.servers {
-            Servers::Started(backend) => backend,
-            Servers::Missing(message) => return Err(UsageError::Other(message)),
-            _ => return Ok(TestTarget::Existing(connection.target_of(choice)?.opened())),
+        let choice = connection.choice()?;
+        let backend = match &choice.servers {
+            Servers::Started(backend) => *backend,
+            Servers::Missing(message) => return Err(UsageError::Other(message.clone())),
+            _ => return Ok(TestTarget::Existing(connection.target()?.opened())),
         };
         if connection.cluster_size().is_some() {
             // This rejects impossible numbers now, instead of skipping each file.
             connection.target()?;
         }
 
-        if let Some(assignment) = connection.target_variable() {
+        if let Some(assignment) = connection.ignored_variable() {
             let remedy = "--endpoint or --topology runs them on running servers";
             crate::console::output::eprintln(&format!("note: tests ignore {assignment}; {remedy}"));
         }
         Ok(TestTarget::Launched(LaunchOverrides {
             // A file may choose another backend than the default.
-            backend: choice.setting.map(|_| backend),
+            backend: choice.setting.as_ref().map(|_| backend),
             arangod: connection.arangod.clone(),
             single: self.single,
             server_options: self.server_option.clone(),
@@ -156,7 +156,7 @@ impl TestArgs {
     }
 
     /// The settings that name servers, and that only this command has.
-    pub(super) fn target_settings(&self) -> Vec<TargetSetting> {
+    pub(crate) fn target_settings(&self) -> Vec<TargetSetting> {
         let mut own = Vec::new();
         if !self.server_option.is_empty() {
             own.push(TargetSetting::argument(
