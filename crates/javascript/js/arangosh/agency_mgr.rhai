@@ -35,7 +35,7 @@ const OVERRIDES = js::object();
 /// The agents.
 ///
 /// `agency_mgr::get_agencyInstances() -> [server]`
-fn get_agencyInstances() { servers::member_list("agencyMgr.agencyInstances", servers::with_role("agent")) }
+fn get_agencyInstances() { js::freeze(servers::with_role("agent")) }
 
 /// The number of agents.
 ///
@@ -54,13 +54,13 @@ fn get_endpoints() { addresses("endpoints", "endpoint") }
 
 private fn addresses(member, property) {
     let replaced = js::get(global::OVERRIDES, member);
-    replaced ?? servers::member_list(`agencyMgr.${member}`, js::map(servers::with_role("agent"), property))
+    replaced ?? js::freeze(js::map(servers::with_role("agent"), property))
 }
 
-/// Records the servers that are assigned to a member. The managers refuse to act while one is of another cluster.
+/// Refuses the servers of another cluster as the value of a member, since the managers act only on the target.
 ///
 /// `agency_mgr::assigned(name: string, value: any) -> any`
-fn assigned(name, value) { servers::record_assignment("agencyMgr", name, value) }
+fn assigned(name, value) { servers::checked_member("agencyMgr", name, value) }
 
 /// Describes the agency as plain data.
 ///
@@ -71,21 +71,22 @@ fn getStructure() {
     js::assign(js::omit(js::value(config), ["agentNames"]), global::OVERRIDES)
 }
 
-/// Adopts a result of `getStructure`. With that of another cluster, the managers refuse to act.
+/// Adopts a result of `getStructure`. That of another cluster is refused.
 ///
 /// `agency_mgr::setFromStructure(structure: Object) -> ()`
 ///
-/// Errors: `argument.type` for any other value.
+/// Errors: `cluster.unknown_server`; `argument.type` for any other value.
 fn setFromStructure(structure) {
     let members = js::pick(structure, global::STRUCTURE_MEMBERS);
     if !js::truthy(js::get(members, "urls")) {
         throw errors::of_kind("argument.type", "setFromStructure needs a result of getStructure");
     }
 
-    js::assign(global::OVERRIDES, members);
-    for entry in js::entries(global::OVERRIDES) {
-        servers::record_assignment("agencyMgr.getStructure()", entry[0], entry[1]);
+    for entry in js::entries(members) {
+        servers::checked_member("agencyMgr.getStructure()", entry[0], entry[1]);
     }
+    js::assign(global::OVERRIDES, members);
+    ()
 }
 
 /// Returns whether all agents are running.
@@ -108,7 +109,7 @@ fn moreIsAlreadyRunning() { count_running(servers::with_role()) > get_agencySize
 fn detectAgencyAlive() { detectAgencyAlive(()) }
 fn detectAgencyAlive(auth) {
     if shouldBeCompleted() && !moreIsAlreadyRunning() {
-        election::wait_for_common_leader(#{ cluster: servers::managed_cluster(), timeout: () }, ());
+        election::wait_for_common_leader(#{ cluster: cluster::current(), timeout: () }, ());
         warn_on_error("cannot reset the log level", || cluster::set_log_level("agent", "agency", "info"));
     }
 }
@@ -116,7 +117,7 @@ fn detectAgencyAlive(auth) {
 /// Posts a body to `/_api/agency/OPERATION` and returns the parsed response.
 ///
 /// `agency_mgr::call_(operation: string, body: List) -> any`
-fn call_(operation, body) { js::value(operations::post(servers::agency(), operation, values::data(body))) }
+fn call_(operation, body) { js::value(operations::post(cluster::agency(), operation, values::data(body))) }
 
 /// Same as `call`.
 ///
@@ -136,7 +137,7 @@ fn transact(body) { call_("transact", body) }
 /// Reads a key and returns the tree from the root, which has `arango`.
 ///
 /// `agency_mgr::get(key: string) -> Object`
-fn get(key) { operations::read_absolute(servers::agency(), "/arango/" + js::text(key)) }
+fn get(key) { operations::read_absolute(cluster::agency(), "/arango/" + js::text(key)) }
 
 /// Same as `get`.
 ///
@@ -171,7 +172,7 @@ fn increaseVersion(key) { write_key(key, #{ op: "increment" }) }
 /// Adds to a key atomically and returns its previous value.
 ///
 /// `agency_mgr::casValue(key: string, delta: integer) -> integer`
-fn casValue(key, delta) { servers::agency().increment(writable_path(key), delta) - delta }
+fn casValue(key, delta) { cluster::agency().increment(writable_path(key), delta) - delta }
 
 /// Reserves ids: adds to `Sync/LatestID` and returns its previous value.
 ///
@@ -181,7 +182,7 @@ fn uniqId(count) { casValue("Sync/LatestID", count) }
 /// Returns an id that is new in the cluster.
 ///
 /// `agency_mgr::nextUniqueLogId() -> integer`
-fn nextUniqueLogId() { servers::agency().unique_id() }
+fn nextUniqueLogId() { cluster::agency().unique_id() }
 
 /// Sends any request to the leader and returns `code`, `message`, `headers` and `body`, whatever the status.
 ///
@@ -222,7 +223,7 @@ fn dumpAgent(agent, path, method, name, directory) {
 /// `agency_mgr::dumpAgency() -> string`
 ///
 /// Errors: those of `dump::agency`.
-fn dumpAgency() { dump::agency(servers::managed_cluster()).archive }
+fn dumpAgency() { dump::agency(cluster::current()).archive }
 
 /// Takes one dump before a forced shutdown, unless a timeout caused the shutdown. A failed dump is only logged.
 ///
@@ -230,7 +231,7 @@ fn dumpAgency() { dump::agency(servers::managed_cluster()).archive }
 fn dumpAgencyIfNotYet(forceTerminate) { dumpAgencyIfNotYet(forceTerminate, ()) }
 fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
     if js::truthy(forceTerminate) && !js::truthy(timeoutReached) {
-        warn_on_error("cannot dump the agency", || dump::if_not_yet(servers::managed_cluster(), "forced"));
+        warn_on_error("cannot dump the agency", || dump::if_not_yet(cluster::current(), "forced"));
     }
 }
 
@@ -238,7 +239,7 @@ fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
 ///
 /// `agency_mgr::delaySupervisionFailoverActions(seconds: integer) -> ()`
 fn delaySupervisionFailoverActions(seconds) {
-    servers::managed_cluster().configure_agents(#{
+    cluster::current().configure_agents(#{
         supervision_delay_add_follower: seconds,
         supervision_delay_failed_follower: seconds,
     });
@@ -259,7 +260,7 @@ fn getServerRebootId(id) { getAt(`Current/ServersKnown/${js::text(id)}/rebootId`
 /// `agency_mgr::bumpServerRebootId(id: string) -> integer`
 ///
 /// Errors: `cluster.unknown_server`.
-fn bumpServerRebootId(id) { servers::managed_cluster().find(id).bump_reboot_id() }
+fn bumpServerRebootId(id) { cluster::current().find(id).bump_reboot_id() }
 
 /// Returns the entry of a server in `Current/DBServers`; undefined if there is none.
 ///
@@ -287,12 +288,12 @@ fn serverFailed(id) { checkServerHealth(id, "FAILED") }
 ///
 /// Errors: those of `server.remove`.
 fn removeServerFromAgency(id) {
-    let owner = servers::managed_cluster();
+    let owner = cluster::current();
     try {
         owner.find(id).remove();
     } catch (error) {
         let is_unknown = errors::normalize(error).kind == "cluster.unknown_server";
-        if !is_unknown || servers::agency().exists(`Supervision/Health/${js::text(id)}`) { throw; }
+        if !is_unknown || cluster::agency().exists(`Supervision/Health/${js::text(id)}`) { throw; }
     }
 }
 
@@ -362,7 +363,7 @@ fn getCollectionShardsAndLogs(db, collection) {
 ///
 /// Errors: those of `recovery::recover`. Unlike that function, this one also removes the leaders from the Target.
 fn bumpTermOfLogsAndWaitForConfirmation(database, collection) {
-    let location = #{ cluster: servers::managed_cluster(), database: database };
+    let location = #{ cluster: cluster::current(), database: database };
     let affected = recovery::logs_of(collection._name, location);
     let written = affected.map(|log| {
         log.set_leader((), #{ wait: false });
@@ -592,7 +593,7 @@ fn createTermSpecification(term, participants, leader) {
     if leader !in js::plain(participants) {
         throw errors::of_kind("log.bad_spec", `leader ${leader} is not a participant`);
     }
-    js::object(specs::term(servers::managed_cluster(), term, leader))
+    js::object(specs::term(cluster::current(), term, leader))
 }
 
 /// Returns the path of a key. As in JavaScript, undefined becomes "undefined", where Rhai would write nothing.
@@ -617,7 +618,7 @@ private fn mark_test(name, mark) {
 private fn write_key(key, operation) {
     let changes = js::object();
     changes[writable_path(key)] = operation;
-    js::value(operations::write_absolute(servers::agency(), [[values::data(changes)]]))
+    js::value(operations::write_absolute(cluster::agency(), [[values::data(changes)]]))
 }
 
 /// Sends a request whose body is JSON text; a POST without one reads the whole tree.
@@ -628,7 +629,7 @@ private fn send_text(method, path, text, options) {
         options.json = [["/"]];
     }
 
-    let response = servers::agency().request(method, path, options);
+    let response = cluster::agency().request(method, path, options);
     js::object(#{ code: response.code, message: response.message, headers: response.headers, body: response.body })
 }
 

@@ -72,9 +72,6 @@ private fn append_value(built, names, value) {
         built.query += js::text(value.toAQL());
     } else if !js::is_undefined(value) {
         let is_source = is_object && (value.isArangoCollection == true || value.isArangoView == true);
-        if is_source {
-            api::check_target(value);
-        }
         if !names.has(value) {
             let name = `${if is_source { "@" } else { "" }}value${names.size}`;
             names.set(value, name);

@@ -585,7 +585,6 @@ private fn write_matching(collection, example, operation, bind_vars, options) {
 
 /// The collection and the id or name of an index, for `api::send`.
 private fn index_target(collection, index) {
-    api::check_target(collection);
     let segments = js::text(if js::is_object(index) { index.id ?? index.name } else { index }).split("/");
     if segments.len() > 2 || segments[-1] == "" {
         throw api::error(errors::ARANGO_INDEX_HANDLE_BAD);

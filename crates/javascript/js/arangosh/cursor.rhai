@@ -121,7 +121,6 @@ fn _PRINT(context) { context.output += take_page_to_print(this); }
 
 /// Requests the next batch. With `allowRetry`, the server keeps it until the one after it is requested.
 private fn next_batch(cursor) {
-    api::check_target(cursor);
     let target = #{ _id: cursor._id, _dbName: cursor._dbName, batch: cursor.data.nextBatchId };
     if target.batch == () {
         return api::send(target, "POST /_api/cursor/{_id}");

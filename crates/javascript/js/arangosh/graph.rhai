@@ -27,7 +27,6 @@ fn member(name) {
         return;
     };
 
-    api::check_target(this);
     let collection = api::handle("collection", #{ _dbName: this._dbName, _kind: kind, _name: name });
     let overridden = if kind == "edge" { ["insert", "save", "remove"] } else { ["remove"] };
     js::define_property(collection, "_graph", #{ value: this });

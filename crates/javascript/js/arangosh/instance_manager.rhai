@@ -22,7 +22,7 @@ const REMEMBERED = cell::create(());
 /// The servers: agents, DB-servers, coordinators; or the single server.
 ///
 /// `instance_manager::get_arangods() -> [server]`
-fn get_arangods() { servers::member_list("instanceManager.arangods", servers::with_role()) }
+fn get_arangods() { js::freeze(servers::with_role()) }
 
 /// The URL of the first coordinator or the single server, or else of the first agent.
 ///
@@ -32,7 +32,7 @@ fn get_url() { servers::frontends()[0].url }
 /// The URLs of the coordinators or the single server, or else of the agents.
 ///
 /// `instance_manager::get_urls() -> List`
-fn get_urls() { servers::member_list("instanceManager.urls", js::map(servers::frontends(), "url")) }
+fn get_urls() { js::freeze(js::map(servers::frontends(), "url")) }
 
 /// The endpoint of the server that `url` refers to.
 ///
@@ -42,7 +42,7 @@ fn get_endpoint() { servers::first_endpoint() }
 /// The endpoints of the servers that `urls` refers to.
 ///
 /// `instance_manager::get_endpoints() -> List`
-fn get_endpoints() { servers::member_list("instanceManager.endpoints", js::map(servers::frontends(), "endpoint")) }
+fn get_endpoints() { js::freeze(js::map(servers::frontends(), "endpoint")) }
 
 /// The options `cluster`, `agencySize`, `dbServers`, `coordinators`, `isInstrumented` and `skipServerJS`.
 ///
@@ -54,10 +54,10 @@ fn get_options() { servers::options() }
 /// `instance_manager::get_rootDir() -> string`
 fn get_rootDir() { fs::temp_dir() }
 
-/// Records the servers that are assigned to a member. The managers refuse to act while one is of another cluster.
+/// Refuses the servers of another cluster as the value of a member, since the managers act only on the target.
 ///
 /// `instance_manager::assigned(name: string, value: any) -> any`
-fn assigned(name, value) { servers::record_assignment("instanceManager", name, value) }
+fn assigned(name, value) { servers::checked_member("instanceManager", name, value) }
 
 /// Describes the cluster as plain data, without secrets.
 ///
@@ -135,7 +135,7 @@ fn stopServerWaitFailed(server) {
 fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
     let suspended = if js::is_nil(server) {
-        servers::managed_cluster().servers().filter(|server| server.state() in ["suspended", "unreachable"])
+        cluster::current().servers().filter(|server| server.state() in ["suspended", "unreachable"])
     } else {
         [servers::instance_of(server)].filter(|server| server.state() != "running")
     };
@@ -165,14 +165,14 @@ fn checkInstanceAlive() { js::every(servers::with_role(), |server| server.isRunn
 ///
 /// Errors: `cluster.crashed`; `wait.timeout`.
 fn checkClusterAlive() {
-    wait::poll(|| check_statuses(servers::managed_cluster()), #{ label: "all servers to be GOOD", timeout: 60 });
+    wait::poll(|| check_statuses(cluster::current()), #{ label: "all servers to be GOOD", timeout: 60 });
     true
 }
 
 /// Stops all servers, and returns whether none has crashed or had to be killed.
 ///
 /// `instance_manager::shutdownInstance() -> boolean`
-fn shutdownInstance() { servers::managed_cluster().shutdown(#{ dump: false }).clean }
+fn shutdownInstance() { cluster::current().shutdown(#{ dump: false }).clean }
 
 /// Returns `status` true: servers without JavaScript have no garbage to collect.
 ///
@@ -204,7 +204,7 @@ fn resignLeaderShip(server) { jobs::resign_leadership(servers::instance_of(serve
 /// Errors: `cluster.unknown_shard`; `change.refused`; `jobs.failed`; `wait.timeout`.
 fn moveShard(db, name, shard, from, to) { moveShard(db, name, shard, from, to, ()) }
 fn moveShard(db, name, shard, from, to, seconds) {
-    let owner = servers::managed_cluster();
+    let owner = cluster::current();
     let ends = #{ from: servers::instance_in(owner, from), to: servers::instance_in(owner, to) };
 
     let collection = `${name}`;

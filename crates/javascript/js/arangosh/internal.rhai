@@ -642,7 +642,7 @@ fn debugCanUseFailAt() { call_instance_manager("debugCanUseFailAt", []) }
 ///
 /// Errors: `cluster.unsupported` for servers without failure points; `usage.target` after a reconnect to another
 /// cluster.
-fn debugSetFailAt(point) { inject_fault("debugSetFailAt", [point]); }
+fn debugSetFailAt(point) { call_instance_manager("debugSetFailAt", [point]); }
 
 /// Removes a failure point from all servers.
 ///
@@ -660,7 +660,7 @@ fn debugClearFailAt(point) { call_instance_manager("debugClearFailAt", [point]);
 /// `internal::debugTerminate(message?: string) -> ()`
 ///
 /// Errors: `usage.target` after a reconnect to another cluster.
-fn debugTerminate() { inject_fault("debugTerminate", []); }
+fn debugTerminate() { call_instance_manager("debugTerminate", []); }
 fn debugTerminate(message) {
     js::console_log(message);
     debugTerminate();
@@ -677,12 +677,6 @@ private fn colors() {
         colors[`COLOR_${kind}`] = colors.COLOR_BRIGHT;
     }
     colors
-}
-
-/// These functions name no server, so a script that has left the run's cluster may well mean the other one.
-private fn inject_fault(name, arguments) {
-    servers::require_own_cluster(`internal.${name}`);
-    call_instance_manager(name, arguments)
 }
 
 /// A method call would resolve to the function in this file with the same name.

@@ -228,8 +228,6 @@ private fn run_isolated(path) {
     let manager = js::globals().instanceManager;
     if !js::is_nil(manager) && !js::identical(manager, js::require("arangosh/instance_manager")) {
         options.cluster = cluster::adopt(json::parse(js::stringify(js::apply_method(manager, "getStructure", []))));
-    } else {
-        servers::require_own_cluster("runRhai");
     }
 
     let file = test::run_file(path, options);

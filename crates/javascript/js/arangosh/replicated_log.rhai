@@ -103,7 +103,6 @@ fn drop() { requests::send("DELETE", path_of(this)); }
 fn toString() { `[object ArangoReplicatedLog ${this._id}]` }
 
 private fn path_of(log) {
-    api::check_target(log);
     `${requests::database_path(log._dbName)}/_api/log/${values::encoded(log._id)}`
 }
 

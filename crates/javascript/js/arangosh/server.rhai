@@ -25,10 +25,10 @@ const DESCRIBED_MEMBERS = [
     "name", "instanceRole", "id", "shortName", "url", "endpoint", "port", "pid", "suspended", "exitStatus",
 ];
 
-/// Records that an address is assigned. The managers refuse to act while an agent has one of another cluster.
+/// Refuses an address of another cluster, since the methods and the managers would not use it.
 ///
 /// `server::assigned(name: string, value: any) -> any`
-fn assigned(name, value) { servers::record_change_of_handle(name, value) }
+fn assigned(name, value) { servers::checked_member("server", name, value) }
 
 /// The name in the cluster, such as `DBServer0001`; undefined for agents.
 ///

@@ -39,7 +39,6 @@ fn bind(name, value) {
 ///
 /// `statement.execute() -> cursor`
 fn execute() {
-    api::check_target(this);
     queries::execute(#{}, js::object(#{
         query: this._query,
         bindVars: this._bindVars,

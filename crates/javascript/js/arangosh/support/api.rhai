@@ -48,7 +48,6 @@ fn exchange(target, method, path, body, parts) {
         js::unsupported(`arango.${method} is replaced, but db would still use the original: replace a method of db`);
     }
 
-    check_target(target);
     let ignored_errors = parts.remove("unless") ?? [];
     parts += #{ api: true, database: target?._dbName, transaction: running_transaction_id(target?._transaction) };
     let response = requests::exchange(method, path, body, take(parts));
@@ -66,18 +65,7 @@ fn exchange(target, method, path, body, parts) {
 /// `api::handle(kind: string, members: map) -> Object`
 fn handle(kind, members) {
     let handle = js::create(js::require("arangosh/" + kind));
-    js::define_property(handle, "_target", #{ value: arango::target_number() });
     js::assign(handle, #{ _dbName: arango::database() }, members)
-}
-
-/// Refuses a handle from before `:target`, which would act on whatever has its name in the new cluster.
-///
-/// `api::check_target(handle: any) -> ()`
-fn check_target(handle) {
-    let current = arango::target_number();
-    if current > 0 && (handle?._target ?? current) != current {
-        throw error(errors::BAD_PARAMETER, "this object belongs to a former target; get it from `db` again");
-    }
 }
 
 /// Returns a class for `new` and `instanceof`, whose objects are the handles of a module.
@@ -87,7 +75,6 @@ fn check_target(handle) {
 /// `create` gets the two arguments of `new`, and returns a handle.
 fn class_of(name, kind, create) {
     let class = js::constructor(name, |database, data| {
-        js::define_property(this, "_target", #{ value: arango::target_number() });
         js::assign(this, create.call(database, data));
     });
     class.prototype = js::require("arangosh/" + kind);
@@ -133,7 +120,6 @@ private fn running_transaction_id(transaction) {
     if transaction == () {
         return;
     }
-    check_target(transaction);
     if transaction._done {
         let number = errors::TRANSACTION_INTERNAL;
         throw error(number, `transaction ${transaction._id} has ended`, number);

@@ -60,5 +60,5 @@ private fn remember(kind, handle) { js::handle(global::HANDLES).set(key_of(kind,
 
 /// Returns the key in `HANDLES`. It includes the connection and the database, since names are unique only there.
 private fn key_of(kind, handle) {
-    `${arango::target_number()}/${arango::handle().split("/")[0]}/${kind}/${handle._dbName}/${handle._name}`
+    `${arango::handle().split("/")[0]}/${kind}/${handle._dbName}/${handle._name}`
 }

@@ -21,7 +21,7 @@ fn at(database, id) {
     if type_of(database) != "string" || database == "" || "/" in database {
         throw errors::of_kind("argument.invalid", `${term::compact(database)} is not the name of a database`);
     }
-    store::log_handle(servers::managed_cluster(), database, number)
+    store::log_handle(cluster::current(), database, number)
 }
 
 /// Returns the ids of the given number of random DB-servers, 3 if the number is `()`.
@@ -29,14 +29,14 @@ fn pick(count) { store::random_servers(store::eligible_servers(cluster::current(
 
 /// Creates a log in Target, and waits for its leader and for a report of each server in `awaited`.
 fn create(database, config, participants, state_type, awaited) {
-    let log = at(database, servers::agency().unique_id());
+    let log = at(database, cluster::agency().unique_id());
     store::set_part(log, "Target", specs::target(log, config, participants, (), state_type ?? "black-hole"));
     wait_and_summarize(log, participants, || not_established(log, (), awaited))
 }
 
 /// Creates a log in the Plan, with the first participant as its leader, and waits until all of them work.
 fn create_in_plan(database, config, participants) {
-    let log = at(database, servers::agency().unique_id());
+    let log = at(database, cluster::agency().unique_id());
     store::set_part(log, "Plan", specs::plan(log, config, participants, participants[0], "black-hole"));
 
     let summary = wait_and_summarize(log, participants, || not_ready(log, 1, participants, participants[0]));
@@ -99,7 +99,7 @@ fn request_leader(log, method, suffix) {
 
 /// Returns the `shards` of the collection with the given name or id, and the ids of their logs as `shardsToLogs`.
 fn of_collection(database, collection) {
-    let name = servers::agency().get(`Plan/Collections/${database}/${collection}/name`) ?? `${collection}`;
+    let name = cluster::agency().get(`Plan/Collections/${database}/${collection}/name`) ?? `${collection}`;
     let shards = [];
     try {
         shards = cluster::shards(name, database);
@@ -117,7 +117,7 @@ fn of_collection(database, collection) {
 
 /// Waits until a function, such as `not_established`, finds no problem.
 fn wait_for_leader(log, problem) {
-    let polling = #{ label: `${log} to have a leader`, agency: servers::agency(), watch: operation::log_paths(log) };
+    let polling = #{ label: `${log} to have a leader`, agency: cluster::agency(), watch: operation::log_paths(log) };
     wait::poll(|| problem.call() ?? true, polling);
 }
 

@@ -12,7 +12,7 @@ import "<stdlib>/arangosh/support/values" as values;
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();
 
-// The instance of each handle, by `identity_of`. With it, a handle stays with its cluster if the target changes.
+// The instance of each handle, by `identity_of`. Scripts can change the members of a handle.
 const INSTANCES = cell::create(#{});
 
 // The `details` of the servers' version by the number of their cluster. They are requested once.
@@ -21,114 +21,39 @@ const BUILDS = cell::create(#{});
 // The members of the managers that name servers.
 const SERVER_MEMBERS = ["agencyEndpoint", "agencyInstances", "arangods", "endpoint", "endpoints", "url", "urls"];
 
-// The values assigned to those members, by names such as `agencyMgr.urls`. A list may change after its assignment.
-const ASSIGNED = js::object();
-
-// The handles of the agents by the number of their cluster. Scripts can change their addresses.
-const AGENTS = js::object();
-
-// The lists of servers that scripts have got from the managers and may edit, by cluster number and then by member.
-const LISTS = js::object();
-
-// The keys are the numbers of clusters, each with a server that has been found in it.
-const VERIFIED = js::object();
-
-/// Records an assignment to a member of a manager for `managed_cluster`, and returns the value.
+/// Returns a value for a member of a manager, unless it names a server of another cluster than the target.
 ///
-/// `servers::record_assignment(manager: string, name: string, value: any) -> any`
-fn record_assignment(manager, name, value) {
-    if name in global::SERVER_MEMBERS {
-        js::set_member(global::ASSIGNED, `${manager}.${name}`, value);
-    }
-    value
-}
-
-/// Records an assignment to a member of a handle, after which `managed_cluster` checks the agents. Returns the value.
-///
-/// `servers::record_change_of_handle(name: string, value: any) -> any`
-fn record_change_of_handle(name, value) {
-    record_assignment("server", name, ());
-    value
-}
-
-/// Returns the value of a member that lists servers. An edit of it lasts, and `managed_cluster` checks it.
-///
-/// `servers::member_list(member: string, present: List) -> List`
-fn member_list(member, present) {
-    let number = `${cluster::current().number}`;
-    let lists = js::get(global::LISTS, number) ?? js::object();
-    js::set_member(global::LISTS, number, lists);
-
-    if !js::is_equal(js::get(lists, member)?.original, present) {
-        js::set_member(lists, member, js::object(#{ original: present, value: js::list().concat(present) }));
-    }
-    js::get(lists, member).value
-}
-
-/// Returns the run's cluster, on which the managers act, unless a script has given them servers of another one.
-///
-/// `servers::managed_cluster() -> Cluster`
+/// `servers::checked_member(manager: string, name: string, value: any) -> any`
 ///
 /// Errors: `cluster.unknown_server`.
-fn managed_cluster() { checked_cluster(cluster::current()) }
-
-private fn checked_cluster(current) {
-    for entry in js::entries(js::get(global::LISTS, `${current.number}`) ?? js::object()) {
-        if !js::is_equal(entry[1].value, entry[1].original) {
-            check_member(current, entry[0], entry[1].value);
-        }
+fn checked_member(manager, name, value) {
+    if name !in global::SERVER_MEMBERS {
+        return value;
     }
-    if js::is_empty(global::ASSIGNED) {
-        return current;
-    }
-
-    for entry in js::entries(global::ASSIGNED) {
-        check_member(current, entry[0], entry[1]);
-    }
-    check_member(current, "agencyMgr.agencyInstances", js::get(global::AGENTS, `${current.number}`));
-    current
-}
-
-/// Throws unless the value of a member, a server or a list of them, belongs to a cluster.
-private fn check_member(current, member, value) {
     for server in js::list().concat(value) {
-        if !js::truthy(server) {
-            continue;
+        if js::truthy(server) && !has_own_addresses(server) {
+            check_known(`${manager}.${name}`, server);
         }
-        let key = `${current.number} ${identity_of(server)}`;
-        if key in global::VERIFIED {
-            continue;
-        }
+    }
+    value
+}
 
-        try {
-            instance_in(current, server);
-        } catch (error) {
-            if errors::normalize(error).kind != "cluster.unknown_server" { throw; }
-            if has_addresses_in(current, server) { continue; }
-            let problem = `${member} names a server outside the run's cluster, on which alone the managers act`;
-            throw errors::of_kind("cluster.unknown_server", `${problem}: ${errors::normalize(error).message}`);
-        }
-        js::set_member(global::VERIFIED, key, true);
+/// Returns whether a server has addresses, and only those of the target.
+private fn has_own_addresses(server) {
+    let addresses = if type_of(server) == "string" { server.split(",") } else { [server?.url, server?.endpoint] };
+    let given = addresses.filter(|address| js::truthy(address));
+    !given.is_empty() && given.all(|address| cluster::has_address(`${address}`))
+}
+
+private fn check_known(member, server) {
+    try {
+        instance_in(cluster::of_target(), server);
+    } catch (error) {
+        if errors::normalize(error).kind != "cluster.unknown_server" { throw; }
+        let problem = `${member} names a server outside the run's cluster, on which alone the managers act`;
+        throw errors::of_kind("cluster.unknown_server", `${problem}: ${errors::normalize(error).message}`);
     }
 }
-
-/// Returns whether a server has only addresses of a cluster, whatever their schemes, paths and names for loopback.
-private fn has_addresses_in(owner, server) {
-    let addresses = if type_of(server) == "string" { server.split(",") } else { [server?.url, server?.endpoint] };
-    let given = addresses.filter(|address| js::truthy(address)).map(|address| authority_of(address));
-    let own = instances_in(owner).map(|instance| authority_of(instance.url));
-    !given.is_empty() && given.all(|authority| authority in own)
-}
-
-private fn authority_of(address) {
-    let authority = `${address}`.split("://")[-1].split("/")[0];
-    if authority.starts_with("localhost:") { "127.0.0.1:" + authority.split(":")[1] } else { authority }
-}
-
-/// Returns the agency of `managed_cluster`.
-///
-/// `servers::agency() -> Agency`
-fn agency() { managed_cluster().agency() }
 
 /// Returns `global.instanceManager`: that of the test framework, or else ours.
 ///
@@ -159,7 +84,7 @@ fn with_role(role) {
 ///
 /// A handle or a `Server` stays with its cluster. Anything else has to belong to that of the run.
 /// Errors: `cluster.unknown_server`.
-fn instance_of(server) { known_instance(server) ?? instance_in(managed_cluster(), server) }
+fn instance_of(server) { known_instance(server) ?? instance_in(cluster::current(), server) }
 
 /// Like `instance_of`, but the server has to belong to the given cluster.
 ///
@@ -209,7 +134,7 @@ fn current_instance() { cluster::find(http::endpoint_to_url(arango::endpoint()))
 ///
 /// Errors: `cluster.unknown_server`.
 fn matching(role, server) {
-    let instances = if js::truthy(server) { [instance_of(server)] } else { instances_in(managed_cluster()) };
+    let instances = if js::truthy(server) { [instance_of(server)] } else { instances_in(cluster::current()) };
     instances.filter(|instance| !js::truthy(role) || instance.role == role)
 }
 
@@ -244,12 +169,6 @@ fn handle_of(instance) {
         let instances = global::INSTANCES;
         let identity = identity_of(handles[key]);
         instances.modify(|| { this[identity] = instance; });
-
-        if status.role == "agent" {
-            let number = `${instance.cluster.number}`;
-            let agents = js::get(global::AGENTS, number) ?? js::list();
-            js::set_member(global::AGENTS, number, agents.concat(handles[key]));
-        }
     }
     handles[key]
 }
@@ -266,7 +185,7 @@ fn frontends() {
 ///
 /// `servers::first_endpoint() -> string`
 fn first_endpoint() {
-    let instances = instances_in(checked_cluster(cluster::of_target()));
+    let instances = instances_in(cluster::of_target());
     let frontend = instances.find(|instance| instance.role in ["coordinator", "single"]);
     handle_of(frontend ?? instances[0]).endpoint
 }
@@ -322,7 +241,7 @@ private fn build_details() {
 }
 
 /// Lists all servers. Unlike `cluster::servers`, arangosh keeps those that have been removed from the agency.
-private fn all_instances() { instances_in(managed_cluster()) }
+private fn all_instances() { instances_in(cluster::current()) }
 
 private fn instances_in(owner) { owner.snapshot().arangods.map(|server| owner.find(server.name)) }
 
@@ -361,16 +280,3 @@ fn metric(instance, name) { js::value(instance.metric(name, #{}, #{ sum: true })
 
 /// Returns whether a server might respond to a request.
 fn may_respond(instance) { instance.state() in ["running", "unknown"] }
-
-/// Throws `usage.target` if `arango` has left the run's cluster, on which the function `name` acts.
-///
-/// `servers::require_own_cluster(name: string) -> ()`
-fn require_own_cluster(name) {
-    let is_elsewhere = false;
-    // A connection whose cluster cannot be found, such as one to a server that is down, is no evidence of another.
-    try { is_elsewhere = arango::cluster_of(arango::origin()) != cluster::current(); } catch {}
-    if is_elsewhere {
-        let problem = `${name} acts on the run's cluster, but arango is connected to another one`;
-        throw errors::of_kind("usage.target", `${problem}; make that the target, or reconnect`);
-    }
-}
