@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_control::{Backoff, RunControl, RunLock, Waits};
-use agencysh_natives::cluster::arango::TargetGuard;
+use agencysh_runtime::run_target::{Clusters, RunTarget};
 use agencysh_natives::errors::explain::InstalledAdviser;
 use agencysh_natives::system::env::{EnvironmentVariables, HostOptions};
 use agencysh_natives::system::fs::TempDirectory;
@@ -429,19 +429,13 @@ impl HostBuilder {
         let interpreter = new_interpreter(&context, search, modules).into_shared();
         (contributions.connect)(&builder, &interpreter);
 
-        agencysh_natives::cluster::Clusters::observe_requests(&context);
+        Clusters::observe_requests(&context);
         context
             .extension::<EnvironmentVariables>()
             .mark_unused(&builder.unused_variables);
-        if builder.guards_target {
-            TargetGuard::enable(
-                &context,
-                "to use agency, cluster and the managers, reconnect to the target",
-            );
-        }
         let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {
-            servers: Arc::new(super::OwnedServers(context.extension())),
+            servers: Arc::new(super::OwnedServers(Arc::clone(&context.target))),
             builder,
             stack: Arc::new(super::script_stack::ScriptStack::new(context.catalogue.objects())),
             interpreter,
@@ -514,7 +508,11 @@ impl HostBuilder {
             emulator: self.contributions.emulator,
             ..self.target_settings
         };
-        Ok(self.target.register(context, settings)?.build())
+        context.target = Arc::new(RunTarget {
+            is_guarded: self.guards_target,
+            ..self.target.for_run(&context, &settings)?
+        });
+        Ok(context.build())
     }
 
     /// Passes a line to the callback for notes, before there is a host.

@@ -11,9 +11,9 @@ use agencysh_client::{ClientOptions, ConnectionSettings, CredentialFile};
 use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, LaunchOptions};
 use agencysh_control::RunControl;
-use agencysh_natives::cluster::connection_settings::{self, settings_error};
-use agencysh_natives::cluster::target::{TargetAccess, TargetSettings};
-use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, FoundCluster};
+use agencysh_natives::connection_settings::{self, settings_error};
+use agencysh_runtime::run_target::TargetAccess;
+use agencysh_runtime::run_target::{ClusterLauncher, ClusterSource, FoundCluster};
 use agencysh_natives::{
     FinalSymlink, NativeContext, NativeError, NativeResult, Permission, cluster_error, with_causes,
 };
@@ -39,7 +39,7 @@ impl SharedTargetSettings {
 
     /// The CA file that the user has given. It outranks the one of a topology file or a snapshot.
     fn given_ca_file(&self, run: &NativeContext) -> Option<CredentialFile> {
-        let of_target = || run.extension::<TargetSettings>().ca_file_of_endpoints();
+        let of_target = || run.target.settings.ca_file_of_endpoints();
         self.tls.ca_file.clone().or_else(of_target)
     }
 

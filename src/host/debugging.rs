@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use agencysh_natives::cluster::Clusters;
-use agencysh_natives::cluster::activity::Activity;
-use agencysh_natives::cluster::arango::ClusterPosition;
+use agencysh_runtime::run_target::{Clusters, rules};
+use agencysh_natives::activity::Activity;
 use agencysh_natives::testing::test::TestRegistry;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
@@ -103,7 +102,6 @@ impl Host {
             let output = context.replace_output(Arc::new(debugging.output));
             let captured = captured();
 
-            let position = ClusterPosition::current(&context);
             let session = ReplSession::with_names(host, names);
             let simulation = context.control.environment().simulation();
             let pause = Pause {
@@ -113,9 +111,9 @@ impl Host {
                 session,
                 captured,
             };
-            let next = Activity::of(&context.control).suspend_during(|| (debugging.on_pause)(pause));
+            let wait = || Activity::of(&context.control).suspend_during(|| (debugging.on_pause)(pause));
             // The script knows nothing of a look at another cluster.
-            context.control.clean_up(|| position.refuse_if_left(&context));
+            let next = rules::within_one_cluster(&context, "a pause", wait);
 
             context.replace_output(output);
             for feature in unsupported {

@@ -1,14 +1,13 @@
 //! Accessors of a host: its interrupt handle, its agency and its cluster.
 
-use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::cluster::Clusters;
+use agencysh_runtime::run_target::Clusters;
 
 use super::{Host, HostError, InterruptHandle, Target};
 use crate::{AgencyClient, Cluster};
 
 /// Returns `cluster::current()` of a host's scripts. This waits for a run only if the servers have to be discovered.
 pub fn cluster_of_scripts(host: &Host) -> Option<agencysh_cluster::Cluster> {
-    if let Ok(cluster) = host.context.extension::<Clusters>().current() {
+    if let Ok(cluster) = host.context.target.clusters.current() {
         return Some(cluster.clone());
     }
     let outcome = super::eval_with(host, "cluster::current()", rhai::Scope::new(), None);
@@ -94,7 +93,7 @@ impl Host {
     pub fn agency(&self) -> Result<AgencyClient, HostError> {
         self.owner.check()?;
 
-        let target = self.context.extension::<AgencyTarget>();
+        let target = &self.context.target.agency;
         let shared = match target.existing_client() {
             Some(shared) => shared,
             None => {
@@ -115,7 +114,7 @@ impl Host {
     /// The host has no target, or only the endpoints of the target are known.
     pub fn cluster(&self) -> Result<Cluster, HostError> {
         self.owner.check()?;
-        let clusters = self.context.extension::<Clusters>();
+        let clusters = &self.context.target.clusters;
         let cluster = clusters.current()?.with_control(self.context.control.independent());
         Ok(Cluster::new(
             cluster.owning().restrict_hosts(None).with_read_only(false),

@@ -33,7 +33,7 @@ mod future;
 mod handles;
 mod imported;
 pub(crate) mod interrupt;
-mod kept_handles;
+pub(crate) mod new_target;
 pub(crate) mod outcome;
 mod probe;
 mod run;
@@ -58,7 +58,7 @@ use agencysh_control::{RunGuard, RunLock, Stop, WAIT_HOOK_INTERVAL, is_work_canc
 use agencysh_logging::credentials::EnteredCredentials;
 use agencysh_os::{OwnerProcess, lock};
 
-use agencysh_natives::cluster::Clusters;
+use agencysh_runtime::run_target::RunTarget;
 use agencysh_natives::{Invocation, NativeContext};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, log};
@@ -85,7 +85,7 @@ pub use script::Script;
 pub(crate) use script::ScriptKind;
 pub use script_stack::on_caller_stack;
 #[cfg(feature = "cli")]
-pub(crate) use session::ReplSession;
+pub(crate) use session::{Dropped, ReplSession};
 pub use settings::attach_arguments;
 pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings};
 pub use target::{Frontend, Target};
@@ -156,11 +156,11 @@ pub struct Host {
 
 /// Stops the servers of a host when it is dropped, even if the host's scripts have leaked their handles.
 #[derive(Default)]
-struct OwnedServers(Arc<Clusters>);
+struct OwnedServers(Arc<RunTarget>);
 
 impl Drop for OwnedServers {
     fn drop(&mut self) {
-        self.0.release();
+        self.0.clusters.release();
     }
 }
 

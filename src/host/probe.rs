@@ -7,17 +7,13 @@ use agencysh_client::AgencyClient;
 use agencysh_client::connection::{Connection, ServerRequest, SharedConnectionSettings};
 use agencysh_control::RunControl;
 use agencysh_natives::NativeContext;
-use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::cluster::Clusters;
-use agencysh_natives::cluster::arango::ArangoTarget;
+use agencysh_runtime::run_target::RunTarget;
 use serde_json::Value;
 
 /// Sends requests to the target of a session from any thread. It neither disturbs a running script nor starts servers.
 #[derive(Clone)]
 pub(crate) struct TargetProbe {
-    agency: Arc<AgencyTarget>,
-    arango: Arc<ArangoTarget>,
-    clusters: Arc<Clusters>,
+    target: Arc<RunTarget>,
     /// The control of the session's runs.
     control: RunControl,
     may_connect: bool,
@@ -26,9 +22,7 @@ pub(crate) struct TargetProbe {
 impl TargetProbe {
     pub(crate) fn new(context: &NativeContext, may_connect: bool) -> Self {
         Self {
-            agency: context.extension(),
-            arango: context.extension(),
-            clusters: context.extension(),
+            target: Arc::clone(&context.target),
             control: context.control.clone(),
             may_connect,
         }
@@ -37,9 +31,7 @@ impl TargetProbe {
     /// Returns a probe that has no target, and so sends nothing.
     pub(crate) fn without_target(&self) -> Self {
         Self {
-            agency: Arc::default(),
-            arango: Arc::default(),
-            clusters: Arc::default(),
+            target: Arc::default(),
             control: self.control.clone(),
             may_connect: false,
         }
@@ -47,10 +39,10 @@ impl TargetProbe {
 
     /// Returns a client of the agency with this timeout; `None` if there is no agency, or it has not been started.
     pub(crate) fn client(&self, timeout: Duration) -> Option<AgencyClient> {
-        let client = match self.agency.existing_client() {
+        let client = match self.target.agency.existing_client() {
             Some(client) => client,
             // Scripts get this client too. It needs their `RunControl`, or Ctrl-C would not stop their requests.
-            None if self.is_running() => self.agency.client(&self.control).ok()??,
+            None if self.is_running() => self.target.agency.client(&self.control).ok()??,
             None => return None,
         };
         Some(client.probe(timeout))
@@ -67,20 +59,25 @@ impl TargetProbe {
         if self.may_connect {
             return true;
         }
-        self.arango.existing().is_some() && !self.arango.has_reconnected()
+        self.target.connections.existing().is_some() && self.reconnected().is_none()
     }
 
     /// Returns the connection of `arango` and `db`; `None` if there is no server, or it has not been started.
     pub(crate) fn connection(&self) -> Option<Arc<Connection>> {
-        match self.arango.existing() {
-            None if self.may_connect => self.arango.current(&self.control).ok(),
+        match self.target.connections.existing() {
+            None if self.may_connect => self.target.connections.current(&self.control).ok(),
             existing => existing,
         }
     }
 
-    /// Returns whether a script has connected `arango` and `db` to a server of its own choice.
-    pub(crate) fn has_reconnected(&self) -> bool {
-        self.arango.has_reconnected()
+    /// Returns the connection of `arango` and `db` if a script has chosen it.
+    pub(crate) fn reconnected(&self) -> Option<Arc<Connection>> {
+        self.target.connections.reconnected()
+    }
+
+    /// Returns whether both probes belong to the same host.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.target, &other.target)
     }
 
     /// Returns the body of the response to `GET path` on [`Self::connection`], if there is one in time.
@@ -95,7 +92,7 @@ impl TargetProbe {
 
     /// Returns the names that the session's own cluster has for its servers, such as `dbserver1`.
     pub(crate) fn server_names(&self, timeout: Duration) -> Vec<String> {
-        let Ok(cluster) = self.clusters.current() else {
+        let Ok(cluster) = self.target.clusters.current() else {
             return Vec::new();
         };
         // A cluster starts on first use, and a probe must not start it.

@@ -3,16 +3,13 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
+use agencysh_client::connection::{ConnectionOptions, SYSTEM_DATABASE, SharedConnectionSettings};
 use agencysh_client::http::{Endpoint, Routing};
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions};
 use agencysh_cluster::{BackendKind, Cluster, ClusterError, LaunchOptions};
 use agencysh_control::{Environment, RunControl};
-use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::cluster::FoundCluster;
-use agencysh_natives::cluster::arango::ArangoTarget;
-use agencysh_natives::cluster::target::TargetSettings;
 use agencysh_natives::{NativeContextBuilder, NativeError, cluster_error};
+use agencysh_runtime::run_target::{Connections, FoundCluster, RunTarget, TargetAgency, TargetSettings};
 use agencysh_store::ErrorCode;
 
 use super::backends::{self, Emulator};
@@ -134,49 +131,71 @@ impl Target {
         }
     }
 
-    /// Makes the target available to scripts.
-    ///
-    /// Built-in functions find it in extensions of their context: `TargetSettings` has the client options, `Clusters`
-    /// the cluster, `AgencyTarget` the agency client, and `ArangoTarget` the connection of `arango`. The last two
-    /// connect on first use.
-    pub(super) fn register(
+    /// Returns the target for the run of `context`. It connects on first use.
+    pub(super) fn for_run(
         self,
-        context: NativeContextBuilder,
-        settings: SharedTargetSettings,
-    ) -> Result<NativeContextBuilder, HostError> {
-        let context = context.extension(Arc::new(self.client_settings(&settings)?));
-        let context = self.register_attached_clusters(context, &settings);
+        context: &NativeContextBuilder,
+        settings: &SharedTargetSettings,
+    ) -> Result<RunTarget, HostError> {
+        let no_servers = RunTarget {
+            settings: self.client_settings(settings)?,
+            clusters: settings.clusters_of_run(None, context),
+            connections: Connections::none(settings.connection_settings()),
+            ..RunTarget::default()
+        };
 
-        Ok(match self {
-            Self::None => {
-                let arango = ArangoTarget::none(settings.connection_settings());
-                context.extension(Arc::new(arango))
-            }
+        let cluster = match self {
+            Self::None => return Ok(no_servers),
             Self::Invalid(error) => return Err(error),
             Self::Missing(message) => {
-                let arango = ArangoTarget::missing(message.clone(), settings.connection_settings());
-                let fail = move |_: &_| {
-                    Err(NativeError::arango(
-                        "agency.no_target",
-                        ErrorCode::SimpleClientCouldNotConnect,
-                        message.clone(),
-                    ))
-                };
-                context
-                    .extension(Arc::new(arango))
-                    .extension(Arc::new(AgencyTarget::lazy(Arc::new(fail))))
+                let connections = Connections::missing(message.clone(), settings.connection_settings());
+                let code = ErrorCode::SimpleClientCouldNotConnect;
+                let fail = move |_: &_| Err(NativeError::arango("agency.no_target", code, message.clone()));
+                return Ok(RunTarget {
+                    agency: TargetAgency::lazy(Arc::new(fail)),
+                    connections,
+                    ..no_servers
+                });
             }
-            Self::Running { agency, frontend, .. } => register_running(context, &settings, *agency, frontend),
-            Self::Launched(options) => {
-                #[expect(clippy::disallowed_methods, reason = "the options are those of the host")]
-                let cluster = settings.create_cluster(*options, settings.on_start.clone(), &context.control)?;
-                register_cluster(context, settings, cluster)
+            Self::Running {
+                agency,
+                frontend,
+                topology,
+                cluster,
+            } => {
+                let found = cluster.unwrap_or_default();
+                let attach = |file| clusters::of_topology(file, &agency, &found, settings, &context.control);
+                let listed = topology.as_deref().and_then(attach);
+                return Ok(RunTarget {
+                    clusters: settings.clusters_of_run(listed, context).sharing(found),
+                    connections: running_connections(settings, &agency, frontend),
+                    agency: running_agency(settings, *agency),
+                    ..no_servers
+                });
             }
+            #[expect(clippy::disallowed_methods, reason = "the options are those of the host")]
+            Self::Launched(options) => settings.create_cluster(*options, settings.on_start.clone(), &context.control)?,
             Self::Shared(cluster) => {
                 let cluster = cluster.with_control(context.control.clone());
                 cluster.backend().add_host_log(settings.log_queue.clone());
-                register_cluster(context, settings, cluster)
+                cluster
             }
+        };
+
+        let first_connection = {
+            let cluster = cluster.borrowed();
+            move |_: &_| first_server(&cluster).map_err(cluster_error)
+        };
+        let agency = {
+            let cluster = cluster.borrowed();
+            move |_: &_| cluster.agency().map_err(cluster_error)
+        };
+        let database = settings.database.as_deref().unwrap_or(SYSTEM_DATABASE).to_owned();
+        Ok(RunTarget {
+            agency: TargetAgency::lazy(Arc::new(agency)),
+            connections: Connections::lazy(Arc::new(first_connection), database, settings.connection_settings()),
+            clusters: settings.clusters_of_run(Some(cluster), context),
+            ..no_servers
         })
     }
 
@@ -214,30 +233,6 @@ impl Target {
         }
         Ok(own)
     }
-
-    /// Adds `Clusters` for a target that is not a cluster itself. For the others, `register_cluster` does that.
-    fn register_attached_clusters(
-        &self,
-        context: NativeContextBuilder,
-        settings: &SharedTargetSettings,
-    ) -> NativeContextBuilder {
-        let clusters = match self {
-            Self::Running {
-                topology,
-                agency,
-                cluster,
-                ..
-            } => {
-                let found = cluster.clone().unwrap_or_default();
-                let attach = |file| clusters::of_topology(file, agency, &found, settings, &context.control);
-                let current = topology.as_deref().and_then(attach);
-                settings.clusters_of_run(current, &context).sharing(found)
-            }
-            Self::None | Self::Missing(_) | Self::Invalid(_) => settings.clusters_of_run(None, &context),
-            Self::Launched(_) | Self::Shared(_) => return context,
-        };
-        context.extension(Arc::new(clusters))
-    }
 }
 
 /// The first server of `arango` among running servers.
@@ -252,7 +247,7 @@ pub enum Frontend {
 }
 
 /// Returns the first connection of `arango` to running servers.
-pub(super) fn first_connection(agency: &ClientOptions, frontend: Frontend) -> Option<ConnectionOptions> {
+fn first_connection(agency: &ClientOptions, frontend: Frontend) -> Option<ConnectionOptions> {
     let endpoint = match frontend {
         Frontend::FirstEndpoint => agency.endpoints.first()?.clone(),
         Frontend::Coordinator(endpoint) => endpoint,
@@ -267,44 +262,37 @@ pub(super) fn first_connection(agency: &ClientOptions, frontend: Frontend) -> Op
     })
 }
 
-/// Makes running servers available to scripts.
-fn register_running(
-    context: NativeContextBuilder,
-    settings: &SharedTargetSettings,
-    options: ClientOptions,
-    frontend: Frontend,
-) -> NativeContextBuilder {
-    let connect_timeout = options.connect_timeout;
+/// The connections of `arango` for running servers.
+fn running_connections(settings: &SharedTargetSettings, options: &ClientOptions, frontend: Frontend) -> Connections {
     let shared = SharedConnectionSettings {
-        connect_timeout,
+        connect_timeout: options.connect_timeout,
         ..settings.connection_settings()
     };
-    let arango = match first_connection(&options, frontend) {
-        Some(connection) => {
-            let connection = settings.with_database(connection);
-            let database = connection.database.clone();
-            let options = options.clone();
-            let connector = Arc::new(move |control: &RunControl| {
-                if options.endpoints.len() > 1 {
-                    checked_client(&options, control)?;
-                }
-                Ok(connection.clone())
-            });
-            ArangoTarget::lazy(connector, Some(database), shared)
-        }
-        None => ArangoTarget::none(shared),
+    let Some(connection) = first_connection(options, frontend) else {
+        return Connections::none(shared);
     };
 
-    let on_start = settings.on_start.clone();
+    let connection = settings.with_database(connection);
+    let database = connection.database.clone();
+    let options = options.clone();
     let connector = move |control: &RunControl| {
+        if options.endpoints.len() > 1 {
+            checked_client(&options, control)?;
+        }
+        Ok(connection.clone())
+    };
+    Connections::lazy(Arc::new(connector), database, shared)
+}
+
+/// The agency of running servers.
+fn running_agency(settings: &SharedTargetSettings, options: ClientOptions) -> TargetAgency {
+    let on_start = settings.on_start.clone();
+    TargetAgency::lazy(Arc::new(move |control: &RunControl| {
         if let Some(on_start) = &on_start {
             on_start();
         }
         checked_client(&options, control)
-    };
-    context
-        .extension(Arc::new(AgencyTarget::lazy(Arc::new(connector))))
-        .extension(Arc::new(arango))
+    }))
 }
 
 /// A client of running servers, unless their endpoints belong to different clusters.
@@ -312,28 +300,6 @@ fn checked_client(options: &ClientOptions, control: &RunControl) -> Result<Agenc
     let client = AgencyClient::new(options.clone(), control.clone())?;
     client.check_endpoints()?;
     Ok(client)
-}
-
-/// Registers a cluster as the target. It shares the `RunControl` of the run.
-fn register_cluster(
-    context: NativeContextBuilder,
-    settings: SharedTargetSettings,
-    cluster: Cluster,
-) -> NativeContextBuilder {
-    let shared = settings.connection_settings();
-    let clusters = settings.clusters_of_run(Some(cluster.clone()), &context);
-    let cluster = cluster.borrowed();
-    let first_connection = {
-        let cluster = cluster.clone();
-        move |_: &_| first_server(&cluster).map_err(cluster_error)
-    };
-    let connector = Arc::new(move |_: &_| cluster.agency().map_err(cluster_error));
-    let arango = ArangoTarget::lazy(Arc::new(first_connection), settings.database, shared);
-
-    context
-        .extension(Arc::new(AgencyTarget::lazy(connector)))
-        .extension(Arc::new(arango))
-        .extension(Arc::new(clusters))
 }
 
 /// The connection to the [frontend](Cluster::frontend).

@@ -9,7 +9,7 @@ use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientError, ClientOptions};
 use agencysh_control::RunControl;
 use agencysh_natives::NativeContext;
-use agencysh_natives::agency::AgencyTarget;
+use agencysh_runtime::run_target::{RunTarget, TargetAgency};
 use agencysh_test_support::engine::register;
 use rhai::{Dynamic, Engine};
 use serde_json::{Value, json};
@@ -260,9 +260,13 @@ fn watch_returns_the_current_value_and_each_change() {
 #[test]
 fn scripts_access_the_agency_with_methods() {
     let client = start();
-    let target = AgencyTarget::lazy(Arc::new(move |_| Ok(client.clone())));
+    let mut context = NativeContext::builder();
+    context.target = Arc::new(RunTarget {
+        agency: TargetAgency::lazy(Arc::new(move |_| Ok(client.clone()))),
+        ..RunTarget::default()
+    });
     let mut engine = Engine::new();
-    register(&mut engine, NativeContext::builder().extension(Arc::new(target)));
+    register(&mut engine, context);
 
     let script = r#"
         let a = agency::current();

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, ClusterError, Role, ServerWatch, State};
-use agencysh_natives::cluster::Clusters;
+use agencysh_runtime::run_target::Clusters;
 use agencysh_natives::cluster_error;
 use agencysh_runtime::Permission;
 use agencysh_runtime::script::ScriptError;
@@ -124,7 +124,7 @@ impl TestHost {
     }
 
     fn own_cluster(&self) -> Option<Cluster> {
-        self.context().extension::<Clusters>().current().ok().cloned()
+        self.context().target.clusters.current().ok().cloned()
     }
 }
 

@@ -6,7 +6,7 @@
 use std::path::Path;
 use std::rc::Rc;
 
-use agencysh_natives::cluster::activity::Activity;
+use agencysh_natives::activity::Activity;
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::{Location, ScriptError};
 

@@ -1,6 +1,6 @@
 //! Tests that end without an error, but have not checked what they seem to check.
 
-use agencysh_natives::testing::unused_function;
+use agencysh_natives::errors::unused_function;
 use agencysh_runtime::script::ScriptError;
 use rhai::Dynamic;
 

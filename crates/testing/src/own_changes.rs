@@ -11,7 +11,7 @@ use agencysh_client::AgencyClient;
 use agencysh_client::http::{AfterRequest, Endpoint, Request, RequestOutcome, add_request_observer};
 use agencysh_cluster::{BackendKind, Cluster, Server};
 use agencysh_model::paths;
-use agencysh_natives::cluster::activity::DisturbedServers;
+use agencysh_natives::activity::DisturbedServers;
 use agencysh_os::lock;
 use agencysh_store::overlap;
 use serde_json::Value;

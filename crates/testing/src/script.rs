@@ -7,7 +7,6 @@ use std::collections::HashMap;
 use std::path::Path;
 
 use agencysh_js::loader::frameworks;
-use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_natives::testing::test::{LoadPhase, TEST_HOOKS};
 use agencysh_runtime::library::{self, Catalogue};
 use agencysh_runtime::random::seed_generator;
@@ -147,11 +146,6 @@ impl TestScript {
                         .map_err(|error| error_at(function.location.clone(), &error.to_string()))?;
                 }
                 _ => {}
-            }
-            // This host is dropped, so the tests would run on the given servers after all.
-            if hosts.shares_servers() && host.context().extension::<ArangoTarget>().has_reconnected() {
-                let problem = "a reconnect in this function does not apply to the tests; make that server the target";
-                return Err(error_at(function.location.clone(), problem));
             }
         }
 

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use agencysh_cluster::{Cluster, ServerWatch};
-use agencysh_natives::cluster::Clusters;
+use agencysh_runtime::run_target::Clusters;
 use agencysh_natives::testing::test::requests::{self, ExpectedFailure};
 use agencysh_natives::testing::test::sequence::{self, TestStep};
 use agencysh_natives::testing::test::{SKIPPED_KIND, TestSuite};

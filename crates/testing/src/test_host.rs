@@ -13,7 +13,6 @@ use std::sync::Arc;
 
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
 use agencysh_control::Stop;
-use agencysh_natives::cluster::Clusters;
 use agencysh_natives::testing::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestRegistry, TestSuite, failure_order};
 use agencysh_runtime::Permission;
 use agencysh_runtime::failures::{Failures, RecordedFailure};
@@ -200,8 +199,7 @@ impl TestHost {
 
     /// The target's cluster, and the clusters that the file has launched.
     pub(crate) fn clusters(&self) -> Vec<Cluster> {
-        self.context()
-            .extension::<Clusters>()
+        self.context().target.clusters
             .started_clusters()
             .iter()
             .map(detached)

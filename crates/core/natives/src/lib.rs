@@ -1,17 +1,19 @@
 //! The built-in functions: they convert arguments, call the crates below this one, and convert the result.
 //!
-//! | Folder | Namespaces |
+//! | Module | Namespaces |
 //! |---|---|
-//! | [`system`] | arangosh's `SYS_*` functions: `fs`, `http`, `net`, `process`, `env`, `term`, `log`, |
-//! | | `time`, `wait`, `random`, `crypto`, `jwt` |
-//! | [`agency`] | `agency`, `model`, `dump` |
-//! | [`cluster`] | `cluster`, `server`, `shard`, `arango`, `writer` |
-//! | `data` | `json`, `vpack`, `regex`, `cell` |
+//! | [`handle`] | none: what all handles share, such as servers and replicated logs |
 //! | [`task`] | `task` |
 //! | [`testing`] | `assert`, `test` |
+//! | [`agency`] | `agency`, `model` |
+//! | [`cluster`] | `cluster`, `server`, `shard`, `arango`, `writer`, `dump` |
+//! | [`system`] | arangosh's `SYS_*` functions: `fs`, `http`, `net`, `process`, `env`, `term`, `log`, |
+//! | | `time`, `wait`, `random`, `crypto`, `jwt` |
+//! | `data` | `json`, `vpack`, `regex`, `cell` |
 //! | [`errors`] | `errors`; also the report of an uncaught error |
-//! | [`handle`] | none: what all handles share, such as servers and replicated logs |
 //! | [`reference`](mod@reference) | none: arangosh's names, and the permissions that functions need |
+//!
+//! Each uses only those below it, and the single files beside them, which use no other module.
 //!
 //! In these, each namespace is a file or directory with a module `#[natives("…")]`, listed in [`LIBRARY`]. Functions
 //! reach the [`NativeContext`] of their run through the engine's tag, so that several hosts in a process are
@@ -20,21 +22,26 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
+pub mod activity;
+mod advice;
 pub mod agency;
 pub mod cluster;
+pub mod connection_settings;
 mod data;
 pub mod errors;
 pub mod handle;
+mod handle_trait;
 pub mod reference;
 pub mod system;
 pub mod task;
+mod test_registry;
 pub mod testing;
 
 use system::env::EnvironmentVariables;
 use system::fs::{io_error, with_errno};
 
-pub use agency::advice::{AdvisedOptions, advice_target, dump_advice_target, input_word};
-pub use agency::dump::note_gaps;
+pub use advice::{AdvisedOptions, advice_target, dump_advice_target, input_word};
+pub use cluster::dump::note_gaps;
 pub use agency::model::Model;
 pub use agency::model::apply::refusal_error;
 pub use agency::model::source::{TargetOption, is_dump_name, open_source};
@@ -43,16 +50,16 @@ pub use agencysh_runtime::tree::{of_tree, open_tree};
 pub use agencysh_runtime::{
     CallOptions, DataHandle, ErrorCode, ErrorName, FinalSymlink, Invocation, LargeInteger, NativeContext,
     NativeContextBuilder, NativeError, NativeResult, OutputSink, Permission, PermissionError, Permissions, call,
-    causes, check_variable, compact, from_json, into_plain, pretty, to_json, to_plain, with_causes,
+    causes, check_variable, cluster_error, compact, dump_error, source_error, from_json, into_plain, pretty, to_json, to_plain, with_causes,
 };
-pub use data::cell::{cell_content, cell_identity};
 pub use data::json::to_yaml;
 pub use data::table::table;
 pub use errors::FailureNotes;
-pub use errors::conversion::{cluster_error, dump_error, source_error};
 pub use reference::required_permissions::{RequiredPermissions, required_permissions};
-pub use system::process::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_scripts, kill_children};
+pub use system::process::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_scripts, inherit_processes};
 pub use system::term::next_line;
+pub use system::wait::within_timeout;
+pub use testing::kill_children;
 
 use std::any::TypeId;
 use std::sync::LazyLock;
@@ -69,8 +76,8 @@ pub static LIBRARY: Library = Library {
         agency::reading::natives::FUNCTIONS,
         agency::watching::natives::FUNCTIONS,
         agency::writing::natives::FUNCTIONS,
-        agency::dump::natives::FUNCTIONS,
-        agency::dump::create::natives::FUNCTIONS,
+        cluster::dump::natives::FUNCTIONS,
+        cluster::dump::create::natives::FUNCTIONS,
         agency::model::apply::natives::FUNCTIONS,
         agency::model::queries::natives::FUNCTIONS,
         agency::model::read::natives::FUNCTIONS,
@@ -92,6 +99,7 @@ pub static LIBRARY: Library = Library {
         cluster::writer::natives::FUNCTIONS,
         data::cell::natives::FUNCTIONS,
         data::json::natives::FUNCTIONS,
+        system::fs::json_files::natives::FUNCTIONS,
         data::regex::natives::FUNCTIONS,
         data::vpack::natives::FUNCTIONS,
         errors::natives::FUNCTIONS,

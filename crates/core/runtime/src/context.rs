@@ -21,6 +21,7 @@ use crate::link::Linker;
 use crate::lock;
 use crate::log::{LogLevels, log_on_this_thread};
 use crate::script::resolver::Resolver;
+use crate::run_target::RunTarget;
 
 /// Receives the output of `print` and `term::write`, including newlines.
 pub type OutputSink = Arc<dyn Fn(&str) + Send + Sync>;
@@ -43,6 +44,8 @@ pub struct NativeContext {
     pub catalogue: &'static Catalogue,
     /// The deadlines, the interrupt and the environment of the run.
     pub control: RunControl,
+    /// Where the run acts.
+    pub target: Arc<RunTarget>,
     /// Allows escape sequences in the output; scripts can change it.
     pub color: Mutex<bool>,
     /// Makes `print` format values on several lines; scripts can change it.
@@ -176,6 +179,12 @@ impl NativeContext {
         extensions.push(Arc::clone(&state) as Arc<dyn std::any::Any + Send + Sync>);
         state
     }
+
+    /// Uses the state `T` of another run from now on.
+    pub fn share_extension<T: Default + Send + Sync + 'static>(&self, other: &Self) {
+        let shared = other.extension::<T>();
+        lock(&self.extensions).insert(0, shared);
+    }
 }
 
 /// Builder of a [`NativeContext`].
@@ -185,6 +194,8 @@ pub struct NativeContextBuilder {
     pub catalogue: &'static Catalogue,
     /// See [`NativeContext::control`].
     pub control: RunControl,
+    /// See [`NativeContext::target`].
+    pub target: Arc<RunTarget>,
     /// Script and arguments; see also [`NativeContext::set_invocation`].
     pub invocation: Invocation,
     /// Allows escape sequences in the output.
@@ -253,6 +264,7 @@ impl NativeContextBuilder {
             serves_foreign_engine: false.into(),
             catalogue: self.catalogue,
             control: self.control,
+            target: self.target,
             color: Mutex::new(self.color),
             pretty: Mutex::new(self.pretty),
             is_arangosh: self.is_arangosh,

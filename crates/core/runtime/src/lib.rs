@@ -11,6 +11,7 @@
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`options`], [`convert`], [`dispatch`] | arguments, options, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
+//! | [`run_target`] | where a run acts: its target, and the current connection |
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`overrides`] | additions to Rhai's functions, and replacements for them |
 //! | [`tree`], [`missing_key`] | read-only views of large JSON; the error of a key that a map or a tree lacks |
@@ -49,6 +50,7 @@ macro_rules! ensure {
 
 pub mod argument;
 mod client_error;
+mod cluster_error;
 mod context;
 pub mod convert;
 mod data_handle;
@@ -79,6 +81,7 @@ pub mod printing;
 pub mod random;
 pub mod reference;
 pub mod rewrite;
+pub mod run_target;
 pub mod script;
 mod script_error;
 pub mod source;
@@ -95,6 +98,7 @@ use argument::type_with_article;
 pub use agencysh_os::lock;
 pub use agencysh_os::{causes, with_causes};
 pub use agencysh_store::ErrorCode;
+pub use cluster_error::{cluster_error, dump_error, source_error};
 pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, stop_error};
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};

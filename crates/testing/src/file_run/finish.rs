@@ -5,7 +5,6 @@
 //! that what its sanitizers report at exit still counts for this file.
 
 use agencysh_cluster::ServerWatch;
-use agencysh_natives::cluster::arango::ArangoTarget;
 use agencysh_natives::{ScriptOwner, kill_children, with_causes};
 
 use super::{FileHost, FileRun};
@@ -26,7 +25,7 @@ fn has_new_faults(host: &FileHost<'_>) -> bool {
 impl FileRun<'_> {
     /// Reports what the tests have left behind, and then keeps, passes on or stops the cluster.
     pub(super) fn finish_host(&mut self, host: &mut FileHost<'_>) {
-        self.excursion = host.context().extension::<ArangoTarget>().excursion();
+        self.is_in_doubt = host.context().target.connections.is_in_doubt();
         self.report_other_processes(host);
         let left_behind = self.check_leftovers(host);
         self.result.failures.extend(left_behind);

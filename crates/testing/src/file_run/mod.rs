@@ -72,8 +72,8 @@ pub(crate) struct FileRun<'a> {
     known_suites: Option<usize>,
     /// The messages about outdated translations that have been reported.
     outdated_translations: BTreeSet<String>,
-    /// The other cluster to which a test of the previous host has turned.
-    excursion: Option<String>,
+    /// Whether the previous host has given up its connection. A new one would be back on the target.
+    is_in_doubt: bool,
 }
 
 impl<'a> FileRun<'a> {
@@ -95,7 +95,7 @@ impl<'a> FileRun<'a> {
             options_host: None,
             known_suites: Some(0),
             outdated_translations: BTreeSet::new(),
-            excursion: None,
+            is_in_doubt: false,
         }
     }
 
@@ -341,12 +341,6 @@ impl<'a> FileRun<'a> {
     fn skip_reason(&self) -> Option<String> {
         if self.is_kept {
             return Some(CLUSTER_KEPT.to_owned());
-        }
-        // A new host would be back on the target.
-        if let Some(url) = &self.excursion {
-            return Some(format!(
-                "an earlier test, hook or statement has turned to '{url}', which may be another cluster"
-            ));
         }
         self.runner.skip_reason()
     }

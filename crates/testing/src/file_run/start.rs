@@ -5,7 +5,7 @@
 
 use std::collections::HashSet;
 
-use agencysh_natives::cluster::activity::Activity;
+use agencysh_natives::activity::Activity;
 use agencysh_natives::testing::test::{LoadPhase, SKIPPED_KIND};
 use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::ScriptError;
@@ -41,6 +41,9 @@ impl<'a> FileRun<'a> {
             OwnChanges::observe(&host);
         }
         let cluster = ClusterRecord::start(&host, script, self.runner.hosts, settings);
+        if self.is_in_doubt {
+            agencysh_runtime::run_target::rules::begin_in_doubt(host.context());
+        }
         Ok(FileHost {
             test_host: host,
             path: &self.file.path,

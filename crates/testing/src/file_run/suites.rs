@@ -67,7 +67,7 @@ impl<'a> FileRun<'a> {
             unsupported,
         };
         with_named_stream(&context, &stream, || {
-            sequence::run_suite(&context, &mut suite, tests.len())
+            sequence::run_suite(&mut suite, tests.len())
         })
     }
 

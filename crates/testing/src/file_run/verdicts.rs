@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use agencysh_natives::FailureNotes;
-use agencysh_natives::cluster::Clusters;
+use agencysh_runtime::run_target::Clusters;
 use agencysh_runtime::script::ScriptError;
 
 use super::{FileHost, FileRun};

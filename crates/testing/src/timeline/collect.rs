@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 use agencysh_client::http::{LostResponse, RequestOutcome, RequestRecord};
 use agencysh_control::Task;
 use agencysh_model::Revision;
-use agencysh_natives::cluster::activity::{Activity, NotableRequest, RecordedStep};
+use agencysh_natives::activity::{Activity, NotableRequest, RecordedStep};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::{Location, ScriptError};
 use agencysh_runtime::source::Sources;

@@ -1,7 +1,7 @@
 //! A timeline as JSON.
 
 use agencysh_cluster::{Action, Fault};
-use agencysh_natives::cluster::activity::ClusterChange;
+use agencysh_natives::activity::ClusterChange;
 use serde_json::{Value, json};
 
 use super::{EntryKind, TestRequest, TimelineEntry};

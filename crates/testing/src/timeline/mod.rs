@@ -22,7 +22,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use agencysh_client::http::{LostResponse, RequestOutcome};
-use agencysh_natives::cluster::activity::ClusterChange;
+use agencysh_natives::activity::ClusterChange;
 
 pub(crate) use collect::TestStart;
 pub use elections::FailedElection;

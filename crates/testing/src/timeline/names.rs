@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use agencysh_cluster::Server;
 use agencysh_doctor::Event;
 use agencysh_model::{Revision, Tree, paths};
-use agencysh_natives::cluster::activity::ClusterChange;
+use agencysh_natives::activity::ClusterChange;
 
 use crate::cluster_checks::PROBE_TIMEOUT;
 use crate::test_host::TestHost;

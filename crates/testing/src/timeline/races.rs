@@ -10,7 +10,7 @@ use agencysh_client::is_type_check;
 use agencysh_control::Task;
 use agencysh_logging::secrets::mask;
 use agencysh_model::Revision;
-use agencysh_natives::cluster::activity::{NotableRequest, RecordedStep};
+use agencysh_natives::activity::{NotableRequest, RecordedStep};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::Sources;

@@ -295,7 +295,7 @@ mod tests {
     use std::time::Duration;
 
     use agencysh_cluster::{Action, Fault};
-    use agencysh_natives::cluster::activity::ClusterChange;
+    use agencysh_natives::activity::ClusterChange;
 
     use super::*;
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use agencysh_client::http::RequestOutcome;
 use agencysh_cluster::{Action, Fault};
-use agencysh_natives::cluster::activity::ClusterChange;
+use agencysh_natives::activity::ClusterChange;
 use agencysh_runtime::ErrorCode;
 use agencysh_runtime::printing::escape_control_characters;
 

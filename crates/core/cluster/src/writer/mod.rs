@@ -258,7 +258,6 @@ impl Documents {
 pub struct Writer {
     /// `DATABASE/COLLECTION`
     name: String,
-    server_url: String,
     documents: Documents,
     http: HttpClient,
     started: Instant,
@@ -268,11 +267,6 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// The URL of the server with which it has been started.
-    pub fn server_url(&self) -> &str {
-        &self.server_url
-    }
-
     /// Starts to write with the credentials of a connection, in the environment of `control`.
     ///
     /// # Errors
@@ -281,7 +275,6 @@ impl Writer {
         let started = control.environment().now();
         let writer = Self {
             name: format!("{}/{}", options.database, options.collection),
-            server_url: connection.endpoint().url(),
             documents: Documents::new(connection, &options),
             http: connection.http.clone(),
             started,

@@ -13,7 +13,7 @@ use super::reading::{WITH_HIDDEN_KEYS, note_if_secret};
 use super::{During, to_int, within_timeout};
 use crate::errors::caught::CaughtError;
 use crate::system::wait::without_values;
-use crate::testing::unused_function;
+use crate::errors::unused_function;
 
 /// A predicate that has to hold for the values that match an absolute pattern.
 struct Invariant<'a> {

@@ -6,11 +6,9 @@
 //!
 //! `connect` creates the client; `reading`, `writing`, `watching` and `invariant` have the methods.
 //!
-//! Two further namespaces read the agency's tree: `model` is the typed view of it, and `dump` archives it.
+//! The namespace `model` is the typed view of the agency's tree.
 
-pub(crate) mod advice;
 mod connect;
-pub(crate) mod dump;
 pub mod invariant;
 pub(crate) mod model;
 pub mod reading;
@@ -21,15 +19,15 @@ use agencysh_client::{AgencyClient, AgencyRequest, MAX_RESPONSE_DEPTH};
 use agencysh_runtime::JsonParser;
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::run_target::current_client;
 use agencysh_store::absolute_path;
 use serde_json::Value;
 
-use crate::cluster::{Clusters, ServerHandle, identifier};
-use crate::handle::Handle;
+use crate::cluster::{ServerHandle, agent_handles, identifier};
+use crate::handle_trait::Handle;
 use crate::system::http::response::text_response;
 use crate::system::http::{new_request, set_body};
-
-pub use connect::{AgencyConnector, AgencyTarget, current_client, target_client};
+use crate::system::wait::within_timeout;
 
 /// Adds the requested agency operation to the context of an error.
 trait During<T> {
@@ -57,23 +55,13 @@ fn agent_id(ctx: &Call, agency: &AgencyClient, agent: &Dynamic) -> Result<String
     }
 
     let ids: Vec<String> = agency.agents()?.into_iter().map(|agent| agent.id).collect();
-    let agents = Clusters::agents(Run::of(ctx)?.as_ref(), agency, &ids)?;
+    let agents = agent_handles(Run::of(ctx)?.as_ref(), agency, &ids)?;
     for (agent, id) in agents.iter().zip(ids) {
         if agent.has_any_name(&[&name])? {
             return Ok(id);
         }
     }
     Ok(name)
-}
-
-/// Runs an operation within the option `timeout`, which may also be longer than the client's own.
-pub fn within_timeout<T>(
-    agency: &AgencyClient,
-    options: &CallOptions,
-    operation: impl FnOnce(&AgencyClient) -> Result<T>,
-) -> Result<T> {
-    let timeout = options.timeout()?.unwrap_or(agency.timeout());
-    options.within_timeout(agency.control(), || operation(&agency.clone().with_timeout(timeout)))
 }
 
 /// Treats a map in the position of the optional agent as the options, as in `agency::config(#{ timeout: 5 })`.
@@ -224,7 +212,7 @@ pub mod natives {
         within_timeout(agency, &options, |agency| {
             let id = agency.leader()?.id;
             // There is exactly one handle for each id.
-            Ok(Clusters::agents(run, agency, &[id])?.remove(0))
+            Ok(agent_handles(run, agency, &[id])?.remove(0))
         })
     }
 
@@ -243,7 +231,7 @@ pub mod natives {
     fn agents(run: &Run, agency: &mut Agency, options: CallOptions) -> Result<Array> {
         within_timeout(agency, &options, |agency| {
             let ids: Vec<String> = agency.agents()?.into_iter().map(|agent| agent.id).collect();
-            let agents = Clusters::agents(run, agency, &ids)?;
+            let agents = agent_handles(run, agency, &ids)?;
             Ok(agents.into_iter().map(Dynamic::from).collect())
         })
     }

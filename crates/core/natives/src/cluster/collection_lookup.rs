@@ -8,9 +8,9 @@ use std::sync::Mutex;
 
 use agencysh_client::AgencyClient;
 use agencysh_model::{Collection, Scope, paths};
+use agencysh_client::connection::SYSTEM_DATABASE;
 use agencysh_runtime::prelude::*;
 
-use super::arango::ArangoTarget;
 use super::shard::{shard_handle, unknown_shard};
 use super::{Cluster, Shard};
 use crate::cluster_error;
@@ -68,7 +68,7 @@ pub(super) fn shards_of(
     collection: &str,
     database: Option<&str>,
 ) -> Result<Vec<Shard>> {
-    let current = run.extension::<ArangoTarget>().database();
+    let current = run.target.connections.database().unwrap_or_else(|| SYSTEM_DATABASE.to_owned());
     // Neither name can have a slash.
     let (database, collection) = match (database, collection.split_once('/')) {
         (None, Some(names)) => names,

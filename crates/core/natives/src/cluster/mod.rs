@@ -1,21 +1,19 @@
 //! `cluster`: the cluster that a run was started with, and clusters that its scripts launch or adopt.
 //!
-//! * `handles`: the values that scripts hold, and the clusters of a run
-//! * `activity`: what a test does to its clusters, for its timeline
+//! * `handles`: the values that scripts hold
 //! * `properties`, `methods`, `server`, `shard`: members of these values
 //! * `collection_lookup`: finds the shards of a collection by its name
 //! * `snapshot`: a cluster as a map
 //! * `wait`: the waits of these values
 //! * `tools`: ArangoDB's client tools
 //!
-//! Two further namespaces work with a cluster's data: [`arango`] sends requests to the current server, and `writer`
-//! writes documents in the background. [`target`] and [`connection_settings`] decide which credentials a client gets.
+//! Three further namespaces work with a cluster: [`arango`] sends requests to the current server, `writer` writes
+//! documents in the background, and `dump` archives the state of the agents.
 
-pub mod activity;
 mod agent_signs;
 pub mod arango;
 mod collection_lookup;
-pub mod connection_settings;
+pub(crate) mod dump;
 mod handles;
 pub(crate) mod log_search;
 pub mod methods;
@@ -25,20 +23,22 @@ pub mod server;
 pub mod shard;
 mod snapshot;
 mod stall_search;
-pub mod target;
 pub mod tools;
 pub(crate) mod wait;
 pub(crate) mod writer;
 
+use agencysh_client::http::Endpoint;
 use agencysh_cluster::{Action, Cluster, Crash, Exit, Fault, Role, Server, State};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::run_target::{ClusterSource, Clusters, is_listed_by_target, rules};
 use properties::{crashes_json, exit_json, paths_json, port_of, status_json};
 use serde_json::Value;
 
-use crate::cluster::connection_settings::to_member;
+use crate::connection_settings::to_member;
 use crate::cluster_error;
 
-pub use handles::{ClusterLauncher, ClusterSource, Clusters, FoundCluster, ServerHandle, Shard};
+pub(crate) use handles::agent_handles;
+pub use handles::{ServerHandle, Shard};
 
 /// Reads an argument that is a `Server` or one of its names, as a string for [`Cluster::find`].
 pub(crate) fn identifier(server: &Dynamic) -> Result<String> {
@@ -105,7 +105,7 @@ pub mod natives {
             bail!("options must be a map");
         };
 
-        let cluster = run.extension::<Clusters>().launch(run, &options)?;
+        let cluster = run.target.clusters.launch(run, &options)?;
         // This starts the servers and waits for them.
         cluster.agency().map_err(cluster_error)?;
         Ok(cluster)
@@ -158,7 +158,7 @@ pub mod natives {
             }
         };
 
-        run.extension::<Clusters>().adopt(run, &source)
+        run.target.clusters.adopt(run, &source)
     }
 
     /// Returns the cluster that this run was started with.
@@ -177,7 +177,7 @@ pub mod natives {
     /// ```
     fn current(run: &Run) -> Result<Cluster> {
         run.control.check()?;
-        arango::TargetGuard::check(run)?;
+        rules::check_target(run)?;
         of_target(run)
     }
 
@@ -198,5 +198,18 @@ pub mod natives {
             .start_deferred_members(cluster.control())
             .map_err(cluster_error)?;
         Ok(cluster)
+    }
+
+    /// Returns whether the target has a server at the host and port of a URL or an endpoint.
+    ///
+    /// `cluster::has_address(address: string) -> boolean`
+    ///
+    /// Internal: arangosh's managers refuse the addresses of other clusters.
+    ///
+    /// ```rhai
+    /// assert(cluster::has_address(cluster::leader().url));
+    /// ```
+    fn has_address(run: &Run, address: &str) -> Result<bool> {
+        Ok(Endpoint::split_url(address).is_ok_and(|(server, _)| is_listed_by_target(run, &server)))
     }
 }

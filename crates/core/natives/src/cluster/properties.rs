@@ -15,7 +15,7 @@ use serde_json::{Map as JsonMap, Value};
 
 use super::{Cluster, Crash, Exit, Server, ServerHandle, Shard, State};
 use crate::cluster_error;
-use crate::handle::{Handle, HandleDeclaration};
+use crate::handle_trait::{Handle, HandleDeclaration};
 
 impl Handle for AgencyClient {
     const DECLARATION: HandleDeclaration = HandleDeclaration {

@@ -4,7 +4,7 @@ use std::fs::OpenOptions;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::time::Duration;
 
-use crate::cluster::activity::{Activity, ClusterChange};
+use crate::activity::{Activity, ClusterChange};
 use crate::cluster_error;
 use agencysh_model::{Scope, paths};
 use agencysh_runtime::argument;
@@ -13,7 +13,7 @@ use nix::sys::signal::Signal;
 
 use super::wait::{CheckResult, Observation, wait_from};
 use super::{Action, Role, ServerHandle, status_json};
-use crate::agency::within_timeout;
+use crate::system::wait::within_timeout;
 use crate::system::http::response::text_response;
 use crate::system::http::{new_request, set_body};
 use crate::system::wait::{Wait, WaitAttempt};

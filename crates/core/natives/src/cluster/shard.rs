@@ -7,7 +7,7 @@ use agencysh_runtime::prelude::*;
 use super::collection_lookup::collection_scope;
 use super::wait::{CheckResult, Observation, wait_for};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
-use crate::agency::within_timeout;
+use crate::system::wait::within_timeout;
 use crate::cluster_error;
 
 /// The error for a shard or a collection that is not in the Plan.

@@ -9,7 +9,6 @@ use agencysh_logging::secrets::{DATA_MASK, mask_json};
 use agencysh_runtime::prelude::*;
 use serde_json::{Value, json};
 
-use super::target::TargetSettings;
 use super::{Cluster, Role, Server, State, port_of};
 use crate::cluster_error;
 use crate::system::fs::path_string;
@@ -80,7 +79,7 @@ pub(super) fn snapshot(run: &Run, cluster: &Cluster, with_secrets: bool) -> Resu
     let mut snapshot = merge(own, &common);
     // Without the handle's own route, the same addresses may lead to another cluster.
     let route = backend.access().map_err(cluster_error)?.routing;
-    if route.is_custom() && route != run.extension::<TargetSettings>().route {
+    if route.is_custom() && route != run.target.settings.route {
         snapshot["connect_to"] = route.connect_to().iter().map(ToString::to_string).collect();
         if let Some(proxy) = route.proxy() {
             snapshot["proxy"] = proxy.to_string().into();

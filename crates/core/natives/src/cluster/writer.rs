@@ -12,10 +12,9 @@ use agencysh_runtime::random::current_seed;
 use serde_json::json;
 
 use crate::FailureNotes;
-use crate::cluster::Clusters;
 use crate::cluster::arango::data_server;
 use crate::cluster::arango::origin::Origin;
-use crate::handle::{Handle, HandleDeclaration};
+use crate::handle_trait::{Handle, HandleDeclaration};
 
 /// The number of anomalies that the report of a failure shows.
 const REPORTED_ANOMALIES: usize = 5;
@@ -181,7 +180,7 @@ pub mod natives {
 /// Returns the URLs of the other coordinators, if the server of `connection` is one in a cluster that the run knows.
 fn other_coordinators(run: &Run, connection: &Connection) -> Vec<String> {
     // The run's own cluster comes last, because looking at it may start its servers.
-    let clusters = run.extension::<Clusters>().started_clusters();
+    let clusters = run.target.clusters.started_clusters();
     for cluster in clusters.iter().rev() {
         let cluster = cluster.with_control(run.control.clone());
         let Ok(coordinators) = cluster.servers_with(Role::Coordinator) else {

@@ -12,7 +12,7 @@ use agencysh_runtime::link::LinkedFunction;
 use agencysh_runtime::prelude::*;
 use rhai::{FuncRegistration, Module};
 
-use crate::handle::{Handle, HandleDeclaration};
+use crate::handle_trait::{Handle, HandleDeclaration};
 
 const USAGE: &str =
     "read the value of a cell with get(), replace it with set(value), or change it as in modify(|| this.push(x))";
@@ -36,16 +36,6 @@ impl Cell {
             )),
         }
     }
-}
-
-/// Returns a copy of the value in a cell; `None` for other values, and for a cell that is being modified.
-pub fn cell_content(value: &Dynamic) -> Option<Dynamic> {
-    Some(value.read_lock::<Cell>()?.value().ok()?.clone())
-}
-
-/// Returns a number that no other living cell has; `None` for other values.
-pub fn cell_identity(value: &Dynamic) -> Option<usize> {
-    Some(Arc::as_ptr(&value.read_lock::<Cell>()?.0).addr())
 }
 
 thread_local! {

@@ -11,7 +11,7 @@ use agencysh_runtime::tree::open_tree;
 use agencysh_store::json::RepeatedKeys;
 use serde::Serialize;
 
-use crate::data::json_parsing::{parse_text, parse_tree, parse_tree_with, read_text};
+use crate::data::json_parsing::{parse_text, parse_tree, parse_tree_with};
 
 /// Maximum path length of `json::set`, which is recursive.
 const MAX_PATH_LENGTH: usize = 256;
@@ -154,39 +154,6 @@ pub(crate) mod natives {
             return parse_tree_with(run, text, RepeatedKeys::Refuse);
         }
         parse_tree(run, text)
-    }
-
-    /// Parses a JSON file as a read-only tree, for large files.
-    ///
-    /// `json::read_tree(path: string) -> Tree | any`
-    ///
-    /// As `json::read`; see `json::tree`.
-    /// Errors: those of `json::tree` and `fs::read`.
-    ///
-    /// ```rhai
-    /// let path = fs::temp_dir() + "/tree.json";
-    /// fs::write(path, `{"a": [1, 2]}`);
-    /// assert::equal(json::read_tree(path).a[-1], 2);
-    /// ```
-    fn read_tree(run: &Run, path: &str) -> Result<Dynamic> {
-        parse_tree(run, &read_text(run, path)?)
-    }
-
-    /// Parses a JSON file.
-    ///
-    /// `json::read(path: string) -> any`
-    ///
-    /// `path` is relative to the working directory.
-    /// Errors: those of `json::parse` and `fs::read`.
-    /// arangosh equivalent: `JSON.parse(fs.read(path))`.
-    ///
-    /// ```rhai
-    /// let path = fs::temp_dir() + "/a.json";
-    /// fs::write(path, `{"a": 1}`);
-    /// assert::equal(json::read(path).a, 1);
-    /// ```
-    fn read(run: &Run, path: &str) -> Result<Dynamic> {
-        parse_text(run, &read_text(run, path)?)
     }
 
     /// Serializes a value as JSON.

@@ -1,28 +1,14 @@
 //! Parses JSON into the values of scripts, for `json` and for the JSON Lines of `fs`.
 
-use agencysh_os::text::{check_encoding, decode_document, without_mark};
+use agencysh_os::text::{check_encoding, without_mark};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{JsonParser, stop_error};
 use agencysh_store::LenientParseError;
 use agencysh_store::json::{RepeatedKeys, parse_with};
 
-use crate::system::fs::read_blob;
-
 /// Maximum nesting depth of JSON strings.
 const MAX_DEPTH: usize = 200;
-
-/// Reads the text of a JSON file.
-pub(crate) fn read_text(run: &Run, path: &str) -> Result<String> {
-    let bytes = read_blob(run, path)?;
-    if bytes.starts_with(b"\x1f\x8b") {
-        return Err(malformed(
-            "this is gzip, not JSON: use json::parse(fs::read_gzip(path))",
-        ));
-    }
-    decode_document(bytes)
-        .map_err(|problem| malformed(format!("'{path}' is {problem}")).with_context("path", path.to_owned()))
-}
 
 /// Parses JSON with an optional byte order mark into maps and arrays.
 pub(crate) fn parse_text(run: &Run, text: &str) -> Result<Dynamic> {
@@ -59,6 +45,6 @@ fn syntax_error(text: &str, error: impl ToString) -> NativeError {
     }
 }
 
-fn malformed(message: impl Into<String>) -> NativeError {
+pub(crate) fn malformed(message: impl Into<String>) -> NativeError {
     NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
 }

@@ -1,12 +1,12 @@
 //! `errors`: error maps and ArangoDB's error numbers.
 //!
-//! `caught` and `conversion` turn the errors of callbacks, clusters and dumps into such maps, and [`explain`] reports
-//! the error that has ended a run.
+//! `caught` turns the errors of callbacks into such maps, and [`explain`] reports the error that has ended a run.
 
 pub(crate) mod attempt;
 pub(crate) mod caught;
-pub(crate) mod conversion;
+pub(crate) mod comparison;
 pub mod explain;
+pub mod unused_function;
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -23,7 +23,6 @@ use agencysh_runtime::{EngineError, NativeContext};
 use rhai::Module;
 
 use crate::errors::caught::CaughtError;
-use crate::testing::unused_function;
 
 /// Number of notes that a run keeps. The oldest ones are dropped.
 const MAX_NOTES: usize = 100;

@@ -21,11 +21,10 @@ use agencysh_runtime::{call, nearest};
 use rhai::Module;
 
 use crate::LIBRARY;
-use crate::cluster::arango::origin::Origin;
-use crate::cluster::target::TargetAccess;
 use crate::cluster::writer::SharedWriter;
-use crate::cluster::{Clusters, ServerHandle, Shard};
+use crate::cluster::{ServerHandle, Shard};
 use crate::data::cell::Cell;
+use crate::handle_trait::{Handle, HandleDeclaration};
 use scripted::ScriptedHandle;
 
 pub use agencysh_runtime::handle::{HandleType, key};
@@ -46,81 +45,6 @@ const ELEMENT_TYPES: &[(&str, &str)] = &[
     ("shard.followers", "Server"),
 ];
 
-/// The members of a type of handles, apart from its methods. [`HandleType`] explains the fields.
-#[derive(Clone, Copy)]
-pub(crate) struct HandleDeclaration {
-    pub(crate) name: &'static str,
-    pub(crate) noun: &'static str,
-    pub(crate) module: Option<&'static str>,
-    pub(crate) properties: &'static [&'static str],
-    /// The properties that only its methods in Rhai use.
-    pub(crate) private_properties: &'static [&'static str],
-    pub(crate) key_property: Option<&'static str>,
-    pub(crate) alternatives: &'static [(&'static str, &'static str)],
-    pub(crate) usage: Option<&'static str>,
-}
-
-impl HandleDeclaration {
-    /// Declares a type that has only built-in methods.
-    pub(crate) const fn new(name: &'static str, noun: &'static str) -> Self {
-        Self {
-            name,
-            noun,
-            module: None,
-            properties: &[],
-            private_properties: &[],
-            key_property: None,
-            alternatives: &[],
-            usage: None,
-        }
-    }
-}
-
-/// A Rust type that scripts see as a handle.
-pub(crate) trait Handle: Clone + Send + Sync + 'static {
-    const DECLARATION: HandleDeclaration;
-
-    /// The text that `print` shows in brackets.
-    fn label(&self) -> String;
-
-    /// The result of `to_string`.
-    fn text(&self) -> String {
-        self.label()
-    }
-
-    /// The result of `to_debug`.
-    fn debug_text(&self) -> String {
-        self.label()
-    }
-
-    /// The value of a property; `None` if it has no such property.
-    fn property(&self, _name: &str) -> Result<Option<Dynamic>> {
-        Ok(None)
-    }
-
-    /// Returns whether both handles refer to the same thing.
-    fn is_same(&self, other: &Self) -> Result<bool>;
-
-    /// The origin of a handle of `db`.
-    fn origin(&self) -> Option<Origin> {
-        None
-    }
-
-    /// Returns the same thing as reached through another handle of its cluster, and so with the limits of another run.
-    fn through(&self, cluster: &Cluster) -> Result<Self>;
-
-    /// The value of the key property, if it is known.
-    fn key(&self) -> Option<Dynamic> {
-        let key = self.property(Self::DECLARATION.key_property?).ok()?;
-        key.filter(|key| !key.is_unit())
-    }
-
-    /// Returns whether the handle equals any of these strings.
-    fn has_any_name(&self, names: &[&str]) -> Result<bool> {
-        Ok(self.key().is_some_and(|key| names.contains(&key.to_string().as_str())))
-    }
-}
-
 /// Defines the functions that have to go through all types of handles, so that these are listed only once.
 macro_rules! handle_types {
     ($($handle:ty),+) => {
@@ -137,13 +61,6 @@ macro_rules! handle_types {
             }
             $(if let Some(handle) = value.read_lock::<$handle>() {
                 return handle.property("cluster").ok()??.try_cast();
-            })+
-            None
-        }
-
-        fn origin_of(value: &Dynamic) -> Option<Origin> {
-            $(if let Some(handle) = value.read_lock::<$handle>() {
-                return handle.origin();
             })+
             None
         }
@@ -181,26 +98,6 @@ handle_types!(
     ScriptedHandle<scripted::LogKind>,
     ScriptedHandle<scripted::TransactionKind>
 );
-
-/// Returns whether a value is a handle that has not followed to a new target. A handle of `db` may send requests.
-pub fn is_left_behind(run: &Run, value: &Dynamic) -> bool {
-    if let Some(origin) = origin_of(value) {
-        return !origin.follows_current(run);
-    }
-    is_of_target(run, value) == Some(false)
-}
-
-/// Returns whether a handle has a client of the run's target; `None` if the value has no client.
-fn is_of_target(run: &Run, value: &Dynamic) -> Option<bool> {
-    let urls = if let Some(agency) = value.read_lock::<AgencyClient>() {
-        agency.endpoints()
-    } else if let Some(writer) = value.read_lock::<SharedWriter>() {
-        vec![writer.server_url().to_owned()]
-    } else {
-        return cluster_of(value).map(|cluster| run.extension::<Clusters>().is_target(&cluster));
-    };
-    Some(TargetAccess::of(run).is_ok_and(|target| target.contains(&urls)))
-}
 
 /// Finds a type by its name (`Server`), or by the receiver in the signatures of its methods (`server`).
 pub fn type_named(name: &str) -> Option<&'static HandleType> {

@@ -11,8 +11,8 @@ use agencysh_runtime::call;
 use agencysh_runtime::prelude::*;
 use rhai::Module;
 
-use super::{Handle, HandleDeclaration};
 use crate::cluster::arango::origin::Origin;
+use crate::handle_trait::{Handle, HandleDeclaration};
 
 /// The kind of a [`ScriptedHandle`]. This is a type parameter because Rhai selects methods by the Rust type.
 pub(super) trait ScriptedKind: Clone + Send + Sync + 'static {
@@ -145,6 +145,11 @@ impl<K: ScriptedKind> ScriptedHandle<K> {
             kind: PhantomData,
         }))
     }
+
+    /// The origin of a handle of `db`.
+    fn origin(&self) -> Option<Origin> {
+        self.properties.get("_origin")?.clone().try_cast()
+    }
 }
 
 impl<K: ScriptedKind> Handle for ScriptedHandle<K> {
@@ -156,10 +161,6 @@ impl<K: ScriptedKind> Handle for ScriptedHandle<K> {
 
     fn property(&self, name: &str) -> Result<Option<Dynamic>> {
         Ok(self.properties.get(name).cloned())
-    }
-
-    fn origin(&self) -> Option<Origin> {
-        self.properties.get("_origin")?.clone().try_cast()
     }
 
     fn through(&self, cluster: &Cluster) -> Result<Self> {

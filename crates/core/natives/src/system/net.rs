@@ -10,7 +10,7 @@ use agencysh_os::detached::run_detached;
 use agencysh_runtime::argument::{as_integer, integer_in_range, seconds, string, wrong_type};
 use agencysh_runtime::prelude::*;
 
-use crate::cluster::target::TargetAccess;
+use agencysh_runtime::run_target::TargetAccess;
 use crate::system::random;
 
 /// Default timeout of `can_connect`.

@@ -16,7 +16,7 @@ use agencysh_runtime::script::interpreter::Interpreter;
 use super::captures;
 use super::failure::{TaskError, TaskFailures};
 use super::state::TaskState;
-use crate::testing::unused_function;
+use crate::errors::unused_function;
 
 /// The most tasks that a run can have at a time. Each stack takes two of the 65,530 mappings that Linux allows.
 const MAX_TASKS: usize = 5000;

@@ -10,9 +10,9 @@ use agencysh_control::{Backoff, Task};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::EngineState;
 use agencysh_runtime::script::debugger::Debugger;
+use agencysh_runtime::run_target::TaskConnections;
 
-use crate::cluster::arango::TaskConnections;
-use crate::testing::test::{InterruptedWait, TestRegistry};
+use crate::test_registry::{InterruptedWait, TestRegistry};
 
 /// The state of a task while it waits. During its turn, this holds the state of its scheduler.
 pub(super) struct TaskState {
@@ -35,7 +35,7 @@ impl TaskState {
         Self {
             task: Some(task),
             engine: EngineState::inherit(run),
-            connections: TaskConnections::inherit(run),
+            connections: run.target.connections.save(),
             request: SuspendedRequest::default(),
             backoff: run.control.services().backoff(),
             interrupted_wait: None,
@@ -59,7 +59,7 @@ impl TaskState {
     fn swap(&mut self, run: &Run) {
         self.task = Task::replace_current(self.task.take());
         self.engine.swap(run);
-        self.connections.swap(run);
+        run.target.connections.swap(&mut self.connections);
         self.request.swap();
 
         let services = run.control.services();

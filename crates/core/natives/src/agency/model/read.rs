@@ -11,7 +11,7 @@ use agencysh_runtime::prelude::*;
 
 use super::progress::Progress;
 use super::{Model, rows};
-use crate::agency::dump::{note_gaps, read_part};
+use crate::cluster::dump::{note_gaps, read_part};
 use crate::agency::{strings, within_timeout};
 use crate::cluster::wait::{heartbeat_wait, liveness_of, observe_until};
 use crate::system::wait::{Wait, WaitAttempt, condition};

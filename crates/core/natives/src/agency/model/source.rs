@@ -10,8 +10,9 @@ use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
 use agencysh_store::Value;
 
-use crate::agency::dump::open_dump;
-use crate::agency::{current_client, within_timeout};
+use crate::cluster::dump::open_dump;
+use crate::agency::within_timeout;
+use agencysh_runtime::run_target::current_client;
 use crate::source_error;
 
 /// Returns whether a command argument looks like the name of a dump, whether or not the file exists.

@@ -9,25 +9,33 @@ use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_runtime::argument;
 use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::run_target::{TargetAccess, rules};
 
 use super::error::{to_script_error, to_transport_error};
-use super::{ArangoTarget, TargetGuard, excursion};
-use crate::cluster::connection_settings::{self, settings_error};
-use crate::cluster::target::TargetAccess;
+use crate::connection_settings::{self, settings_error};
 
+/// Timeout for checking a new connection.
+const VERIFY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Timeout of `arango::is_connected`.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The timeout that is used when a script sets a request timeout of 0.
 const MAX_TIMEOUT: Duration = Duration::from_secs(86_400);
 
-fn target(run: &Run) -> Arc<ArangoTarget> {
-    run.extension()
-}
-
 /// The current connection, unless a deadline has passed.
 fn connection(run: &Run) -> Result<Arc<Connection>> {
     run.control.check()?;
-    target(run).current(&run.control)
+    run.target.connections.current(&run.control)
+}
+
+/// As [`connection`], for its database and credentials, which are still known after a failed reconnect.
+fn last_connection(run: &Run) -> Result<Arc<Connection>> {
+    run.control.check()?;
+    run.target.connections.last(&run.control)
+}
+
+/// Splits a handle into its digits and its database, which may be empty.
+fn split_handle(handle: &str) -> (&str, &str) {
+    handle.split_once('/').unwrap_or((handle, ""))
 }
 
 /// Returns the name, or `argument.invalid` if it is empty. Any further validation is left to the server.
@@ -39,7 +47,7 @@ fn check_database_name(name: &str) -> Result<&str> {
 /// Requests version, role and mode of the current server.
 fn details(run: &Run) -> Result<ServerDetails> {
     let connection = connection(run)?;
-    let settings = target(run).connections.settings();
+    let settings = run.target.connections.settings();
     let database = connection.database();
     let details = connection.details(&database, settings.timeout, settings, &run.control);
     details.map_err(|error| to_script_error(error, connection.configured_address(), None))
@@ -58,7 +66,7 @@ fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Resul
     server.access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
     let settings = connection_settings::of_requests(run, options)?;
     if keeps_credentials {
-        server.access.auth = connection(run)?.auth().clone();
+        server.access.auth = last_connection(run)?.auth().clone();
     } else if let Some(auth) = settings.auth().map_err(settings_error)? {
         server.access.auth = auth;
     }
@@ -75,10 +83,10 @@ fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Resul
 
 /// Returns whether `arango::reconnect` logs in at `endpoint` with the credentials of the current connection.
 fn keeps_credentials(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<bool> {
-    if !options.is_set("keep_credentials")? || !target(run).has_server() {
+    if !options.is_set("keep_credentials")? || run.target.connections.database().is_none() {
         return Ok(false);
     }
-    let current = connection(run)?;
+    let current = last_connection(run)?;
     let is_local = current.endpoint().is_loopback() && endpoint.is_loopback();
     if !options.is_set("arangosh_defaults")? || is_local || current.endpoint().has_same_host(endpoint) {
         return Ok(true);
@@ -93,7 +101,7 @@ fn keeps_credentials(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> R
 ///
 /// The credentials must not silently lose protection: if the current server was verified, so is the new one.
 fn kept_tls(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &CallOptions) -> Result<TlsOptions> {
-    let current = connection(run)?;
+    let current = last_connection(run)?;
     if current.endpoint() == endpoint {
         return Ok(current.tls().clone());
     }
@@ -117,43 +125,80 @@ fn kept_tls(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &
     Ok(defaults)
 }
 
-/// Makes a server the current one, if it accepts the login.
-fn connect(run: &Run, endpoint: &Dynamic, options: Result<CallOptions>) -> Result<()> {
-    let target = target(run);
-    let text = endpoint.clone().into_string();
-    let endpoint = &text.map_err(|_| wrong_type("endpoint", "a string", endpoint))?;
-    let options = options?;
+/// A connection that `arango::reconnect` has created.
+struct NewConnection {
+    connection: Arc<Connection>,
+    /// Whether it becomes current even if the server does not accept it.
+    is_forced: bool,
+    warns: bool,
+}
 
-    let hosts = run.hosts()?;
-    let warn = options.is_set("warn")?;
-    run.control.check()?;
+impl NewConnection {
+    fn create(run: &Run, endpoint: &Dynamic, options: Result<CallOptions>) -> Result<Self> {
+        let text = endpoint.clone().into_string();
+        let endpoint = &text.map_err(|_| wrong_type("endpoint", "a string", endpoint))?;
+        let options = options?;
+        let hosts = run.hosts()?;
+        run.control.check()?;
 
-    let mut server = connection_options(run, endpoint, &options)?;
-    server.hosts = hosts;
-
-    let endpoint = server.configured_address.clone();
-    let auth = server.access.auth.clone();
-    // Switching before the first request keeps the new server current even if that request fails.
-    if options.is_set("force")? {
-        target.select(server.clone())?;
-        target.mark_reconnected();
+        let server = ConnectionOptions {
+            hosts,
+            ..connection_options(run, endpoint, &options)?
+        };
+        let address = server.configured_address.clone();
+        let connection = Connection::new(server).map_err(|error| {
+            to_script_error(error, &address, Some(ErrorCode::BadParameter)).with_context("endpoint", address.clone())
+        })?;
+        Ok(Self {
+            connection: Arc::new(connection),
+            is_forced: options.is_set("force")?,
+            warns: options.is_set("warn")?,
+        })
     }
-    if let Err(error) = target.connections.reconnect(server, &run.control) {
-        let mut error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
-        if error.code() == Some(401) && auth.depends_on_clock() {
-            error = error.with_context("likely_reason", auth.rejection_reason());
+
+    /// Logs in.
+    fn verify(&self, run: &Run) -> Result<()> {
+        let connection = &self.connection;
+        let settings = run.target.connections.settings();
+        let Err(error) = connection.details(&connection.database(), VERIFY_TIMEOUT, settings, &run.control) else {
+            return Ok(());
+        };
+
+        let endpoint = connection.configured_address();
+        let mut error = to_script_error(error, endpoint, Some(ErrorCode::BadParameter));
+        if error.code() == Some(401) && connection.auth().depends_on_clock() {
+            error = error.with_context("likely_reason", connection.auth().rejection_reason());
         }
 
         // A deadline or an interrupt says nothing about the server.
-        if warn && error.stop().is_none() {
+        if self.warns && error.stop().is_none() {
             let text = format!("cannot connect to '{endpoint}': {}", error.message());
             log::log(run, LogLevel::Warning, GENERAL_TOPIC, &text.into())?;
         }
-        return Err(error.with_context("endpoint", endpoint));
+        Err(error.with_context("endpoint", endpoint.to_owned()))
     }
+}
 
-    target.mark_reconnected();
-    Ok(())
+/// Makes a server the current one, if it accepts the login.
+fn connect(run: &Run, endpoint: &Dynamic, options: Result<CallOptions>) -> Result<()> {
+    let (error, new) = match NewConnection::create(run, endpoint, options) {
+        Ok(new) => match new.verify(run) {
+            Ok(()) => return rules::move_to(run, new.connection),
+            Err(error) => (error, Some(new)),
+        },
+        // This includes a wrong argument, such as an unset variable.
+        Err(error) => (error, None),
+    };
+
+    let address = endpoint.read_lock::<ImmutableString>().map(|text| text.clone());
+    let address = address.and_then(|text| Endpoint::parse(text.trim()).ok());
+    rules::after_failed_reconnect(run, address.as_ref());
+    if let Some(new) = new.filter(|new| new.is_forced)
+        && !run.target.connections.is_in_doubt()
+    {
+        rules::force_move_to(run, new.connection);
+    }
+    Err(error)
 }
 
 #[natives("arango")]
@@ -169,8 +214,7 @@ pub mod natives {
     /// print(`connected to ${arango::endpoint()}`);
     /// ```
     fn endpoint(run: &Run) -> Result<String> {
-        run.control.check()?;
-        Ok(target(run).usable(&run.control)?.configured_address().to_owned())
+        Ok(connection(run)?.configured_address().to_owned())
     }
 
     /// Returns the name of the current database.
@@ -184,7 +228,7 @@ pub mod natives {
     /// assert::equal(arango::database(), "_system");
     /// ```
     fn database(run: &Run) -> Result<String> {
-        Ok(connection(run)?.database())
+        Ok(last_connection(run)?.database())
     }
 
     /// Sets the current database of the current connection.
@@ -202,7 +246,7 @@ pub mod natives {
     /// ```
     fn set_database(run: &Run, name: &str) -> Result<bool> {
         let name = check_database_name(name)?;
-        connection(run)?.set_database(name);
+        last_connection(run)?.set_database(name);
         Ok(true)
     }
 
@@ -217,7 +261,7 @@ pub mod natives {
     /// assert::equal(arango::user(), "");
     /// ```
     fn user(run: &Run) -> Result<String> {
-        Ok(target(run).current(&run.control)?.user().to_owned())
+        Ok(run.target.connections.last(&run.control)?.user().to_owned())
     }
 
     /// Returns whether the current connection has a user, a token or a secret.
@@ -232,7 +276,7 @@ pub mod natives {
     /// assert(arango::has_credentials());
     /// ```
     fn has_credentials(run: &Run) -> Result<bool> {
-        Ok(!matches!(target(run).current(&run.control)?.auth(), ClientAuth::None))
+        Ok(!matches!(run.target.connections.last(&run.control)?.auth(), ClientAuth::None))
     }
 
     /// Checks whether the current server responds within 5 seconds and accepts the credentials.
@@ -248,13 +292,13 @@ pub mod natives {
     /// ```
     fn is_connected(run: &Run) -> Result<bool> {
         run.control.check()?;
-        let target = target(run);
-        if !target.has_server() {
+        let connections = &run.target.connections;
+        if !connections.has_server() {
             return Ok(false);
         }
 
-        let settings = target.connections.settings();
-        let connection = target.current(&run.control)?;
+        let settings = connections.settings();
+        let connection = connections.current(&run.control)?;
         let database = connection.database();
         match connection.details(&database, PROBE_TIMEOUT, settings, &run.control) {
             Ok(_) => Ok(true),
@@ -318,7 +362,7 @@ pub mod natives {
     /// assert::equal(arango::protocol(), "http");
     /// ```
     fn protocol(run: &Run) -> Result<String> {
-        let is_http2 = target(run).has_server() && connection(run)?.endpoint().is_http2();
+        let is_http2 = run.target.connections.has_server() && connection(run)?.endpoint().is_http2();
         Ok(if is_http2 { "http2" } else { "http" }.to_owned())
     }
 
@@ -338,7 +382,7 @@ pub mod natives {
     /// ```
     fn timeout(run: &Run) -> Result<FLOAT> {
         run.control.check()?;
-        Ok(target(run).connections.settings().timeout.as_secs_f64())
+        Ok(run.target.connections.settings().timeout.as_secs_f64())
     }
 
     /// Sets the request timeout of all connections of the run.
@@ -363,8 +407,7 @@ pub mod natives {
         } else {
             argument::duration(seconds)
         };
-        target(run)
-            .connections
+        run.target.connections
             .change_settings(|settings| settings.timeout = timeout);
         Ok(())
     }
@@ -382,8 +425,7 @@ pub mod natives {
     /// ```
     fn set_force_json(run: &Run, on: bool) -> Result<()> {
         run.control.check()?;
-        target(run)
-            .connections
+        run.target.connections
             .change_settings(|settings| settings.force_json = on);
         Ok(())
     }
@@ -398,7 +440,7 @@ pub mod natives {
     /// assert(!arango::is_compressed());
     /// ```
     fn is_compressed(run: &Run) -> Result<bool> {
-        let settings = target(run).connections.settings();
+        let settings = run.target.connections.settings();
         Ok(settings.compress.unwrap_or(settings.compress_from_bytes > 0))
     }
 
@@ -414,8 +456,7 @@ pub mod natives {
     /// assert::equal(arango::get("/_api/version").server, "arango");
     /// ```
     fn set_compress(run: &Run, on: bool) -> Result<()> {
-        target(run)
-            .connections
+        run.target.connections
             .change_settings(|settings| settings.compress = Some(on));
         Ok(())
     }
@@ -429,7 +470,7 @@ pub mod natives {
     /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30
     /// seconds. Each call logs in again. A server of the run's target gets the target's credentials and trust settings,
     /// unless options replace them. Any other server gets neither. While the current server belongs to another cluster,
-    /// `agency::`, `cluster::` and the manager [may be refused](../../guides/connecting.md#two-clusters-in-one-script).
+    /// `agency::`, `cluster::` and the manager [may be refused](../../guides/connecting.md#where-a-run-acts).
     /// Option `database: string`: "_system" by default.
     /// Option `jwt_token: string`.
     /// Option `jwt_secret: string`: signs tokens for the user `arangosh`.
@@ -440,13 +481,13 @@ pub mod natives {
     /// Options of `agency::connect` only `jwt_secret_file`, `ca_file`, `insecure`, `client_cert` and `client_key`.
     /// Option `arangosh_defaults: boolean = false`: `keep_credentials` applies only to the same host and to servers of
     ///   the target, and passes on no client certificate.
-    /// Option `force: boolean = false`: the server becomes the current one even if the call fails.
+    /// Option `force: boolean = false`: if the call fails and the previous connection would stay, the server becomes the
+    ///   current one instead.
     /// Option `warn: boolean = true`: logs a failure.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
     /// `arango.refused` with the server's message and its status as `code`; `argument.invalid`. Also
-    /// `permission.network` (11); `deadline.script` (36). The previous connection stays current without `force`.
-    /// But if that leads to running servers, and `endpoint` may belong to another cluster, it is refused until the next
-    /// reconnect (`usage.target`), and so is the target.
+    /// `permission.network` (11); `deadline.script` (36). After a failure there is no connection, unless the previous
+    /// one leads to servers that the run has started, or to a cluster that lists `endpoint`.
     /// arangosh equivalent: `arango.reconnect(endpoint, database, username, password, warn, jwtSecret)`.
     ///
     /// ```rhai
@@ -454,13 +495,7 @@ pub mod natives {
     /// assert::equal(arango::user(), "root");
     /// ```
     fn reconnect(run: &Run, endpoint: Dynamic, options: Result<CallOptions>) -> Result<bool> {
-        let before = target(run).selection_number();
-        let result = connect(run, &endpoint, options);
-        // This includes a wrong argument, such as an unset variable.
-        if result.is_err() && target(run).selection_number() == before {
-            excursion::record_failed_reconnect(run, endpoint.into_string().ok().as_deref());
-        }
-        result.map(|()| true)
+        connect(run, &endpoint, options).map(|()| true)
     }
 
     /// Returns the handle of the current connection, by which it can be made current again.
@@ -481,16 +516,12 @@ pub mod natives {
     /// arango::use_handle(original);
     /// ```
     fn handle(run: &Run) -> Result<String> {
-        let target = target(run);
-        let connection = target.usable(&run.control)?;
-        Ok(format!(
-            "{}/{}",
-            target.connections.handle_of(&connection),
-            connection.database()
-        ))
+        let connection = run.target.connections.current(&run.control)?;
+        let digits = run.target.connections.handle_of(&connection);
+        Ok(format!("{digits}/{}", connection.database()))
     }
 
-    /// Makes an earlier connection current again, with its database and credentials; no request is sent.
+    /// Makes an earlier connection current again, with its database and credentials, and without a login.
     ///
     /// `arango::use_handle(handle: string) -> boolean`
     ///
@@ -506,14 +537,17 @@ pub mod natives {
     /// assert(arango::use_handle(original));
     /// ```
     fn use_handle(run: &Run, handle: &str) -> Result<bool> {
-        let target = target(run);
-        if !target.connections.use_handle(handle) {
+        let (digits, database) = split_handle(handle);
+        let Some(connection) = run.target.connections.with_handle(digits) else {
             let message = format!("no connection has the handle '{handle}'");
             let code = ErrorCode::SimpleClientCouldNotConnect;
             return Err(NativeError::arango("arango.unknown_handle", code, message));
-        }
+        };
 
-        target.mark_reconnected();
+        if !database.is_empty() {
+            connection.set_database(database);
+        }
+        rules::move_to(run, connection)?;
         Ok(true)
     }
 
@@ -529,9 +563,7 @@ pub mod natives {
     /// assert::equal(arango::is_connected(), false);
     /// ```
     fn drop_handle(run: &Run, handle: &str) -> Result<bool> {
-        // The guard cannot examine a connection once it is closed. Its refusal concerns later calls.
-        drop(TargetGuard::check(run));
-        Ok(target(run).connections.drop_handle(handle))
+        Ok(run.target.connections.drop_handle(split_handle(handle).0))
     }
 
     /// Closes all connections but the current one, so that their handles expire.
@@ -548,7 +580,7 @@ pub mod natives {
     /// assert(arango::is_connected());
     /// ```
     fn drop_other_handles(run: &Run) -> Result<()> {
-        target(run).connections.drop_other_handles();
+        run.target.connections.drop_other_handles();
         Ok(())
     }
 }

@@ -3,7 +3,7 @@
 //! An agent has a database of its own, whose collections hold the Raft log. It serves requests for collections like any
 //! other server, so a script that drops all of them there destroys the agency.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use agencysh_client::connection::{Connection, ConnectionOptions, ServerRequest};
@@ -12,22 +12,25 @@ use agencysh_client::{ClientError, Discovery};
 use agencysh_cluster::{Cluster, Role};
 use agencysh_model::copy;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::run_target::{ClusterId, Clusters, cluster_of, target_client};
 use serde_json::Value;
 
 use super::error::to_script_error;
-use super::{ArangoTarget, membership};
-use crate::agency::current_client;
-use crate::cluster::Clusters;
-use crate::cluster::target::TargetSettings;
 use crate::cluster_error;
 
 /// An agent has no other database.
 const ROLE_PATH: &str = "/_db/_system/_admin/server/role";
 const ROLE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The connection of `arango` for which a server was last chosen, and the connection to that server.
+/// The connections of `arango` whose role is known.
 #[derive(Default)]
-struct LastChoice(Mutex<Option<(Arc<Connection>, Arc<Connection>)>>);
+struct Choices(Mutex<Vec<Choice>>);
+
+struct Choice {
+    asked: Weak<Connection>,
+    /// The connection that takes its place, if it leads to an agent.
+    coordinator: Option<Arc<Connection>>,
+}
 
 /// Returns the current connection of `arango`, or if that leads to an agent, one to a coordinator of the run's
 /// cluster.
@@ -35,7 +38,7 @@ struct LastChoice(Mutex<Option<(Arc<Connection>, Arc<Connection>)>>);
 /// # Errors
 /// `arango.no_coordinator`. Also fails if the current server does not respond, since it may be an agent.
 pub(crate) fn connection(run: &Run) -> Result<Arc<Connection>> {
-    choose(run, run.extension::<ArangoTarget>().usable(&run.control)?)
+    choose(run, run.target.connections.current(&run.control)?)
 }
 
 /// As [`connection`], for a connection of `arango` that is or was `current`.
@@ -44,16 +47,18 @@ pub(super) fn choose(run: &Run, current: Arc<Connection>) -> Result<Arc<Connecti
         return Ok(current);
     }
 
-    let last = run.extension::<LastChoice>();
-    if let Some((asked, chosen)) = &*lock(&last.0)
-        && Arc::ptr_eq(asked, &current)
-    {
-        chosen.set_database(&current.database());
-        return Ok(Arc::clone(chosen));
+    let choices = run.extension::<Choices>();
+    let asked = Arc::downgrade(&current);
+    if let Some(choice) = lock(&choices.0).iter().find(|choice| choice.asked.ptr_eq(&asked)) {
+        let Some(coordinator) = &choice.coordinator else {
+            return Ok(current);
+        };
+        coordinator.set_database(&current.database());
+        return Ok(Arc::clone(coordinator));
     }
 
     let request = ServerRequest::new("GET", ROLE_PATH);
-    let settings = run.extension::<ArangoTarget>().connections.settings();
+    let settings = run.target.connections.settings();
     let response = match current.send(request, settings, &run.control) {
         Ok(response) => response,
         Err(error) => return Err(to_script_error(error, ROLE_PATH, None)),
@@ -63,22 +68,26 @@ pub(super) fn choose(run: &Run, current: Arc<Connection>) -> Result<Arc<Connecti
         return Ok(current);
     }
 
-    let chosen = if response.parsed.is_some_and(|body| body["role"] == "AGENT") {
-        Arc::new(connect_to_coordinator(run, &current)?)
+    let coordinator = if response.parsed.is_some_and(|body| body["role"] == "AGENT") {
+        Some(Arc::new(connect_to_coordinator(run, &current)?))
     } else {
-        Arc::clone(&current)
+        None
     };
-    *lock(&last.0) = Some((current, Arc::clone(&chosen)));
+    let chosen = coordinator.clone().unwrap_or(current);
+
+    let mut choices = lock(&choices.0);
+    choices.retain(|choice| choice.asked.strong_count() > 0);
+    choices.push(Choice { asked, coordinator });
     Ok(chosen)
 }
 
 /// Lets the next call look for another coordinator, after the chosen one has not responded.
 pub(super) fn forget_coordinator(run: &Run) {
-    lock(&run.extension::<LastChoice>().0).take_if(|(asked, chosen)| !Arc::ptr_eq(asked, chosen));
+    lock(&run.extension::<Choices>().0).retain(|choice| choice.coordinator.is_none());
 }
 
 /// Connects to a coordinator of the run's cluster, to which the agent of `connection` has to belong.
-fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connection> {
+fn connect_to_coordinator(run: &Run, connection: &Arc<Connection>) -> Result<Connection> {
     let agent = connection.to_options();
     let url = agent.endpoint.url();
     let refuse = |problem: &str| {
@@ -86,7 +95,7 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
         NativeError::arango("arango.no_coordinator", ErrorCode::SimpleClientCouldNotConnect, message)
     };
 
-    if membership::leads_to_target(run, connection)? != Some(true) {
+    if cluster_of(run, connection)? != ClusterId::TARGET {
         return Err(refuse("that is not known to belong to the target of the run"));
     }
 
@@ -96,16 +105,14 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
     };
     let Some(endpoint) = found else {
         reject_copy(run)?;
-        return Err(match run.extension::<TargetSettings>().discovery() {
+        return Err(match run.target.settings.options.discovery {
             Discovery::Off => refuse("discovery is off"),
             _ => refuse("its cluster has no coordinator that responds"),
         });
     };
 
     // The servers that the user has given or the run has started need no permission.
-    let own_urls = run
-        .extension::<Clusters>()
-        .current()
+    let own_urls = run.target.clusters.current()
         .map(|own| own.backend().known_urls());
     let is_own = agent.access.known.is_given(&endpoint) || own_urls.is_ok_and(|urls| urls.contains(&endpoint.url()));
 
@@ -120,7 +127,7 @@ fn connect_to_coordinator(run: &Run, connection: &Connection) -> Result<Connecti
 
 /// Fails if the run's agency is a copy. The advice to connect to a coordinator would lead to the original.
 fn reject_copy(run: &Run) -> Result<()> {
-    let client = current_client(run)?;
+    let Some(client) = target_client(run)? else { return Ok(()) };
     let members = client.servers().map(|list| list.members);
     let mut endpoints = members.into_iter().flatten().filter_map(|member| member.endpoint);
     match endpoints.rfind(|endpoint| copy::is_moved(endpoint)) {
@@ -133,16 +140,16 @@ fn reject_copy(run: &Run) -> Result<()> {
 /// each endpoint is asked for its role.
 fn given_coordinator(run: &Run, agent: &ConnectionOptions) -> Result<Option<Endpoint>> {
     // Such a cluster has its servers at the given addresses.
-    if run.extension::<Clusters>().current().is_ok() {
+    if run.target.clusters.current().is_ok() {
         return Ok(None);
     }
 
-    let client = current_client(run)?;
+    let Some(client) = target_client(run)? else { return Ok(None) };
     let mut given = client.known_servers().given();
     given.retain(|endpoint| *endpoint != agent.endpoint);
     given.sort_by_key(Endpoint::url);
     for endpoint in given {
-        let mut request = Request::new("GET", endpoint.url() + ROLE_PATH).timeout(ROLE_TIMEOUT);
+        let mut request = Request::to(&endpoint, "GET", ROLE_PATH).timeout(ROLE_TIMEOUT);
         request.auth = client.auth().header()?;
         if let Ok(response) = client.http().send(request, client.control())
             && serde_json::from_slice::<Value>(&response.body).is_ok_and(|body| body["role"] == "COORDINATOR")

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::error::{to_script_error, to_write_error};
 use super::origin::Origin;
-use super::{ArangoTarget, data_server};
+use super::data_server;
 use crate::LIBRARY;
 use crate::system::http::{HTTP_METHODS, percent_encoded};
 
@@ -85,9 +85,8 @@ fn send(run: &Run, mut request: ServerRequest, recipient: &Recipient, effect: Ef
     let head = request.head();
     run.check_request(&head, Destination::PathOnServer)?;
     run.control.check()?;
-    let target = run.extension::<ArangoTarget>();
     let connection = match recipient {
-        Recipient::Current => target.usable(&run.control)?,
+        Recipient::Current => run.target.connections.current(&run.control)?,
         Recipient::DataServer => data_server::connection(run)?,
         Recipient::Of(origin) => {
             let connection = origin.connection(run)?;
@@ -96,12 +95,9 @@ fn send(run: &Run, mut request: ServerRequest, recipient: &Recipient, effect: Ef
         }
     };
 
-    let sent = connection.send(request, target.connections.settings(), &run.control);
+    let sent = connection.send(request, run.target.connections.settings(), &run.control);
     sent.map_err(|error| {
         data_server::forget_coordinator(run);
-        if let Recipient::Of(origin) = recipient {
-            origin.forget_foreign();
-        }
         match effect {
             Effect::Write => to_write_error(error, &head.url),
             Effect::Unstated => to_script_error(error, &head.url, None),

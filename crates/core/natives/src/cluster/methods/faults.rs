@@ -1,6 +1,6 @@
 //! The methods that disturb the network of a cluster.
 
-use crate::cluster::activity::{Activity, ClusterChange};
+use crate::activity::{Activity, ClusterChange};
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 

@@ -1,6 +1,6 @@
 //! The methods that extend a cluster, check its health, and shut it down.
 
-use crate::cluster::activity::{Activity, ClusterChange};
+use crate::activity::{Activity, ClusterChange};
 use agencysh_runtime::json_path::value_at;
 use agencysh_runtime::prelude::*;
 use serde_json::{Map as JsonMap, json};
@@ -8,7 +8,7 @@ use serde_json::{Map as JsonMap, json};
 use super::{require_control, running_servers, send};
 use crate::cluster::wait::wait_for;
 use crate::cluster::{Cluster, Role, ServerHandle, crashes_json, exit_json, identifier, paths_json};
-use crate::{agency::dump, cluster_error};
+use crate::{cluster::dump, cluster_error};
 
 /// Dumps the agency and returns the archive, or `()` if no dump was taken. A failed dump must not prevent the shutdown,
 /// so its error is returned as a value.

@@ -5,7 +5,7 @@ use agencysh_runtime::prelude::*;
 use serde_json::json;
 
 use super::require_control;
-use crate::agency::within_timeout;
+use crate::system::wait::within_timeout;
 use crate::cluster::collection_lookup::shards_of;
 use crate::cluster::shard::{keep_diverged, shard_handle, unknown_shard};
 use crate::cluster::{Action, Cluster, ServerHandle, Shard, identifier, snapshot};

@@ -21,7 +21,6 @@ use agencysh_runtime::{EngineError, ErrorName, NativeError, missing_key};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{EvalAltResult, Position};
 
-use crate::cluster::arango::ArangoTarget;
 
 pub use engine::{DATA_RACE_HINT, describe, stop_error};
 pub use thrown::hint_for;
@@ -114,7 +113,7 @@ impl<'a> Explainer<'a> {
             return None;
         }
 
-        let connection = self.interpreter.context.extension::<ArangoTarget>().existing()?;
+        let connection = self.interpreter.context.target.connections.existing()?;
         let auth = connection.auth();
         auth.depends_on_clock()
             .then(|| format!("perhaps {}", auth.rejection_reason()))

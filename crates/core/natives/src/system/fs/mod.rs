@@ -10,6 +10,7 @@
 pub(crate) mod archives;
 pub(crate) mod copy_move;
 mod files;
+pub(crate) mod json_files;
 pub(crate) mod metadata;
 pub(crate) mod paths;
 pub(crate) mod reading;

@@ -19,9 +19,8 @@ use agencysh_runtime::prelude::*;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::velocypack;
-use crate::cluster::arango::ArangoTarget;
-use crate::cluster::connection_settings::{self, settings_error};
-use crate::cluster::target::TargetAccess;
+use crate::connection_settings::{self, settings_error};
+use agencysh_runtime::run_target::TargetAccess;
 use crate::system::http::response::{lossy_string, response_map};
 use crate::system::http::transport::TransportError;
 
@@ -187,7 +186,7 @@ pub(super) fn prepare_request(
     apply_request_options(run, &mut request, options)?;
 
     let target = TargetAccess::for_urls(run, &[&url])?;
-    let current = run.extension::<ArangoTarget>().existing();
+    let current = run.target.connections.existing();
     let is_known = target.is_known(&url) || current.is_some_and(|server| server.endpoint().serves(&url));
     run.check_request(
         &request,
@@ -283,7 +282,7 @@ fn bad_url(url: &str, reason: &str) -> NativeError {
 /// Validates a URL and splits off its credentials. A path such as `/_api/version` refers to the current server.
 fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
     if url.starts_with('/') {
-        let current = run.extension::<ArangoTarget>().usable(&run.control)?;
+        let current = run.target.connections.current(&run.control)?;
         return Ok((format!("{}{url}", current.endpoint().url()), None));
     }
 

@@ -18,6 +18,7 @@ use nix::unistd::Pid;
 use rustix::io::Errno;
 use rustix::process::{WaitOptions, WaitStatus, waitpid};
 
+use crate::system::env::EnvironmentVariables;
 use super::pipes::{MAX_PIPE_CAPACITY, OutputPipe, read_available};
 use super::script::StartedScript;
 use super::{child_status_map, send_signal};
@@ -340,13 +341,21 @@ impl Drop for Children {
     }
 }
 
-/// Ends all running children and client tools, with the programs that they have started, and waits for that. Returns
-/// their command lines and pids.
-pub fn kill_children(run: &Run) -> Vec<String> {
+/// Gives a run the children of an earlier one, with its environment variables and its temporary directory. `unused` are
+/// the variables that have not chosen the new target.
+pub fn inherit_processes(run: &Run, earlier: &Run, unused: &[&'static str]) {
+    run.share_extension::<Children>(earlier);
+    run.share_extension::<agencysh_runtime::TempDirectory>(earlier);
+    run.share_extension::<EnvironmentVariables>(earlier);
+    run.extension::<EnvironmentVariables>().mark_unused(unused);
+}
+
+/// Ends all running children, with the programs that they have started, and waits for that. Returns their command lines
+/// and pids.
+pub(crate) fn end_children(run: &Run) -> Vec<String> {
     let children = run.extension::<Children>();
     let mut table = children.lock();
 
-    let killed_tools = crate::cluster::tools::kill_tools(run);
     let mut killed = Vec::new();
     let mut pids = Vec::new();
     for child in table.iter().filter(|child| !child.state.has_ended()) {
@@ -354,7 +363,6 @@ pub fn kill_children(run: &Run) -> Vec<String> {
         killed.push(format!("{} (process {})", child.argv.join(" "), child.pid));
     }
     Termination::begin(&pids).finish(TERMINATION_GRACE);
-    killed.extend(killed_tools);
 
     while table.update_states() {
         std::thread::sleep(POLL_INTERVAL);

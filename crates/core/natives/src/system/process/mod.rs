@@ -34,7 +34,8 @@ use serde::Serialize;
 
 use agencysh_runtime::prelude::*;
 
-pub use children::kill_children;
+pub(crate) use children::end_children;
+pub use children::inherit_processes;
 pub use script::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_scripts};
 
 /// Error for a process that is not a child of this run.

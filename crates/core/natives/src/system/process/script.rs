@@ -9,21 +9,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::ClientOptions;
 use agencysh_client::connection::ConnectionOptions;
 use agencysh_client::http::{Endpoint, Routing};
+use agencysh_client::{ClientOptions, ClusterMembers, Membership, ServerIdentity, membership};
 use agencysh_cluster::{Attachment, program_from_environment};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::run_target::rules;
 use serde::{Deserialize, Serialize};
 
 use super::spawn::SpawnRequest;
 use super::{Child, ChildState, Children, Communication, unknown_process};
-use crate::agency::AgencyTarget;
-use crate::cluster::Clusters;
-use crate::cluster::arango::{ArangoTarget, TargetGuard};
-use crate::cluster::target::TargetSettings;
 use crate::cluster_error;
-use crate::testing::test::TestRegistry;
+use crate::test_registry::TestRegistry;
 
 /// A longer error of a child is cut off.
 const MAX_ERROR_BYTES: usize = 4096;
@@ -47,12 +44,11 @@ impl ParentTarget {
     /// Describes the target of a run for a child. Without an agency, as for a single server, the server of `connection`
     /// takes its place.
     fn of(run: &Run, connection: ConnectionOptions) -> Result<Self> {
-        let clusters = run.extension::<Clusters>();
-        let cluster = clusters.current().ok();
+        let cluster = run.target.clusters.current().ok();
         let client = if cluster.is_some_and(|cluster| cluster.backend().is_single()) {
             None
         } else {
-            run.extension::<AgencyTarget>().client(&run.control)?
+            run.target.agency.client(&run.control)?
         };
 
         let mut agency = match client {
@@ -64,32 +60,32 @@ impl ParentTarget {
             },
         };
         agency.access.known = agency.access.known.fork();
-        let urls = cluster
-            .map(|cluster| cluster.backend().known_urls())
-            .unwrap_or_default();
-        for url in &urls {
-            let endpoint = Endpoint::parse(url).map_err(|error| cluster_error(error.into()))?;
-            agency.access.record_given(&[endpoint]);
-        }
+        let urls = cluster.iter().flat_map(|cluster| cluster.backend().known_urls());
+        let addresses: Result<Vec<_>, _> = urls.map(|url| Endpoint::parse(&url)).collect();
+        let addresses = addresses.map_err(|error| cluster_error(error.into()))?;
+        agency.access.record_given(&addresses);
 
-        let topology = run.extension::<TargetSettings>().topology();
-        let topology = topology.filter(|path| !lists_other_servers(path, &urls));
+        let topology = run.target.settings.topology.clone();
+        let topology = topology.filter(|path| !lists_other_servers(path, &ClusterMembers::at(addresses)));
         Ok(Self {
             agency,
-            route: run.extension::<TargetSettings>().route.clone(),
+            route: run.target.settings.route.clone(),
             // The child may have another working directory.
             topology: topology.map(|path| std::path::absolute(&path).unwrap_or(path)),
             connection,
-            is_guarded: TargetGuard::is_enabled(run),
+            is_guarded: run.target.is_guarded,
         })
     }
 }
 
-/// Returns whether a topology file has been replaced by that of a cluster that has none of these `urls`.
-fn lists_other_servers(topology: &Path, urls: &[String]) -> bool {
+/// Returns whether a topology file has been replaced by that of a cluster that has none of these `members`.
+fn lists_other_servers(topology: &Path, members: &ClusterMembers) -> bool {
     #[expect(clippy::disallowed_methods, reason = "the host names the file")]
-    let listed = Attachment::from_topology(topology);
-    listed.is_ok_and(|listed| !listed.servers.iter().any(|server| urls.contains(&server.url)))
+    let Ok(listed) = Attachment::from_topology(topology) else {
+        return false;
+    };
+    let mut addresses = listed.servers.iter().flat_map(|server| Endpoint::parse(&server.url));
+    !addresses.any(|address| membership(&ServerIdentity::at(address), members) == Membership::Member)
 }
 
 /// A private file with the [`ParentTarget`]. Credentials in an argument would show in the list of processes, and those
@@ -169,9 +165,8 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
         ));
     }
 
-    TargetGuard::check(run)?;
-    let target = run.extension::<ArangoTarget>();
-    let connection = target.usable(&run.control)?;
+    rules::check_target(run)?;
+    let connection = run.target.connections.current(&run.control)?;
     if run.control.environment().simulation().is_some() {
         let entry = agencysh_client::unsupported::without_backend("a shell in the background", "embedded");
         agencysh_client::unsupported::add(&run.control, entry);

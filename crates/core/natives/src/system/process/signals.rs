@@ -13,8 +13,7 @@ use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
 use super::{Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid};
-use crate::cluster::Clusters;
-use crate::cluster::activity::{Activity, ClusterChange};
+use crate::activity::{Activity, ClusterChange};
 use crate::with_errno;
 
 const SIGNAL_NUMBERS: std::ops::RangeInclusive<INT> = 1..=64;
@@ -122,7 +121,7 @@ impl SignalTarget {
         if matches!(self, Self::Foreign(_)) {
             run.require(Permission::AgencyWrites)?;
         }
-        for cluster in run.extension::<Clusters>().all() {
+        for cluster in run.target.clusters.all() {
             cluster.observe_signal(pid, signal, is_fatal(signal));
         }
 

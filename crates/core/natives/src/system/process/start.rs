@@ -18,7 +18,7 @@ use crate::io_error;
 use crate::system::env::child_environment;
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
-use crate::testing::test::TestRegistry;
+use crate::test_registry::TestRegistry;
 
 /// The time that `arangod --version` may take.
 const VERSION_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);

@@ -17,8 +17,8 @@ use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{masked, missing_key};
 
 use crate::errors::caught::CaughtError;
-use crate::testing::assertions::describe;
-use crate::testing::test::{InterruptedWait, TestRegistry};
+use crate::errors::comparison::describe;
+use crate::test_registry::{InterruptedWait, TestRegistry};
 
 /// How many levels of a captured array or map are searched for a key, and how many elements on each. Keys come from
 /// settings, and large data must not slow down every attempt.

@@ -8,9 +8,9 @@ use agencysh_client::AgencyClient;
 use agencysh_control::Backoff;
 use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::run_target::current_client;
 
 use crate::LIBRARY;
-use crate::agency::current_client;
 
 pub(crate) use attempts::{Attempts, CONFLICT_KIND, Wait, WaitAttempt, condition, is_over, without_values};
 
@@ -76,6 +76,16 @@ fn expect_function(value: &Dynamic) -> Result<FnPtr> {
             "a wait needs a function, not {found}; write || before the expression"
         ))
     })
+}
+
+/// Runs an operation within the option `timeout`, which may also be longer than the client's own.
+pub fn within_timeout<T>(
+    agency: &AgencyClient,
+    options: &CallOptions,
+    operation: impl FnOnce(&AgencyClient) -> Result<T>,
+) -> Result<T> {
+    let timeout = options.timeout()?.unwrap_or(agency.timeout());
+    options.within_timeout(agency.control(), || operation(&agency.clone().with_timeout(timeout)))
 }
 
 #[natives("wait")]

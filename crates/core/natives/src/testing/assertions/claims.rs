@@ -5,21 +5,17 @@
 
 use agencysh_logging::secrets::MASK;
 use agencysh_runtime::argument::as_float;
-use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
+use agencysh_runtime::difference::{LONG_VALUE_CHARS, brief, without_middle};
 use agencysh_runtime::failures::Failures;
+use agencysh_runtime::handle::HandleType;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::{CONVERSION, FailedComparison, Operands, SecretReads, differ_only_in_form};
+use agencysh_runtime::rewrite::{CONVERSION, Operands, SecretReads, differ_only_in_form};
 use agencysh_runtime::{nearest, to_plain};
 
 use super::{FailedClaim, is_called_by_user};
 use crate::data::regex::cached_regex;
 use crate::errors::attempt::{ActionError, attempt};
-use crate::handle::HandleType;
-
-/// Formats a value that is shown on a line of its own.
-fn shown(value: &Dynamic) -> String {
-    abbreviated(value, LONG_VALUE_CHARS)
-}
+use crate::errors::comparison::{describe, differences, shown};
 
 /// Builds the failure of a claim about one value. The message is the value followed by `problem`.
 fn rejected(actual: &Dynamic, problem: &str) -> FailedClaim {
@@ -29,40 +25,6 @@ fn rejected(actual: &Dynamic, problem: &str) -> FailedClaim {
 /// Checks a claim about one value. If it does not hold, `problem` is passed to [`rejected`].
 fn reject_unless(actual: &Dynamic, holds: bool, problem: &str) -> Option<FailedClaim> {
     if holds { None } else { Some(rejected(actual, problem)) }
-}
-
-/// Applies Rhai's `==`.
-fn is_equal(ctx: &Call, left: &Dynamic, right: &Dynamic) -> EngineResult<bool> {
-    let [mut left, mut right] = [left, right].map(to_plain);
-    let is_first_by_reference = false;
-    let result = ctx.call_native_fn_raw("==", is_first_by_reference, &mut [&mut left, &mut right])?;
-    Ok(result.as_bool() == Ok(true))
-}
-
-fn is_nan(value: &Dynamic) -> bool {
-    value.as_float().is_ok_and(FLOAT::is_nan)
-}
-
-/// Compares with Rhai's `==` at any depth, except that NaN equals NaN.
-///
-/// # Errors
-/// Two parts are of a type that has no `==`.
-fn differences(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> EngineResult<Differences> {
-    let mut error = None;
-    let differences = Differences::between(actual, expected, &mut |left, right| {
-        if is_nan(left) && is_nan(right) {
-            return true;
-        }
-        // This callback cannot fail, so its error is raised afterwards.
-        is_equal(ctx, left, right).unwrap_or_else(|failure| {
-            error = Some(failure);
-            false
-        })
-    });
-    match error {
-        Some(error) => Err(error),
-        None => Ok(differences),
-    }
 }
 
 pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<Option<FailedClaim>> {
@@ -134,39 +96,6 @@ pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic) -> Option<Faile
         lines.join("\n").replace('\n', "\n  ")
     };
     Some(FailedClaim::new(text).with("actual", actual))
-}
-
-/// Formats a comparison with its operands and result, and with the differences of unequal operands.
-pub(crate) fn describe(ctx: &Call, comparison: &FailedComparison) -> String {
-    let FailedComparison {
-        left,
-        operator,
-        right,
-        result,
-        rests_on_digits,
-        is_secret,
-    } = comparison;
-    if *is_secret {
-        let [left, right] = [left, right].map(|value| if value.is_unit() { "()" } else { MASK });
-        return format!("{left} {operator} {right} is {result}, and its operands are secrets");
-    }
-
-    // The right operand of `in` and `!in` is the container, of which the user needs to see more.
-    let second = if operator.ends_with("in") {
-        shown(right)
-    } else {
-        brief(right)
-    };
-    let headline = format!("{} {operator} {second} is {result}", brief(left));
-    if *rests_on_digits {
-        return format!("{headline} only because a number differs from the string of its digits\n  {CONVERSION}");
-    }
-
-    let are_unequal = matches!((*operator, *result), ("!=", true) | ("==", false));
-    if are_unequal && let Ok(differences) = differences(ctx, left, right) {
-        return differences.below(&headline);
-    }
-    headline
 }
 
 /// Looks for an element of an array, a substring of a string, or a key of a map. A handle, such as a `Server`, is

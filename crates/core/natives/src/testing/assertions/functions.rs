@@ -6,7 +6,7 @@ use agencysh_runtime::prelude::*;
 use super::{FailedClaim, Message, claims, conclude, is_called_by_user};
 use crate::errors::attempt::attempt;
 use crate::testing::test::record_failure;
-use crate::testing::unused_function;
+use crate::errors::unused_function;
 
 #[natives("assert")]
 pub(crate) mod natives {

@@ -18,8 +18,6 @@ use agencysh_runtime::rewrite::is_assertion_secret;
 use agencysh_runtime::source::Sources;
 use rhai::{FuncRegistration, Module};
 
-pub(crate) use claims::describe;
-
 /// An optional message that precedes the description of the failure.
 type Message = Option<ImmutableString>;
 

@@ -5,7 +5,7 @@ use agencysh_runtime::failures::Failures;
 use agencysh_runtime::script::ScriptError;
 
 use super::SKIPPED_KIND;
-use crate::cluster::Clusters;
+use agencysh_runtime::run_target::Clusters;
 
 /// Starts to observe the code that the runner calls next.
 pub fn begin(run: &NativeContext) {

@@ -84,7 +84,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             fatal: None,
         };
 
-        sequence::run_suite(run, &mut this, suite.tests.len());
+        sequence::run_suite(&mut this, suite.tests.len());
         if let Some(error) = this.fatal {
             return Err(error);
         }

@@ -6,8 +6,7 @@
 use std::ops::ControlFlow;
 
 use agencysh_runtime::NativeContext;
-
-use crate::cluster::arango::excursion;
+use agencysh_runtime::run_target::rules;
 
 /// A function that runs for one test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,14 +21,10 @@ pub enum TestStep {
 
 /// Runs a test unless its `set_up` fails, and `tear_down` in any case. `call` returns whether the step has passed.
 pub fn run_test(run: &NativeContext, mut call: impl FnMut(TestStep) -> bool) {
-    let steps = || {
-        if excursion::watch_hook(run, || call(TestStep::SetUp), |has_passed| *has_passed) {
-            excursion::watch_step(run, || call(TestStep::Test));
-        }
-        call(TestStep::TearDown)
-    };
-    // A `tear_down` that fails may not have returned from where `set_up` went.
-    excursion::watch_hook(run, steps, |has_passed| *has_passed);
+    if call(TestStep::SetUp) {
+        rules::within_one_cluster(run, "an earlier test", || call(TestStep::Test));
+    }
+    call(TestStep::TearDown);
 }
 
 /// Tests with the same hooks. The implementation calls them and records their results.
@@ -51,19 +46,17 @@ pub trait Suite {
 }
 
 /// Runs `count` tests unless `set_up_all` fails, and `tear_down_all` in any case. Returns how many tests have ended.
-pub fn run_suite(run: &NativeContext, suite: &mut impl Suite, count: usize) -> usize {
-    excursion::watch_suite(run, || {
-        let ended = match excursion::watch_hook(run, || suite.set_up_all(), Option::is_none) {
-            Some(failure) => {
-                suite.end_all(failure);
-                count
-            }
-            None => run_tests(suite, count),
-        };
+pub fn run_suite(suite: &mut impl Suite, count: usize) -> usize {
+    let ended = match suite.set_up_all() {
+        Some(failure) => {
+            suite.end_all(failure);
+            count
+        }
+        None => run_tests(suite, count),
+    };
 
-        suite.tear_down_all();
-        ended
-    })
+    suite.tear_down_all();
+    ended
 }
 
 /// Runs the tests in order until one returns `Break`. Returns how many have run, including that one.

@@ -6,7 +6,7 @@ use agencysh_client::{
 use agencysh_runtime::FinalSymlink;
 use agencysh_runtime::prelude::*;
 
-use crate::cluster::target::TargetAccess;
+use agencysh_runtime::run_target::TargetAccess;
 
 /// The settings that only a client of an agency has. A function for single requests may give these names another
 /// meaning.

@@ -14,77 +14,55 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, Routing, TlsOptions};
-use agencysh_client::{ClientError, ClientOptions, CredentialFile, Discovery, ServerAccess};
+use agencysh_client::{ClientError, ClientOptions, CredentialFile, ServerAccess};
 use agencysh_cluster::BackendKind;
 use agencysh_control::RunControl;
-use agencysh_runtime::prelude::*;
 
-use crate::agency::AgencyTarget;
-use crate::cluster::Clusters;
+use super::RunTarget;
 use crate::cluster_error;
+use crate::prelude::*;
 
 /// Timeout for asking the target whether an address is one of its own.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The user's settings for the target. The host adds it to the context.
+/// The user's settings for the target.
 #[derive(Debug, Default)]
 pub struct TargetSettings {
-    options: Mutex<ClientOptions>,
-    pub(crate) route: Routing,
-    topology: Mutex<Option<PathBuf>>,
+    /// The endpoints are the servers that the user has named; there are none if the run starts its own.
+    pub options: ClientOptions,
+    /// The topology file that lists them.
+    pub topology: Option<PathBuf>,
+    /// The route of the run.
+    pub route: Routing,
     /// The addresses for which [`TargetAccess::for_urls`] has listed the servers of the target.
     looked_up: Mutex<HashSet<Endpoint>>,
 }
 
 impl TargetSettings {
-    /// The endpoints of `options` are the servers that the user has named; there are none if the run starts its own.
+    /// Records that the credentials of `options` are meant for its endpoints.
     pub fn new(options: ClientOptions, topology: Option<PathBuf>, route: Routing) -> Self {
-        let settings = Self {
-            route,
-            ..Self::default()
-        };
-        settings.replace(options);
-        *lock(&settings.topology) = topology;
-        settings
-    }
-
-    /// Switches to another target.
-    pub fn replace(&self, options: ClientOptions) {
         options.access.record_given(&options.endpoints);
-        *lock(&self.options) = options;
-        *lock(&self.topology) = None;
-        lock(&self.looked_up).clear();
-    }
-
-    pub(crate) fn options(&self) -> ClientOptions {
-        lock(&self.options).clone()
-    }
-
-    pub(crate) fn discovery(&self) -> Discovery {
-        lock(&self.options).discovery
+        Self {
+            options,
+            topology,
+            route,
+            looked_up: Mutex::default(),
+        }
     }
 
     /// The CA file of a target that is given by its endpoints.
     pub fn ca_file_of_endpoints(&self) -> Option<CredentialFile> {
-        if self.topology().is_some() {
+        if self.topology.is_some() {
             return None;
         }
-        lock(&self.options).access.tls.ca_file.clone()
-    }
-
-    pub(crate) fn endpoints(&self) -> Vec<Endpoint> {
-        lock(&self.options).endpoints.clone()
-    }
-
-    pub(crate) fn topology(&self) -> Option<PathBuf> {
-        lock(&self.topology).clone()
+        self.options.access.tls.ca_file.clone()
     }
 }
 
 /// The servers of the target that are known at this moment, and how to reach them and others.
 #[derive(Clone)]
 pub struct TargetAccess {
-    servers: Vec<Endpoint>,
+    pub(super) servers: Vec<Endpoint>,
     /// The credentials, trust settings and route for `servers`.
     own: ServerAccess,
     /// The trust settings for other servers.
@@ -92,7 +70,7 @@ pub struct TargetAccess {
     route: Routing,
     /// The servers that the run has started, to which `route` does not apply.
     started: Vec<Endpoint>,
-    agency: Arc<AgencyTarget>,
+    target: Arc<RunTarget>,
     control: RunControl,
 }
 
@@ -102,8 +80,8 @@ impl TargetAccess {
     /// # Errors
     /// The secret of servers that the run has started cannot be read.
     pub fn of(run: &Run) -> Result<Self> {
-        let settings = run.extension::<TargetSettings>();
-        let access = lock(&settings.options).access.clone();
+        let settings = &run.target.settings;
+        let access = settings.options.access.clone();
         let servers = access.known.given();
         let is_named = !servers.is_empty();
 
@@ -115,7 +93,7 @@ impl TargetAccess {
         };
         others.trusts_loopback = run.is_arangosh;
 
-        let mut clusters = run.extension::<Clusters>().started_clusters();
+        let mut clusters = run.target.clusters.started_clusters();
         clusters.retain(|cluster| cluster.backend().kind() != BackendKind::Attached);
         let started = clusters.iter().flat_map(|cluster| cluster.backend().known_urls());
         let mut target = Self {
@@ -124,11 +102,11 @@ impl TargetAccess {
             servers,
             own: access,
             others,
-            agency: run.extension(),
+            target: Arc::clone(&run.target),
             control: run.control.clone(),
         };
 
-        let urls = match run.extension::<Clusters>().current() {
+        let urls = match run.target.clusters.current() {
             Ok(cluster) => {
                 let urls = cluster.backend().known_urls();
                 if !urls.is_empty() {
@@ -136,7 +114,7 @@ impl TargetAccess {
                 }
                 urls
             }
-            Err(_) => target.agency.known_urls(),
+            Err(_) => run.target.agency.known_urls(),
         };
         target.add_servers(urls.iter().filter_map(|url| Endpoint::parse(url).ok()));
         target.add_servers(target.own.known.learnt());
@@ -153,7 +131,7 @@ impl TargetAccess {
     /// As [`Self::of`].
     pub fn for_urls(run: &Run, urls: &[impl AsRef<str>]) -> Result<Self> {
         let mut target = Self::of(run)?;
-        let settings = run.extension::<TargetSettings>();
+        let settings = &run.target.settings;
 
         for url in urls {
             let Ok((address, _)) = Endpoint::split_url(url.as_ref()) else {
@@ -176,19 +154,10 @@ impl TargetAccess {
     }
 
     /// Returns whether an address belongs to the target, which is asked for its servers if necessary.
-    pub(crate) fn lists(run: &Run, address: &Endpoint) -> Result<bool> {
+    pub fn lists(run: &Run, address: &Endpoint) -> Result<bool> {
         let mut target = Self::of(run)?;
         let urls = [address.url()];
         Ok(target.contains(&urls) || (target.add_all_servers() && target.contains(&urls)))
-    }
-
-    /// As [`Self::lists`], but `localhost` also counts for a listed loopback address. That decides on no credentials.
-    pub(crate) fn lists_alias(run: &Run, address: &Endpoint) -> Result<bool> {
-        let has_it = |target: &Self| {
-            target.contains(&[address.url()]) || target.servers.iter().any(|server| server.is_local_alias_of(address))
-        };
-        let mut target = Self::of(run)?;
-        Ok(has_it(&target) || (target.add_all_servers() && has_it(&target)))
     }
 
     /// Returns whether a handshake with this server may succeed only if it belongs to the target.
@@ -209,7 +178,7 @@ impl TargetAccess {
 
     /// Adds the servers that the target lists, and returns whether it has responded.
     fn add_all_servers(&mut self) -> bool {
-        let Ok(Some(client)) = self.agency.client(&self.control) else {
+        let Ok(Some(client)) = self.target.agency.client(&self.control) else {
             return false;
         };
         let listed = client.with_timeout(DISCOVERY_TIMEOUT).servers();
@@ -220,11 +189,11 @@ impl TargetAccess {
     }
 
     /// Adds the agents that the agency names, if it responds.
-    pub(crate) fn add_agents(&mut self) {
+    pub fn add_agents(&mut self) {
         // The question would start the servers of a run that has named none.
         let is_named = !self.own.known.given().is_empty();
         if is_named
-            && let Ok(Some(client)) = self.agency.client(&self.control)
+            && let Ok(Some(client)) = self.target.agency.client(&self.control)
             && let Ok(agents) = client.with_timeout(DISCOVERY_TIMEOUT).agents()
         {
             self.add_servers(agents.iter().filter_map(|agent| Endpoint::parse(&agent.endpoint).ok()));
@@ -249,7 +218,7 @@ impl TargetAccess {
     }
 
     /// Returns whether a URL leads to a server of the target, or to one that the run has started.
-    pub(crate) fn is_known(&self, url: &str) -> bool {
+    pub fn is_known(&self, url: &str) -> bool {
         self.is_in_its_network(url) || self.is_started(url)
     }
 

@@ -7,8 +7,7 @@ use agencysh_dump::source::Moment;
 use agencysh_model::AdviceTarget;
 use agencysh_model::words::{path_word, word};
 use agencysh_runtime::prelude::*;
-
-use crate::cluster::target::{TargetAccess, TargetSettings};
+use agencysh_runtime::run_target::TargetAccess;
 
 /// What a later command needs from the command line of this run. The program adds it to the context.
 #[derive(Debug, Default)]
@@ -28,8 +27,8 @@ pub fn advice_target(run: &Run, client: &AgencyClient) -> AdviceTarget {
 
     let options = run.extension::<AdvisedOptions>();
     let mut words = options.route.clone();
-    let settings = run.extension::<TargetSettings>();
-    let named = settings.endpoints();
+    let settings = &run.target.settings;
+    let named = &settings.options.endpoints;
     let own = &client.options().endpoints;
     let is_named = own.iter().any(|endpoint| named.contains(endpoint));
     if is_named || TargetAccess::of(run).is_ok_and(|target| target.contains(&client.endpoints())) {
@@ -37,11 +36,11 @@ pub fn advice_target(run: &Run, client: &AgencyClient) -> AdviceTarget {
     }
 
     // A variable may have been set for this command alone, so its target is named too.
-    let endpoints = if is_named { &named } else { own };
-    match settings.topology() {
+    let endpoints = if is_named { named } else { own };
+    match &settings.topology {
         Some(file) if is_named => {
             // In another directory, the same name may stand for another cluster.
-            let file = std::path::absolute(&file).unwrap_or(file);
+            let file = std::path::absolute(file).unwrap_or_else(|_| file.clone());
             words.push(format!("--topology {}", input_word(&file)));
         }
         _ => words.extend(

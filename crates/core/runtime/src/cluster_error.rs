@@ -1,13 +1,11 @@
 //! Converts the errors of clusters and dumps to script errors.
-//!
-//! These are functions because `From` could only be implemented in a crate that defines one of the two types, and
-//! neither of those crates should depend on the other.
 
 use agencysh_client::http::HttpError;
 use agencysh_cluster::ClusterError;
 use agencysh_dump::DumpError;
 use agencysh_dump::source::SourceError;
-use agencysh_runtime::{ErrorCode, NativeError, Permission, with_causes};
+
+use crate::{ErrorCode, NativeError, Permission, with_causes};
 
 /// Converts an error of a cluster or of one of its servers.
 pub fn cluster_error(error: ClusterError) -> NativeError {

@@ -26,7 +26,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 use serde_json::{Value, json};
 
-use crate::cluster::{Clusters, identifier};
+use crate::cluster::identifier;
 use crate::{cluster_error, dump_error};
 
 /// Where a dump goes if neither the call nor the cluster names a path.
@@ -269,7 +269,7 @@ impl AgencyToDump {
         };
 
         // The run's cluster is preferred, as it also knows the server processes.
-        match run.extension::<Clusters>().current() {
+        match run.target.clusters.current() {
             Ok(cluster) if is_client_of(cluster, &client) => Ok(Self::OfCluster(cluster.clone())),
             _ => Ok(Self::EndpointsOnly(client)),
         }
