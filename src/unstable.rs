@@ -25,7 +25,7 @@ pub use {
 };
 
 pub use crate::host::{
-    Frontend, Target, attach_arguments, call_function, call_in_module, cluster_of_scripts, eval_with, import_module,
+    Frontend, Target, attach_arguments, call_function, call_in_module, cluster_of_scripts, eval_with, import_module, kinds,
     on_caller_stack, rebind_handle, script_error, set_variable, share_cluster, spare_builder, target_choice, variable,
 };
 pub use crate::parts::CATALOGUE;

@@ -1,5 +1,7 @@
 //! The agency manager and `db`: embeds the Rhai modules in this directory, which README.md describes.
 
+pub mod kinds;
+
 use agencysh_runtime::library::{Library, rhai_modules};
 
 /// The modules, and the names under which scripts use them without an import.

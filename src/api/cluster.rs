@@ -9,6 +9,7 @@ use agencysh_cluster::{Action, Fault, Role, ServerControl, State};
 use serde_json::Value;
 
 use crate::{AgencyClient, HostError, RunningServers};
+use crate::host::kinds;
 
 /// The backend and the servers of a cluster to start.
 #[derive(Debug, Clone)]
@@ -48,7 +49,7 @@ impl LaunchOptions {
     /// # Errors
     /// An option is unknown or has an invalid value.
     pub fn from_json(options: &Value) -> Result<Self, HostError> {
-        let not_an_object = || HostError::new("argument.type", "the options of a cluster must be an object");
+        let not_an_object = || HostError::new(kinds::ARGUMENT_TYPE, "the options of a cluster must be an object");
         let options = options.as_object().ok_or_else(not_an_object)?;
         Ok(Self(agencysh_cluster::LaunchOptions::from_map(options)?))
     }
@@ -110,7 +111,7 @@ impl Cluster {
         let listed = agencysh_cluster::listed_servers(listed)?;
         let crate::host::Target::Running { agency, .. } = servers.0.target()? else {
             let message = "no servers are named: give `agents`, `coordinators`, `single`, `endpoints` or `topology`";
-            return Err(HostError::new("usage.options", message));
+            return Err(HostError::new(kinds::USAGE_OPTIONS, message));
         };
 
         // ArangoDB's client tools need the secret as a file.

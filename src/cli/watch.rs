@@ -10,13 +10,13 @@ use crate::console::args::options;
 use crate::console::run::{after_run, read_file, reject_test_file, report_result, run_file};
 use crate::console::watch::FileWatch;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt};
-use crate::host::script_file::TEST_FILE_KIND;
 use crate::host::target_choice::Servers;
 use crate::host::{Script, ScriptKind, Target};
 use crate::parts::CATALOGUE;
 use crate::parts::javascript::script_path;
 use crate::parts::testing::commands::script_hosts::file_builder;
 use crate::parts::testing::project::ProjectSettings;
+use crate::host::kinds;
 
 /// Runs a script file, and runs it again whenever it or one of its modules changes, until Ctrl-C. Servers that it has
 /// started are reused as long as all of them are running.
@@ -80,7 +80,7 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
         let script = read_file(&host, file).map(|text| Script::of_kind(ScriptKind::File, file, &text));
         let result = script.and_then(|script| host.run(script.arguments(arguments)));
         if let Err(error) = &result
-            && error.kind() == TEST_FILE_KIND
+            && error.kind() == kinds::RUN_TEST_FILE
         {
             return Ok(reject_test_file(options, file, error));
         }

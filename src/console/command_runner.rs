@@ -2,6 +2,7 @@
 
 use crate::console::{CommandResult, ExitCode, GlobalOptions, Reporter};
 use crate::host::{Host, HostError, ScriptError};
+use crate::host::kinds;
 
 /// Runs a command against the agency that the command line selects, and reports any error.
 pub(crate) fn run_in_host(
@@ -62,5 +63,5 @@ pub(crate) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
 
 /// Returns whether the script itself is wrong, so that the location matters to the reader.
 fn is_script_bug(error: &ScriptError) -> bool {
-    error.kind.starts_with("script.") || error.kind == "argument.type"
+    error.kind.starts_with("script.") || error.kind == kinds::ARGUMENT_TYPE
 }

@@ -1,9 +1,10 @@
 //! Exit codes.
 
-use agencysh_client::http::HttpError;
 use agencysh_control::Stop;
+use agencysh_os::ErrorExit;
 
 use crate::host::{HostError, ScriptError, ScriptOutcome};
+use crate::host::kinds;
 
 /// Exit code of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -12,13 +13,13 @@ pub(crate) struct ExitCode(pub(crate) u8);
 impl ExitCode {
     pub(crate) const OK: Self = Self(0);
     /// A script or a test failed.
-    pub(crate) const FAILED: Self = Self(1);
+    pub(crate) const FAILED: Self = Self(ErrorExit::Failed as u8);
     /// The command line is invalid, or a file it names cannot be used.
-    pub(crate) const USAGE: Self = Self(2);
+    pub(crate) const USAGE: Self = Self(ErrorExit::Usage as u8);
     /// No connection, or no leader.
-    pub(crate) const UNREACHABLE: Self = Self(3);
+    pub(crate) const UNREACHABLE: Self = Self(ErrorExit::Unreachable as u8);
     /// Authentication or certificate verification failed.
-    pub(crate) const UNAUTHORIZED: Self = Self(4);
+    pub(crate) const UNAUTHORIZED: Self = Self(ErrorExit::Unauthorized as u8);
     /// A comparison has found differences, or a health check has found problems.
     pub(crate) const FINDINGS: Self = Self(5);
     /// A precondition of a write did not hold.
@@ -28,9 +29,9 @@ impl ExitCode {
     /// No test has failed, but some need what the emulator does not support.
     pub(crate) const UNSUPPORTED: Self = Self(8);
     /// The deadline has passed.
-    pub(crate) const DEADLINE: Self = Self(124);
+    pub(crate) const DEADLINE: Self = Self(ErrorExit::Deadline as u8);
     /// Interrupted by Ctrl-C.
-    pub(crate) const INTERRUPTED: Self = Self(130);
+    pub(crate) const INTERRUPTED: Self = Self(ErrorExit::Interrupted as u8);
 
     /// The low byte of a number, like POSIX `exit`. Only 0 is success: 256, whose low byte is 0, fails.
     pub(crate) fn low_byte(number: i64) -> Self {
@@ -68,7 +69,7 @@ impl ExitCode {
     /// command line only if it has chosen that, by `exit` or `env::parse`.
     pub(crate) fn of_failed_script(error: &HostError) -> Self {
         match Self::of_error(error) {
-            Self::USAGE if error.exit_code().is_none() && error.kind() != "usage.arguments" => Self::FAILED,
+            Self::USAGE if error.exit_code().is_none() && error.kind() != kinds::USAGE_ARGUMENTS => Self::FAILED,
             code => code,
         }
     }
@@ -86,46 +87,33 @@ impl ExitCode {
         if let Some(stop) = &error.stop {
             return Self::of_stop(stop);
         }
-        if error.kind.starts_with("usage.") {
-            return Self::USAGE;
+        match Self::of_kind(&error.kind) {
+            Self::FAILED => Self::of_connection_error(error).unwrap_or(Self::FAILED),
+            code => code,
         }
-        Self::of_connection_error(error).unwrap_or(Self::FAILED)
+    }
+
+    /// The code that is declared for a kind of error. Scripts can create kinds of their own.
+    fn of_kind(name: &str) -> Self {
+        let mut declared = kinds::TABLES.iter().copied().flatten();
+        let kind = declared.find(|kind| kind.name == name);
+        kind.map_or(Self::FAILED, |kind| Self(kind.exit_code as u8))
     }
 
     /// The code for an error that says that a server is unavailable or refuses the client; `None` for other errors.
     pub(crate) fn of_connection_error(error: &ScriptError) -> Option<Self> {
+        if let code @ (Self::UNREACHABLE | Self::UNAUTHORIZED) = Self::of_kind(&error.kind) {
+            return Some(code);
+        }
         match error.kind.as_str() {
-            "agency.unreachable"
-            | "agency.no_leader"
-            | "agency.leader_out_of_reach"
-            | "agency.timeout"
-            | "agency.reset"
-            | "agency.redirect_loop"
-            | "arango.unreachable"
-            | "arango.timeout"
-            | "arango.not_written"
-            | "arango.not_read"
-            | "agency.other_agency"
-            | "http.copied_server"
-            | "http.wrong_server"
-            | "http.unidentified"
-            | "http.proxy"
-            | "http.resolve"
-            | "http.unreachable"
-            | "http.timeout"
-            | "http.closed"
-            | "http.truncated"
-            | "http.broken" => Some(Self::UNREACHABLE),
-            "agency.unauthorized" => Some(Self::UNAUTHORIZED),
-            kind if HttpError::TLS_KINDS.contains(&kind) => Some(Self::UNAUTHORIZED),
             // This error has the status of its cause, but the write must not look safe to retry.
-            "agency.unknown_outcome" => None,
+            kinds::AGENCY_UNKNOWN_OUTCOME => None,
             // An `ArangoError` of JavaScript has no kind, only the status and number of the response.
             kind => match (error.code?, error.error_num?) {
                 (401, _) => Some(Self::UNAUTHORIZED),
                 // A server is starting, or a proxy has no server behind it. Other numbers concern one operation.
                 (502..=504, 502..=504) => Some(Self::UNREACHABLE),
-                (502..=504, _) if matches!(kind, "arango.refused" | "arango.bad_response") => Some(Self::UNREACHABLE),
+                (502..=504, _) if matches!(kind, kinds::ARANGO_REFUSED | kinds::ARANGO_BAD_RESPONSE) => Some(Self::UNREACHABLE),
                 _ => None,
             },
         }

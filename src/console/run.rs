@@ -16,8 +16,8 @@ use agencysh_runtime::script::read_script_lossy_from;
 use crate::console::args::options;
 use crate::console::output::{self, final_error};
 use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt, parent, used_seed};
-use crate::host::script_file::TEST_FILE_KIND;
 use crate::host::{Host, HostError, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, read_script_from};
+use crate::host::kinds;
 
 pub(crate) const STDIN: &str = "<stdin>";
 
@@ -44,7 +44,7 @@ pub(crate) fn run_file_in(options: &GlobalOptions, host: &Host, file: &Path, arg
 pub(crate) fn report_file_result(options: &GlobalOptions, file: &Path, result: &RunResult) -> ExitCode {
     match result {
         Err(error) if error.is_missing_script() => report_missing_script(options, file, error),
-        Err(error) if error.kind() == TEST_FILE_KIND => reject_test_file(options, file, error),
+        Err(error) if error.kind() == kinds::RUN_TEST_FILE => reject_test_file(options, file, error),
         _ => report_result(options, result, |_| ExitCode::OK),
     }
 }
@@ -194,7 +194,7 @@ fn crash_error(host: &Host) -> Option<HostError> {
     let log = crashes.first()?.log.clone();
     let names: Vec<String> = crashes.iter().map(ToString::to_string).collect();
     let message = format!("{}\n{log}", names.join("; "));
-    let error = ScriptError::new("cluster.crashed", message.trim_end());
+    let error = ScriptError::new(kinds::CLUSTER_CRASHED, message.trim_end());
     Some(
         error
             .with_hint("if the script stops it on purpose, call `server.expect_down()` first")

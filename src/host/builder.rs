@@ -23,6 +23,7 @@ use super::contributions::Contributions;
 use super::interrupt::TestRunCancelHandle;
 use super::target_settings::SharedTargetSettings;
 use super::{Host, HostError, InterruptHandle, Limits, Target};
+use crate::host::kinds;
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
@@ -563,7 +564,7 @@ impl HostBuilder {
 
         match natives.or(scripts) {
             Some(name) => Err(HostError::new(
-                "host.name_taken",
+                kinds::HOST_NAME_TAKEN,
                 format!("the name '{name}' is taken by a module of agencysh"),
             )),
             None => Ok(()),

@@ -18,6 +18,7 @@ use serde_json::Value;
 use super::outcome::{RunResult, ScriptOutcome, from_result};
 use super::run::without_objects;
 use super::{Host, HostError};
+use crate::host::kinds;
 
 /// A script that has run, and whose functions can still be called.
 #[derive(Clone)]
@@ -149,7 +150,7 @@ impl Host {
         self.interpreter.resolver.drop_changed_modules();
         let Some(script) = self.script_with(&function, arguments.len())? else {
             let message = format!("no script has been run that could define '{function}'");
-            return Err(HostError::new("host.nothing_to_call", message));
+            return Err(HostError::new(kinds::HOST_NOTHING_TO_CALL, message));
         };
 
         let ast = Arc::clone(&script);

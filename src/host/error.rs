@@ -14,7 +14,8 @@ use agencysh_os::ForkedError;
 use agencysh_runtime::script::{Cause, Frame, Location, ScriptError, ScriptFileError};
 use serde_json::{Map, Value};
 
-const NO_TARGET_KIND: &str = "agency.no_target";
+use crate::host::kinds;
+
 
 /// The error of a script or of any call of this library, or a warning of a check.
 ///
@@ -165,7 +166,7 @@ impl HostError {
     }
 
     pub(super) fn exit(code: i64) -> Self {
-        let error = ScriptError::new("script.exit", format!("the script ended with exit({code})"));
+        let error = ScriptError::new(kinds::SCRIPT_EXIT, format!("the script ended with exit({code})"));
         Self::from(error.with_context("exit_code", code)).with_ending(RunEnding::Exit(code))
     }
 
@@ -188,25 +189,25 @@ impl HostError {
 
     /// Returns whether the host or a script needed an agency, but there is no target.
     pub(crate) fn is_no_target(&self) -> bool {
-        self.kind() == NO_TARGET_KIND
+        self.kind() == kinds::AGENCY_NO_TARGET
     }
 
     /// Returns whether the script file does not exist.
     pub(crate) fn is_missing_script(&self) -> bool {
-        self.kind() == ScriptFileError::MISSING_KIND
+        self.kind() == kinds::SCRIPT_MISSING
     }
 
     pub(super) fn no_target() -> Self {
-        Self::new(NO_TARGET_KIND, "this host has no agency: give it a target")
+        Self::new(kinds::AGENCY_NO_TARGET, "this host has no agency: give it a target")
     }
 
     pub(crate) fn busy() -> Self {
         let message = "this host is running the script that made this call: use another host here";
-        Self::new("host.busy", message)
+        Self::new(kinds::HOST_BUSY, message)
     }
 
     pub(crate) fn no_thread(source: std::io::Error) -> Self {
-        Self::new("host.thread", "cannot start a thread for the run").caused_by(&source)
+        Self::new(kinds::HOST_THREAD, "cannot start a thread for the run").caused_by(&source)
     }
 
     pub(super) fn caused_by(mut self, source: &std::io::Error) -> Self {
@@ -274,7 +275,7 @@ impl From<SettingsError> for HostError {
 
 impl From<ForkedError> for HostError {
     fn from(error: ForkedError) -> Self {
-        Self::describing(ForkedError::KIND, &error)
+        Self::describing(kinds::HOST_FORKED, &error)
     }
 }
 
@@ -351,9 +352,9 @@ impl SettingsError {
     /// Error kind, such as `host.settings`.
     fn kind(&self) -> &'static str {
         match self {
-            Self::Topology { .. } => "cluster.topology",
+            Self::Topology { .. } => kinds::CLUSTER_TOPOLOGY,
             Self::Launch(error) => error.kind(),
-            _ => "host.settings",
+            _ => kinds::HOST_SETTINGS,
         }
     }
 }

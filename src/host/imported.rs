@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use super::call::in_language;
 use super::run::without_objects;
 use super::{Host, HostError, ScriptOutcome, eval_with};
+use crate::host::kinds;
 
 pub(super) struct ImportedModule {
     /// Its name in errors.
@@ -53,7 +54,7 @@ pub fn import_module(host: &Host, path: &str) -> Result<Value, HostError> {
         .and_then(|(state, name)| Some((state, linker.module(name.as_ref()?)?)));
     let Some((state, file)) = found else {
         let message = format!("'{path}' has built-in functions: call them through `eval`");
-        return Err(HostError::new("import.not_needed", message));
+        return Err(HostError::new(kinds::IMPORT_NOT_NEEDED, message));
     };
 
     let mut functions = HashMap::new();
@@ -117,7 +118,7 @@ pub fn call_in_module(
     let found = module.and_then(|module| Some((module.functions.get(name)?.clone(), module)));
     let Some((function, module)) = found else {
         let message = format!("the module '{path}' has no function '{name}'");
-        return Err(HostError::new("script.unknown_function", message));
+        return Err(HostError::new(kinds::SCRIPT_UNKNOWN_FUNCTION, message));
     };
 
     host.start_run(None, host.timeout);

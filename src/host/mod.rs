@@ -33,6 +33,7 @@ mod future;
 mod handles;
 mod imported;
 pub(crate) mod interrupt;
+pub mod kinds;
 pub(crate) mod new_target;
 pub(crate) mod outcome;
 mod probe;

@@ -16,6 +16,7 @@ use serde_json::Value;
 
 use super::error::RunEnding;
 use super::{Host, HostError, ScriptError, script_error};
+use crate::host::kinds;
 
 /// The result of a script that has succeeded. Every other ending is a [`HostError`].
 #[derive(Debug, Clone)]
@@ -105,7 +106,7 @@ impl Host {
         };
 
         match (outcome, self.exit.failed_cleanups()) {
-            (Ok(_), Some(failure)) => Err(HostError::from(ScriptError::new("cleanup.failed", failure))),
+            (Ok(_), Some(failure)) => Err(HostError::from(ScriptError::new(kinds::CLEANUP_FAILED, failure))),
             (Err(error), Some(failure)) if script_error(&error).is_some() => {
                 let mut error = error.into_script_error();
                 error.message = format!("{}; {failure}", error.message);

@@ -13,6 +13,7 @@ use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
 
 use super::HostError;
+use crate::host::kinds;
 
 type Caller = Yielder<(), ()>;
 
@@ -56,7 +57,7 @@ impl ScriptStack {
         let stack = match kept {
             Some(stack) => stack,
             None => DefaultStack::new(SCRIPT_STACK_BYTES).map_err(|error| {
-                HostError::new("host.stack", "cannot allocate a stack for the script").caused_by(&error)
+                HostError::new(kinds::HOST_STACK, "cannot allocate a stack for the script").caused_by(&error)
             })?,
         };
 

@@ -15,6 +15,7 @@ use agencysh_store::ErrorCode;
 use super::backends::{self, Emulator};
 use super::target_settings::SharedTargetSettings;
 use super::{HostError, clusters};
+use crate::host::kinds;
 
 /// The agency that `agency::current()` returns in scripts.
 #[derive(Debug, Clone, Default)]
@@ -93,7 +94,7 @@ impl Target {
             Self::Launched(options) => options.check().map_err(HostError::from),
             Self::Shared(cluster) => Ok(cluster.check_owner()?),
             Self::Running { agency, .. } if agency.endpoints.is_empty() => {
-                Err(HostError::new("agency.no_endpoints", "the target has no endpoint"))
+                Err(HostError::new(kinds::AGENCY_NO_ENDPOINTS, "the target has no endpoint"))
             }
             _ => Ok(()),
         }
@@ -150,7 +151,7 @@ impl Target {
             Self::Missing(message) => {
                 let connections = Connections::missing(message.clone(), settings.connection_settings());
                 let code = ErrorCode::SimpleClientCouldNotConnect;
-                let fail = move |_: &_| Err(NativeError::arango("agency.no_target", code, message.clone()));
+                let fail = move |_: &_| Err(NativeError::arango(kinds::AGENCY_NO_TARGET, code, message.clone()));
                 return Ok(RunTarget {
                     agency: TargetAgency::lazy(Arc::new(fail)),
                     connections,
@@ -229,7 +230,7 @@ impl Target {
         };
         if of_host.is_custom() && *of_host != own {
             let message = "the target would not use `proxy` and `connect_to`: give them where you name its servers";
-            return Err(HostError::new("usage.options", message));
+            return Err(HostError::new(kinds::USAGE_OPTIONS, message));
         }
         Ok(own)
     }

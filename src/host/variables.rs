@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use super::outcome::from_result;
 use super::run::without_objects;
 use super::{Host, HostError};
+use crate::host::kinds;
 
 /// The values of the shared variables, by name.
 #[derive(Clone, Default)]
@@ -136,7 +137,7 @@ impl Host {
 pub fn set_variable(host: &Host, name: &str, value: Dynamic) -> Result<(), HostError> {
     if !rhai::is_valid_identifier(name) {
         let message = format!("'{name}' cannot be the name of a variable: use letters, digits and underscores");
-        return Err(HostError::new("argument.invalid", message));
+        return Err(HostError::new(kinds::ARGUMENT_INVALID, message));
     }
 
     let _running = host.lock_run()?;
@@ -149,6 +150,6 @@ pub fn variable(host: &Host, name: &str) -> Result<Dynamic, HostError> {
     let _running = host.lock_run()?;
     lock(&host.variables).0.get(name).cloned().ok_or_else(|| {
         let message = format!("the host has no variable '{name}': call set_variable before the script runs");
-        HostError::new("host.unknown_variable", message)
+        HostError::new(kinds::HOST_UNKNOWN_VARIABLE, message)
     })
 }

@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use agencysh_natives::handle::{self, HandleType};
 use agencysh_natives::reference::arangosh_names::{self, UnmappedName};
 use agencysh_natives::{Permission, required_permissions};
+use agencysh_os::ErrorKind;
 use agencysh_runtime::nearest;
 use agencysh_runtime::reference::{LANGUAGE_NAMESPACE, NativeDoc, language_reference};
 
@@ -350,4 +351,53 @@ pub(crate) fn details(doc: &NativeDoc) -> String {
     ];
     paragraphs.retain(|text| !text.is_empty());
     paragraphs.join("\n\n") + "\n"
+}
+
+/// The kinds of errors that the parts declare.
+const KINDS_OF_PARTS: [&[ErrorKind]; 4] = [
+    agencysh_doctor_library::kinds::TABLE,
+    agencysh_js::kinds::TABLE,
+    agencysh_lint::kinds::TABLE,
+    agencysh_testing::kinds::TABLE,
+];
+
+/// Returns all kinds of errors, sorted by their names.
+pub(crate) fn error_kinds() -> Vec<ErrorKind> {
+    let mut all = [crate::host::kinds::TABLES.concat(), KINDS_OF_PARTS.concat()].concat();
+    all.sort_by_key(|kind| kind.name);
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_kind_of_error_is_declared_once() {
+        let kinds = error_kinds();
+        assert_eq!(kinds.windows(2).find(|pair| pair[0].name == pair[1].name), None);
+
+        // The code that chooses the exit code is below the parts.
+        let mut of_parts = KINDS_OF_PARTS.concat().into_iter();
+        assert_eq!(of_parts.find(|kind| kind.exit_code != agencysh_os::ErrorExit::Failed), None);
+    }
+
+    #[test]
+    fn our_modules_throw_and_catch_only_declared_kinds() {
+        let kinds = error_kinds();
+        let mut count = 0;
+        for module in CATALOGUE.module_names() {
+            let lines = CATALOGUE.module_source(module).unwrap().lines();
+            for line in lines.filter(|line| !line.trim_start().starts_with("//")) {
+                let mentions = ["errors::of_kind(\"", "error.kind == \"", ").kind == \"", ").kind != \""];
+                for rest in mentions.iter().flat_map(|start| line.split(start).skip(1)) {
+                    let name = rest.split('"').next().unwrap();
+                    let is_declared = kinds.iter().any(|kind| kind.name == name);
+                    assert!(is_declared || name.starts_with("assert."), "{module}: {name}");
+                    count += 1;
+                }
+            }
+        }
+        assert!(count > 50, "{count}");
+    }
 }

@@ -21,6 +21,7 @@ use crate::console::args::connection::TargetSummary;
 use crate::console::language::{PromptLanguage, PromptSession, Refusal, TranslatedEntry};
 use crate::console::{ExitCode, GlobalOptions, Reporter, interrupt, output, run};
 use crate::host::{HostError, InterruptHandle, RunResult, ScriptError, TargetProbe};
+use crate::host::kinds;
 
 /// Precedes each line when the translation of an entry is shown.
 pub(super) const TRANSLATION_PROMPT: &str = "rhai> ";
@@ -445,14 +446,14 @@ impl<'o> EntryRunner<'o> {
 fn is_abort(error: &ScriptError) -> bool {
     error.is_abort
         || error.prevented_start
-        || error.kind == "port.unsupported"
+        || error.kind == kinds::PORT_UNSUPPORTED
         || error.stop.as_ref().is_some_and(|stop| stop.ends_run())
 }
 
 /// Adds a hint if `code` starts with an unknown name that would be a command with a colon, such as `status`.
 fn suggest_missing_colon(failure: &mut HostError, code: &str) {
     let error = &mut failure.error;
-    let is_unknown_name = ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str())
+    let is_unknown_name = [kinds::SCRIPT_UNKNOWN_VARIABLE, kinds::SCRIPT_UNKNOWN_FUNCTION].contains(&error.kind.as_str())
         || error.class.as_deref() == Some("ReferenceError");
     let is_at_start = error
         .location

@@ -4,10 +4,11 @@ use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use agencysh_rs::HostError;
+use agencysh::unstable::kinds;
 
 /// An error for an invalid argument.
 pub(crate) fn invalid(message: String) -> HostError {
-    HostError::new("argument.invalid", message)
+    HostError::new(kinds::ARGUMENT_INVALID, message)
 }
 
 /// Runs the body of an exported function without an error parameter; returns `default` after a panic.
@@ -45,5 +46,5 @@ pub(crate) fn panic_error(payload: &(dyn Any + Send)) -> HostError {
     } else {
         "a panic"
     };
-    HostError::new("host.panic", format!("bug in agencysh: {message}"))
+    HostError::new(kinds::HOST_PANIC, format!("bug in agencysh: {message}"))
 }

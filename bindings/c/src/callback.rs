@@ -5,6 +5,7 @@ use std::ffi::c_void;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use agencysh_rs::HostError;
+use agencysh::unstable::kinds;
 
 thread_local! {
     /// Hosts whose callbacks run on this thread, innermost last.
@@ -54,7 +55,7 @@ impl HostId {
     pub(crate) fn check(self) -> Result<(), HostError> {
         if self.is_in_callback() {
             let message = "a callback cannot call its own host, which waits for the callback";
-            return Err(HostError::new("host.busy", message));
+            return Err(HostError::new(kinds::HOST_BUSY, message));
         }
         Ok(())
     }

@@ -7,6 +7,7 @@ use std::sync::{Mutex, PoisonError};
 
 use agencysh_rs::unstable::{ErrorName, NativeContext, NativeError, NativeResult, RunControl, to_json};
 use agencysh_rs::{HostError, from_json};
+use agencysh::unstable::kinds;
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc};
 use serde_json::Value;
 
@@ -221,7 +222,7 @@ pub unsafe extern "C" fn agencysh_native_fail(call: *mut NativeCall, kind: *cons
     let Some(call) = (unsafe { call.as_ref() }) else { return };
     catch_panic((), || {
         // SAFETY: the caller passes NULL or a string that is valid during the call
-        let kind = unsafe { lossy(kind) }.unwrap_or_else(|| "native.failed".to_owned());
+        let kind = unsafe { lossy(kind) }.unwrap_or_else(|| kinds::NATIVE_FAILED.to_owned());
         // SAFETY: as above
         let message = unsafe { lossy(message) }.unwrap_or_default();
         call.set_result(Err(NativeError::without_number(kind, ErrorName::Error, message)));

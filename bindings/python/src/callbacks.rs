@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh::unstable::{NativeError, RunControl, WitnessSlot, lock};
 use agencysh::{HostError, InterruptHandle, Stop};
+use agencysh::unstable::kinds;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
 use rhai::NativeCallContext;
@@ -202,7 +203,7 @@ impl Callbacks {
 }
 
 fn python_has_ended() -> NativeError {
-    NativeError::internal("python.ended", "Python has shut down")
+    NativeError::internal(kinds::PYTHON_ENDED, "Python has shut down")
 }
 
 /// Removes the innermost callback, even after a panic.

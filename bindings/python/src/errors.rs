@@ -2,6 +2,7 @@
 
 use agencysh::HostError;
 use agencysh::unstable::{ClientError, ErrorName, NativeError, OwnerProcess, ScriptError};
+use agencysh::unstable::kinds;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
@@ -143,7 +144,7 @@ pub(crate) fn closed(py: Python<'_>, object: &str) -> PyErr {
     let message = format!("the {object} has been closed");
     from_native(
         py,
-        NativeError::without_number("host.closed", ErrorName::Error, message),
+        NativeError::without_number(kinds::HOST_CLOSED, ErrorName::Error, message),
     )
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use agencysh::unstable::{Glob, OwnerProcess, Selection, TestSettings, call_function, list_tests, lock, run_tests};
 use agencysh::{AgencyClient, Host, HostError, Script};
+use agencysh::unstable::kinds;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -503,7 +504,7 @@ impl Shell {
         };
         let client = client.ok_or_else(|| errors::closed(py, "shell"))?;
         let client = client.map_err(|error| match error.kind() {
-            BUSY_KIND => errors::busy(),
+            kinds::HOST_BUSY => errors::busy(),
             _ => open.callbacks.exception_of_run(py, &error),
         })?;
 
@@ -570,14 +571,13 @@ fn script_arguments(arguments: &Bound<'_, PyTuple>, open: &OpenShell) -> PyResul
     converted.collect()
 }
 
-const BUSY_KIND: &str = "host.busy";
 
 /// Client for a Python function that a script calls.
 ///
 /// While a script runs, [`Host::agency`] cannot start the servers, but their cluster can.
 fn agency_during_run(host: &Host) -> Result<AgencyClient, HostError> {
     match host.agency() {
-        Err(busy) if busy.kind() == BUSY_KIND => host.cluster().map_err(|_| busy)?.agency(),
+        Err(busy) if busy.kind() == kinds::HOST_BUSY => host.cluster().map_err(|_| busy)?.agency(),
         result => result,
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use agencysh::unstable::{Observer, TestEvent, TestRun as Run, TestSettings};
 use agencysh::{Host, Permissions, Verdict};
+use agencysh::unstable::kinds;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::PyBool;
@@ -145,7 +146,7 @@ pub(crate) fn refusal_of_found_file(path: PathBuf) -> Option<String> {
 #[pyfunction]
 pub(crate) fn lacks_port(path: PathBuf) -> bool {
     let language = agencysh::unstable::CATALOGUE.language();
-    agencysh::unstable::classify_file(language, &path).is_err_and(|error| error.kind() == "script.missing_port")
+    agencysh::unstable::classify_file(language, &path).is_err_and(|error| error.kind() == kinds::SCRIPT_MISSING_PORT)
 }
 
 /// Returns the backend with which the emulator has all of these features, if there is one.

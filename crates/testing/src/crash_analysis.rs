@@ -7,9 +7,8 @@ use agencysh_logging::secrets::mask_source;
 use agencysh_runtime::script::ScriptError;
 
 use crate::{Failure, Phase, Section};
+use crate::kinds;
 
-/// Error kind of a crashed server.
-pub(crate) const CRASHED_KIND: &str = "cluster.crashed";
 
 /// Time for the servers to stop at the end of a file; the search for leaks is slow.
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
@@ -19,9 +18,9 @@ const SHORT_STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The failure for a crash or for an error of a sanitizer.
 pub(crate) fn failure(incident: ServerIncident) -> Failure {
     let kind = if incident.kind == IncidentKind::Crash {
-        CRASHED_KIND
+        kinds::CLUSTER_CRASHED
     } else {
-        "cluster.sanitizer"
+        kinds::CLUSTER_SANITIZER
     };
     // A server's log and the arguments in its stacks may quote its command line.
     let sections = incident.details.into_iter().map(|(title, text)| Section {

@@ -10,8 +10,8 @@ use agencysh_control::Stop;
 use agencysh_os::lock;
 use agencysh_runtime::script::ScriptError;
 
-use crate::test_host::TIMEOUT_KIND;
 use crate::{Failure, FileResult, Phase, TestResult, Verdict};
+use crate::kinds;
 
 /// The beginnings of the kinds of errors that say nothing about the code under test.
 const MISTAKES: [&str; 13] = [
@@ -21,13 +21,13 @@ const MISTAKES: [&str; 13] = [
     "permission.",
     "port.",
     "script.",
-    "test.exit",
+    kinds::TEST_EXIT,
     "test.not_",
-    "test.panicked",
-    "test.unused_predicate",
+    kinds::TEST_PANICKED,
+    kinds::TEST_UNUSED_PREDICATE,
     "usage.",
-    "cluster.unknown_server",
-    "cluster.unsupported",
+    kinds::CLUSTER_UNKNOWN_SERVER,
+    kinds::CLUSTER_UNSUPPORTED,
 ];
 
 /// What has become of the expectation of a test.
@@ -43,7 +43,7 @@ pub(crate) enum Expectation {
 pub(crate) fn can_be_expected(failure: &Failure) -> bool {
     let ScriptError { kind, context, .. } = &failure.error;
     if let Some(stop) = &failure.error.stop {
-        return *stop == Stop::Deadline && kind == TIMEOUT_KIND;
+        return *stop == Stop::Deadline && kind == kinds::TEST_TIMEOUT;
     }
     // A failed `errors::finally` counts as a failed `tear_down` does.
     let is_marked = ["option", "mistake", "cleanup"]
@@ -51,9 +51,9 @@ pub(crate) fn can_be_expected(failure: &Failure) -> bool {
         .any(|key| context.contains_key(*key));
     let is_of_javascript = matches!(failure.error.class.as_deref(), Some("ReferenceError" | "TypeError"));
     // The error that `assert::throws` has got in place of the expected one decides.
-    let thrown = context.get("actual").filter(|_| kind == "assert.throws");
+    let thrown = context.get("actual").filter(|_| kind == kinds::ASSERT_THROWS);
     let kind = thrown.and_then(|kind| kind.as_str()).unwrap_or(kind);
-    let has_kind_of_mistake = kind != "script.thrown" && MISTAKES.iter().any(|start| kind.starts_with(start));
+    let has_kind_of_mistake = kind != kinds::SCRIPT_THROWN && MISTAKES.iter().any(|start| kind.starts_with(start));
     !is_marked && !is_of_javascript && !has_kind_of_mistake
 }
 
@@ -113,7 +113,7 @@ impl Tally {
             count => format!(" with all {count} seeds"),
         };
         let message = format!("{} has passed{seeds}, but is expected to fail: {reason}", result.name);
-        let error = ScriptError::new("test.unexpected_pass", message);
+        let error = ScriptError::new(kinds::TEST_UNEXPECTED_PASS, message);
         let error = error.with_hint("if it is meant to pass now, remove its test::expect_failure");
 
         result.failures.push(Failure::new(Phase::Test, error));

@@ -17,6 +17,7 @@ use crate::cluster_checks::FailurePointsError;
 use crate::deployment::get_json;
 use crate::healing::{ActiveFaults, escape_segment};
 use crate::{Failure, Phase};
+use crate::kinds;
 
 /// Names of the checks, which compare the state before and after a file.
 pub const ISOLATION_CHECKS: [&str; 7] = [
@@ -29,8 +30,6 @@ pub const ISOLATION_CHECKS: [&str; 7] = [
     "servers",
 ];
 
-/// Error kind of the failures.
-pub(crate) const LEFT_BEHIND_KIND: &str = "test.left_behind";
 
 /// Invalid names of checks to skip.
 #[derive(Debug, thiserror::Error)]
@@ -203,7 +202,7 @@ impl StateSnapshot {
         let mut notes = Vec::new();
         for error in self.faults.unknown_points.values() {
             if matches!(error, FailurePointsError::Malformed { .. }) {
-                let error = ScriptError::new("test.check_failed", error.to_string()).with_hint(
+                let error = ScriptError::new(kinds::TEST_CHECK_FAILED, error.to_string()).with_hint(
                     "check what responds at this endpoint, or let fn unchecked() return [\"failurepoints\"]",
                 );
                 failures.push(Failure::new(Phase::Isolation, error));
@@ -247,7 +246,7 @@ fn left_behind_failure(check: &str, objects: &[&String], first_seen: &BTreeMap<S
 
     let message = format!("left behind: {}", listed.join(", "));
     let hint = format!("undo it in tear_down, or let fn unchecked() return [\"{check}\"]");
-    let error = ScriptError::new(LEFT_BEHIND_KIND, message)
+    let error = ScriptError::new(kinds::TEST_LEFT_BEHIND, message)
         .with_context("check", check)
         .with_hint(hint);
     Failure::new(Phase::Isolation, error)

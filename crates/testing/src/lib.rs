@@ -35,6 +35,7 @@ mod file_tags;
 mod healing;
 mod host;
 mod isolation;
+pub mod kinds;
 mod own_changes;
 mod protocols;
 #[cfg(feature = "reports")]

@@ -19,6 +19,7 @@ use crate::host::{HostResult, TestCode};
 use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TestSettings, cluster_checks, healing};
+use crate::kinds;
 
 const SERVER_SCRIPT: &str = "arangod itself calls main(argv), before and after a restart";
 
@@ -114,7 +115,7 @@ pub(crate) fn check_entry_point(script: &TestScript) -> HostResult<()> {
 
 fn refusal(protocol: &str, steps: &str) -> Box<ScriptError> {
     let message = format!("agencysh does not support the protocol '{protocol}' of this file: {steps}");
-    Box::new(ScriptError::new("test.protocol", message).with_hint("run this file with ArangoDB's scripts/unittest"))
+    Box::new(ScriptError::new(kinds::TEST_PROTOCOL, message).with_hint("run this file with ArangoDB's scripts/unittest"))
 }
 
 /// The options that a file returns when `getOptions` is true.
@@ -217,7 +218,7 @@ impl FileOptions {
 
 fn invalid_options(problem: &str) -> Box<ScriptError> {
     let message = format!("invalid result for getOptions: {problem}");
-    Box::new(ScriptError::new("test.bad_options", message))
+    Box::new(ScriptError::new(kinds::TEST_BAD_OPTIONS, message))
 }
 
 /// Runs the phase `runSetup` of a file, and restarts the servers.
@@ -257,7 +258,7 @@ pub(crate) fn run_setup(
 }
 
 fn setup_error(message: String) -> Box<ScriptError> {
-    Box::new(ScriptError::new("test.setup_failed", message))
+    Box::new(ScriptError::new(kinds::TEST_SETUP_FAILED, message))
 }
 
 /// Ends all servers but the agents, and starts them again. Agents restart one after the other, if they have to.

@@ -18,13 +18,13 @@ use crate::deployment::Features;
 use crate::expected_failures::Expectations;
 use crate::file_run::{FileRun, panicked_file, skipped_file};
 use crate::host::{HostFactory, HostResult, RequestedServers};
-use crate::isolation::LEFT_BEHIND_KIND;
 use crate::script::TestScript;
 use crate::test_host::{TestHost, panic_error};
 use crate::{
     ClusterRequirements, Failure, FileResult, Observer, Selection, StopReason, TestEvent, TestRun, TestSettings,
     check_found_file, file_tags,
 };
+use crate::kinds;
 
 /// A selected file, with the names of its selected test functions. One that does not compile is kept, so that it fails.
 pub(crate) struct TestFile {
@@ -251,7 +251,7 @@ impl<'a> Runner<'a> {
 
     /// Skips all later files if one of these failures affects the shared cluster.
     pub(crate) fn mark_broken_cluster(&self, file: &str, failures: &[Failure]) {
-        let lasting_kinds = [LEFT_BEHIND_KIND, crate::crash_analysis::CRASHED_KIND];
+        let lasting_kinds = [kinds::TEST_LEFT_BEHIND, kinds::CLUSTER_CRASHED];
         let lasting = failures
             .iter()
             .find(|failure| lasting_kinds.contains(&failure.error.kind.as_str()));

@@ -23,6 +23,7 @@ use crate::discovery::classify;
 use crate::host::{HostFactory, HostResult, ScriptHost, TestCode};
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, isolation, protocols};
+use crate::kinds;
 
 /// Returns the options of the required cluster.
 const CLUSTER_FUNCTION: &str = "cluster";
@@ -259,7 +260,7 @@ fn functions_of(ast: &AST, locate: impl Fn(usize) -> Location) -> Vec<TestFuncti
 }
 
 fn error_at(location: Location, message: &str) -> Box<ScriptError> {
-    let mut error = ScriptError::new("test.bad_function", message);
+    let mut error = ScriptError::new(kinds::TEST_BAD_FUNCTION, message);
     error.location = Some(location);
     Box::new(error)
 }

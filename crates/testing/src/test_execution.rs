@@ -12,7 +12,7 @@ use agencysh_cluster::{Cluster, ServerWatch};
 use agencysh_runtime::run_target::Clusters;
 use agencysh_natives::testing::test::requests::{self, ExpectedFailure};
 use agencysh_natives::testing::test::sequence::{self, TestStep};
-use agencysh_natives::testing::test::{SKIPPED_KIND, TestSuite};
+use agencysh_natives::testing::test::{TestSuite};
 use agencysh_natives::{FailureNotes, ScriptOwner, with_causes};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::random::with_named_stream;
@@ -25,6 +25,7 @@ use crate::host::TestCode;
 use crate::script::TestFunction;
 use crate::timeline::TestStart;
 use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
+use crate::kinds;
 
 impl FileHost<'_> {
     /// Runs a test until it passes or there are no retries left. `inherited` lists the unsupported features that the
@@ -443,7 +444,7 @@ fn closure_of(suite: &TestSuite, function: &str) -> Option<FnPtr> {
 
 /// Reason if a script has skipped a test or file.
 pub(crate) fn skip_reason(failure: &Failure) -> Option<String> {
-    if failure.error.kind != SKIPPED_KIND {
+    if failure.error.kind != kinds::TEST_SKIPPED {
         return None;
     }
     Some(failure.error.message.clone())

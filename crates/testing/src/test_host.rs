@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
 use agencysh_control::Stop;
-use agencysh_natives::testing::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestRegistry, TestSuite, failure_order};
+use agencysh_natives::testing::test::{LoadPhase, SuiteCounts, TestRegistry, TestSuite, failure_order};
 use agencysh_runtime::Permission;
 use agencysh_runtime::failures::{Failures, RecordedFailure};
 use agencysh_runtime::library::SOURCE_PREFIX;
@@ -24,9 +24,8 @@ use crate::host::{Completion, HostResult, ScriptHost, TestCode};
 use crate::script::TestScript;
 use crate::settings::CallTimeLimit;
 use crate::{Failure, KeptCluster, Phase, TestSettings, crash_analysis};
+use crate::kinds;
 
-/// Error kind of a function that has exceeded its own time limit.
-pub(crate) const TIMEOUT_KIND: &str = "test.timeout";
 
 #[derive(Clone)]
 pub(crate) struct TestHost(pub(crate) Rc<dyn ScriptHost>);
@@ -109,7 +108,7 @@ impl TestHost {
         match catch_unwind(run).map_err(|panic| panic_error(&*panic))? {
             Ok(Completion::Returned(value)) => Ok(value),
             Ok(Completion::Exited(code)) => Err(Box::new(
-                ScriptError::new("test.exit", format!("{name} called exit({code})"))
+                ScriptError::new(kinds::TEST_EXIT, format!("{name} called exit({code})"))
                     .with_hint("a test ends by returning, or by an error"),
             )),
             Err(error) if error.stop == Some(Stop::Deadline) => Err(self.timeout_error(error, name, limit)),
@@ -121,10 +120,10 @@ impl TestHost {
     fn timeout_error(&self, mut error: Box<ScriptError>, name: &str, limit: CallTimeLimit) -> Box<ScriptError> {
         let (kind, mut message, hint) = if limit.is_run_deadline(&self.context().control) {
             let message = format!("the deadline of all tests passed before the end of {name}");
-            ("test.deadline", message, "give the tests a later deadline")
+            (kinds::TEST_DEADLINE, message, "give the tests a later deadline")
         } else {
             let message = format!("{name} took longer than {} s", limit.timeout.as_secs_f64());
-            (TIMEOUT_KIND, message, "give the test a longer timeout")
+            (kinds::TEST_TIMEOUT, message, "give the test a longer timeout")
         };
 
         let call = self.context().extension::<TimeoutTrace>().waiting_call();
@@ -156,7 +155,7 @@ impl TestHost {
         failure.precedes_unsupported = failure_order::precedes_unsupported(self.context(), &failure.error);
 
         let may_debug = self.context().require(Permission::Processes).is_ok();
-        if failure.error.kind == TIMEOUT_KIND && may_debug {
+        if failure.error.kind == kinds::TEST_TIMEOUT && may_debug {
             let monitor = IncidentMonitor::new(settings.output_directory.clone());
             let hangs = monitor.hangs(&self.clusters(), &|| self.is_cancelled() || settings.has_ended());
             failure
@@ -172,7 +171,7 @@ impl TestHost {
             return;
         }
         debugger::pause_at_failure(self.context(), || match failure {
-            Some(failure) if failure.error.kind == SKIPPED_KIND => None,
+            Some(failure) if failure.error.kind == kinds::TEST_SKIPPED => None,
             Some(failure) => Some(failure.error.clone()),
             None => {
                 let first_recorded = self.failures().find(|_| true)?;
@@ -251,6 +250,6 @@ pub(crate) fn panic_error(panic: &(dyn Any + Send)) -> ScriptError {
     let text = panic.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
     let message = format!("the program panicked: {}", text.unwrap_or("unknown reason"));
-    ScriptError::new("test.panicked", message)
+    ScriptError::new(kinds::TEST_PANICKED, message)
         .with_hint("this is a bug in the program or in its added functions, not in the test")
 }

@@ -9,51 +9,52 @@ use agencysh_model::words::path_word;
 use agencysh_natives::Permission;
 
 use crate::host::ScriptError;
+use crate::host::kinds;
 
 /// Says which options help with errors of a kind.
 pub(crate) fn for_kind(kind: &str) -> Option<&'static str> {
     Some(match kind {
-        "permission.files" => "name its directory with --fs-root",
-        "permission.network" => "name the server with --endpoint or --net, or remove --no-net",
-        "permission.ports" => "remove --no-net and --no-port-test; arangosh needs --javascript.allow-port-testing",
-        "permission.environment" => "name the variable with --env",
-        "permission.processes" => "remove --no-exec; arangosh needs --javascript.allow-external-process-control",
-        "permission.agency_writes" => "remove --read-only",
+        kinds::PERMISSION_FILES => "name its directory with --fs-root",
+        kinds::PERMISSION_NETWORK => "name the server with --endpoint or --net, or remove --no-net",
+        kinds::PERMISSION_PORTS => "remove --no-net and --no-port-test; arangosh needs --javascript.allow-port-testing",
+        kinds::PERMISSION_ENVIRONMENT => "name the variable with --env",
+        kinds::PERMISSION_PROCESSES => "remove --no-exec; arangosh needs --javascript.allow-external-process-control",
+        kinds::PERMISSION_AGENCY_WRITES => "remove --read-only",
 
-        "deadline.reached" => "--deadline sets the time limit",
-        "test.deadline" => "--deadline sets the time limit of all tests",
-        "test.timeout" => "--test-timeout sets the time limit of a test",
-        "limit.operations" => "--max-operations sets this limit",
-        "limit.memory" => "--max-memory sets this limit",
-        "limit.output" => "--max-output sets this limit",
-        "limit.size" => "--max-string, --max-array and --max-map set these limits",
+        kinds::DEADLINE_REACHED => "--deadline sets the time limit",
+        kinds::TEST_DEADLINE => "--deadline sets the time limit of all tests",
+        kinds::TEST_TIMEOUT => "--test-timeout sets the time limit of a test",
+        kinds::LIMIT_OPERATIONS => "--max-operations sets this limit",
+        kinds::LIMIT_MEMORY => "--max-memory sets this limit",
+        kinds::LIMIT_OUTPUT => "--max-output sets this limit",
+        kinds::LIMIT_SIZE => "--max-string, --max-array and --max-map set these limits",
 
-        "agency.no_target" | "arango.no_connection" => "start the run with --endpoint or --embedded",
-        "arango.no_coordinator" => {
+        kinds::AGENCY_NO_TARGET | kinds::ARANGO_NO_CONNECTION => "start the run with --endpoint or --embedded",
+        kinds::ARANGO_NO_COORDINATOR => {
             "--endpoint also takes a coordinator; --embedded=3,3,1 starts one, as do --simulated=3,3,1 and, in a test, \
              `fn cluster() { #{ dbservers: 3, coordinators: 1 } }`"
         }
-        "agency.unreachable" => "--embedded starts an agency of its own",
-        "agency.redirect_unknown" => "add that agent with --endpoint, or remove --no-discovery",
-        "agency.unauthorized" => "--jwt-secret-file names the file with the secret",
-        "http.tls" => "the options for the target are --ca-file and --insecure",
-        "http.tls_client" => "--client-cert and --client-key name the certificate and its key",
-        "http.wrong_server" | "agency.leader_out_of_reach" => {
+        kinds::AGENCY_UNREACHABLE => "--embedded starts an agency of its own",
+        kinds::AGENCY_REDIRECT_UNKNOWN => "add that agent with --endpoint, or remove --no-discovery",
+        kinds::AGENCY_UNAUTHORIZED => "--jwt-secret-file names the file with the secret",
+        kinds::HTTP_TLS => "the options for the target are --ca-file and --insecure",
+        kinds::HTTP_TLS_CLIENT => "--client-cert and --client-key name the certificate and its key",
+        kinds::HTTP_WRONG_SERVER | kinds::AGENCY_LEADER_OUT_OF_REACH => {
             "--proxy or --connect-to gives access to the cluster's own addresses"
         }
-        "http.plaintext_auth" => "--endpoint can be given several times",
+        kinds::HTTP_PLAINTEXT_AUTH => "--endpoint can be given several times",
 
-        "cluster.not_ours" => "a run controls the servers of --simulated, --embedded, --processes or --topology",
-        "cluster.unsupported" => "--simulated, --embedded and --processes choose the backend",
-        "cluster.no_topology" => "--topology names the file",
-        "cluster.other_agents" => "--agents and --port-base set their number and their ports",
-        "cluster.other_tls" => "--tls decides whether they use TLS",
+        kinds::CLUSTER_NOT_OURS => "a run controls the servers of --simulated, --embedded, --processes or --topology",
+        kinds::CLUSTER_UNSUPPORTED => "--simulated, --embedded and --processes choose the backend",
+        kinds::CLUSTER_NO_TOPOLOGY => "--topology names the file",
+        kinds::CLUSTER_OTHER_AGENTS => "--agents and --port-base set their number and their ports",
+        kinds::CLUSTER_OTHER_TLS => "--tls decides whether they use TLS",
 
-        "import.not_found" => "--module-path and agencysh.toml name directories with modules",
-        "usage.at" => "--at selects a point in time in a dump; `agencysh dump --endpoint URL` takes one",
-        "usage.agent" => "--agent chooses an agent in a dump",
-        "usage.force" => "--dry-run shows the change, --force accepts it",
-        "usage.value" => "--string treats the value as a string",
+        kinds::IMPORT_NOT_FOUND => "--module-path and agencysh.toml name directories with modules",
+        kinds::USAGE_AT => "--at selects a point in time in a dump; `agencysh dump --endpoint URL` takes one",
+        kinds::USAGE_AGENT => "--agent chooses an agent in a dump",
+        kinds::USAGE_FORCE => "--dry-run shows the change, --force accepts it",
+        kinds::USAGE_VALUE => "--string treats the value as a string",
         _ => return None,
     })
 }
@@ -75,21 +76,21 @@ pub(crate) fn full_hint(error: &ScriptError) -> Option<String> {
 fn for_error(error: &ScriptError) -> Option<String> {
     // The module path does not apply to a module such as `./helper`.
     let module = error.context.get("module").and_then(|module| module.as_str());
-    if error.kind == "import.not_found" && module.is_some_and(|module| module.starts_with(['.', '/'])) {
+    if error.kind == kinds::IMPORT_NOT_FOUND && module.is_some_and(|module| module.starts_with(['.', '/'])) {
         return None;
     }
 
-    if error.kind == "arango.no_connection" && error.context.contains_key("in_doubt") {
+    if error.kind == kinds::ARANGO_NO_CONNECTION && error.context.contains_key("in_doubt") {
         return Some("reconnect to the server that the following code is meant for".to_owned());
     }
 
     // An empty agency helps to try a script, but not a command such as `status`.
-    if error.kind == "agency.unreachable" && error.hint.is_none() {
+    if error.kind == kinds::AGENCY_UNREACHABLE && error.hint.is_none() {
         return None;
     }
 
     // An error that Rhai raises in JavaScript is about the translation.
-    let is_from_rhai = error.kind.starts_with("script.") && error.kind != "script.thrown" && error.hint.is_some();
+    let is_from_rhai = error.kind.starts_with("script.") && error.kind != kinds::SCRIPT_THROWN && error.hint.is_some();
     if is_from_rhai
         && let Some(location) = &error.location
         && location.source.ends_with(".js")

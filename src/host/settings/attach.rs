@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::HostSettings;
 use crate::{HostError, RunningServers};
+use crate::host::kinds;
 
 /// The members of [`HostSettings`] that name running servers.
 const SERVER_SETTINGS: [&str; 3] = ["coordinator", "endpoints", "topology"];
@@ -26,7 +27,7 @@ pub fn attach_arguments(description: &Value) -> Result<(Value, RunningServers), 
         && lists.insert("coordinators".to_owned(), json!([endpoint])).is_some()
     {
         return Err(HostError::new(
-            "usage.options",
+            kinds::USAGE_OPTIONS,
             "coordinator cannot be used with coordinators",
         ));
     }

@@ -9,6 +9,7 @@ use agencysh_runtime::script::paths::Search;
 use agencysh_runtime::{Permission, Permissions};
 
 use crate::host::{ErrorName, Host, HostError, ScriptError};
+use crate::host::kinds;
 
 /// The translation of an input of a session.
 pub(crate) struct PortedEntry {
@@ -109,7 +110,7 @@ fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Resul
             return stop.into();
         }
         let message = format!("cannot translate '{}': {reason}", text.name);
-        NativeError::without_number("port.not_translated", ErrorName::SyntaxError, message)
+        NativeError::without_number(kinds::PORT_NOT_TRANSLATED, ErrorName::SyntaxError, message)
     })?;
 
     let mut script = TranslatedScript {
@@ -127,7 +128,7 @@ fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Resul
     } in translation.findings
     {
         let mut error =
-            ScriptError::new("port.unsupported", format!("{construct} has no translation")).with_hint(advice);
+            ScriptError::new(kinds::PORT_UNSUPPORTED, format!("{construct} has no translation")).with_hint(advice);
         error.location = Some(script.source_location(text.name, line));
         script.findings.push(error);
     }

@@ -274,8 +274,8 @@ fn words_of(parts: &[AdvicePart]) -> Vec<String> {
 }
 
 /// An error in the arguments, with exit code 2.
-pub(crate) fn usage_error(subject: &str, message: impl Into<String>) -> NativeError {
-    NativeError::without_number(format!("usage.{subject}"), natives::ErrorName::Error, message)
+pub(crate) fn usage_error(kind: &str, message: impl Into<String>) -> NativeError {
+    NativeError::without_number(kind, natives::ErrorName::Error, message)
 }
 
 #[cfg(test)]

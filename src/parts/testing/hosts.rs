@@ -10,7 +10,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_runtime::run_target::target_client;
 use agencysh_natives::system::env::TARGET_VARIABLES;
-use agencysh_natives::testing::test::{SKIPPED_KIND, TestRegistry};
+use agencysh_natives::testing::test::{TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
 use agencysh_runtime::OutputSink;
@@ -30,6 +30,7 @@ use crate::host::call::Callee;
 use crate::host::debugging::PausedFailures;
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 use crate::parts::CATALOGUE;
+use crate::host::kinds;
 
 impl TestRunner {
     /// Returns a sink that passes each notice to the notes of `builder`, unless another file has given it before.
@@ -324,7 +325,7 @@ impl ScriptHost for RecordingHost {
 /// The error for options of `fn cluster()` that are not possible, or not permitted.
 fn rejected_cluster(error: NativeError) -> ScriptError {
     let mut rejected = ScriptError::new(error.kind(), error.message());
-    if rejected.kind != SKIPPED_KIND {
+    if rejected.kind != kinds::TEST_SKIPPED {
         rejected.error_num = error.error_num();
         rejected.hint = Some("fn cluster() has the restrictions of cluster::launch".to_owned());
     }

@@ -1,19 +1,19 @@
 //! Clusters that are started for test files.
 //!
 //! A file states its requirements, and the user's options override them. A file whose requirements conflict with these
-//! options is skipped, which is signalled by an error of the kind `SKIPPED_KIND`.
+//! options is skipped, which is signalled by an error of the kind `kinds::TEST_SKIPPED`.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use agencysh_cluster::{BackendKind, Cluster, LaunchOptions, OnCrash, ServerOption};
-use agencysh_natives::testing::test::SKIPPED_KIND;
 use agencysh_natives::{NativeContext, NativeError, NativeResult};
 use agencysh_os::lock;
 use agencysh_testing::{ClusterRequirements, RequestedServers};
 
 use crate::host::clusters::restrict_launch;
 use crate::host::{Host, Target};
+use crate::host::kinds;
 
 /// Maximum number of idle clusters.
 const MAX_IDLE_CLUSTERS: usize = 8;
@@ -108,7 +108,7 @@ impl LaunchOverrides {
         if self.single
             && let Some(reason) = requirements.unmet_by([0, 0, 0])
         {
-            return Err(NativeError::internal(SKIPPED_KIND, reason));
+            return Err(NativeError::internal(kinds::TEST_SKIPPED, reason));
         }
 
         let mut chosen = requirements.options()?;
@@ -139,7 +139,7 @@ impl LaunchOverrides {
         options.add_server_options(&self.server_options);
         options
             .check()
-            .map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;
+            .map_err(|error| NativeError::internal(kinds::TEST_SKIPPED, error.to_string()))?;
 
         restrict_launch(run, &mut chosen, self.backend.is_none())?;
         options.hidden_variables = chosen.hidden_variables;

@@ -22,6 +22,7 @@ use serde_json::{Map, Value};
 use toml::Spanned;
 
 use crate::host::{HostBuilder, HostError, read_script};
+use crate::host::kinds;
 
 const FILE_NAME: &str = "agencysh.toml";
 
@@ -35,7 +36,6 @@ const PATH_OPTIONS: [&str; 3] = ["jwt_secret_file", "output_directory", "root"];
 /// Options of a cluster whose values are paths, or names of programs along `PATH`.
 const PROGRAM_OPTIONS: [&str; 2] = ["arangod", "program"];
 
-const INVALID_KIND: &str = "usage.project";
 
 /// A project file that is invalid, or that names something which scripts may not read.
 #[derive(Debug)]
@@ -215,7 +215,7 @@ impl<'a> ProjectFile<'a> {
         let start_of_file = 0..0;
         let real = file.resolve_permitted(path, start_of_file)?;
         file.text = read_script(&real).map_err(|error| ProjectError {
-            kind: INVALID_KIND.to_owned(),
+            kind: kinds::USAGE_PROJECT.to_owned(),
             message: with_causes(&error),
         })?;
         Ok(file)
@@ -320,7 +320,7 @@ impl<'a> ProjectFile<'a> {
         let line = self.text.bytes().take(span.start).filter(|byte| *byte == b'\n').count() + 1;
         let message = format!("{}:{line}: {problem}", self.name.display());
         ProjectError {
-            kind: INVALID_KIND.to_owned(),
+            kind: kinds::USAGE_PROJECT.to_owned(),
             message: agencysh_natives::escape_control_characters(&message),
         }
     }

@@ -11,10 +11,11 @@ use super::{Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget};
 use crate::host::RunEnding;
 use crate::parts::testing::project::ProjectSettings;
 use crate::{Host, HostBuilder, HostError, TestOptions};
+use crate::host::kinds;
 
 impl From<DiscoveryError> for HostError {
     fn from(error: DiscoveryError) -> Self {
-        Self::describing("test.not_found", &error)
+        Self::describing(kinds::TEST_NOT_FOUND, &error)
     }
 }
 
@@ -81,7 +82,7 @@ pub fn check_test_run(run: &TestRun) -> Result<(), HostError> {
         }
     };
 
-    let mut error = HostError::new("test.run_failed", message);
+    let mut error = HostError::new(kinds::TEST_RUN_FAILED, message);
     error.error.stop = stop;
     Err(error.with_ending(RunEnding::FailedTests(Arc::new(crate::TestRun(run.clone())))))
 }

@@ -17,6 +17,7 @@ use super::{
     TestTarget, Verdict,
 };
 use crate::host::{HostBuilder, ScriptError, Target};
+use crate::host::kinds;
 
 #[derive(derive_more::Debug)]
 #[debug("HostTestServices")]
@@ -73,7 +74,7 @@ impl TestServices for HostTestServices {
                 runner.cancel.cancel();
             }
         });
-        let results = results.map_err(|error| NativeError::internal("test.runner", with_causes(&error)))?;
+        let results = results.map_err(|error| NativeError::internal(kinds::TEST_RUNNER, with_causes(&error)))?;
         Ok(run_json(&results))
     }
 }

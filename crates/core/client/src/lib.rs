@@ -17,6 +17,7 @@ pub mod client;
 pub mod connection;
 mod credential_file;
 pub mod http;
+pub mod kinds;
 mod log;
 mod membership;
 mod settings;

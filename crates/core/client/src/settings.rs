@@ -12,6 +12,7 @@ use serde_json::{Map, Value};
 
 use crate::http::{ConnectToError, HttpError, ProxyUrlError, Routing, TlsOptions};
 use crate::{ClientAuth, ClientOptions, CredentialFile, JwtSecret, JwtSecretError, ServerAccess};
+use crate::kinds;
 
 type Result<T, E = ConnectionSettingsError> = std::result::Result<T, E>;
 
@@ -102,8 +103,8 @@ impl ConnectionSettingsError {
         match self {
             Self::JwtSecret(error) => error.kind(),
             Self::Authorities(error) | Self::ClientCert(error) => error.kind(),
-            Self::Malformed { .. } => "argument.type",
-            _ => "argument.invalid",
+            Self::Malformed { .. } => kinds::ARGUMENT_TYPE,
+            _ => kinds::ARGUMENT_INVALID,
         }
     }
 }

@@ -1,27 +1,29 @@
 //! The errors that may go away by themselves, so that another attempt is worthwhile.
 
+use crate::kinds;
+
 const TEMPORARY_KINDS: &[&str] = &[
-    "agency.no_leader",
-    "agency.redirect_loop",
-    "agency.reset",
-    "agency.timeout",
-    "agency.unreachable",
-    "arango.not_read",
-    "arango.not_written",
-    "arango.timeout",
-    "arango.unreachable",
-    "cluster.no_leader",
-    "http.broken",
-    "http.closed",
-    "http.timeout",
-    "http.truncated",
-    "http.unreachable",
+    kinds::AGENCY_NO_LEADER,
+    kinds::AGENCY_REDIRECT_LOOP,
+    kinds::AGENCY_RESET,
+    kinds::AGENCY_TIMEOUT,
+    kinds::AGENCY_UNREACHABLE,
+    kinds::ARANGO_NOT_READ,
+    kinds::ARANGO_NOT_WRITTEN,
+    kinds::ARANGO_TIMEOUT,
+    kinds::ARANGO_UNREACHABLE,
+    kinds::CLUSTER_NO_LEADER,
+    kinds::HTTP_BROKEN,
+    kinds::HTTP_CLOSED,
+    kinds::HTTP_TIMEOUT,
+    kinds::HTTP_TRUNCATED,
+    kinds::HTTP_UNREACHABLE,
 ];
 
 /// Returns whether an error is temporary, given its kind and the status of the response that caused it.
 pub fn is_temporary(kind: &str, status: Option<u16>) -> bool {
     // This error has the status of its cause, but another attempt could apply the write twice.
-    if kind == "agency.unknown_outcome" {
+    if kind == kinds::AGENCY_UNKNOWN_OUTCOME {
         return false;
     }
     TEMPORARY_KINDS.contains(&kind) || status.is_some_and(is_temporary_status)

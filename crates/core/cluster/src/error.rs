@@ -9,6 +9,7 @@ use agencysh_os::ForkedError;
 use agencysh_store::ErrorCode;
 
 use crate::State;
+use crate::kinds;
 
 /// Reason why an operation on a cluster fails.
 #[derive(Debug, thiserror::Error)]
@@ -103,17 +104,17 @@ impl ClusterError {
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::UnknownServer { .. } | Self::AmbiguousServer { .. } => "cluster.unknown_server",
-            Self::WrongState { .. } | Self::ShutDown | Self::Busy => "cluster.wrong_state",
-            Self::Unsupported(_) => "cluster.unsupported",
-            Self::NotOurs(_) => "cluster.not_ours",
-            Self::ReadOnly(_) => "permission.agency_writes",
-            Self::Harness { .. } => "cluster.harness_failed",
-            Self::InvalidArgument(_) => "argument.invalid",
-            Self::Description(_) => "usage.options",
-            Self::NotReady { .. } => "cluster.not_ready",
-            Self::NotEnded { .. } => "cluster.not_ended",
-            Self::Resources(_) | Self::Start(_) => "cluster.start",
+            Self::UnknownServer { .. } | Self::AmbiguousServer { .. } => kinds::CLUSTER_UNKNOWN_SERVER,
+            Self::WrongState { .. } | Self::ShutDown | Self::Busy => kinds::CLUSTER_WRONG_STATE,
+            Self::Unsupported(_) => kinds::CLUSTER_UNSUPPORTED,
+            Self::NotOurs(_) => kinds::CLUSTER_NOT_OURS,
+            Self::ReadOnly(_) => kinds::PERMISSION_AGENCY_WRITES,
+            Self::Harness { .. } => kinds::CLUSTER_HARNESS_FAILED,
+            Self::InvalidArgument(_) => kinds::ARGUMENT_INVALID,
+            Self::Description(_) => kinds::USAGE_OPTIONS,
+            Self::NotReady { .. } => kinds::CLUSTER_NOT_READY,
+            Self::NotEnded { .. } => kinds::CLUSTER_NOT_ENDED,
+            Self::Resources(_) | Self::Start(_) => kinds::CLUSTER_START,
             Self::Request { source, .. } => source.kind(),
             Self::Options(error) => error.kind(),
             Self::Processes(error) => error.kind(),
@@ -122,7 +123,7 @@ impl ClusterError {
             Self::Settings(error) => error.kind(),
             Self::Agency(error) => error.kind(),
             Self::Dump(error) => error.kind(),
-            Self::Forked(_) => ForkedError::KIND,
+            Self::Forked(_) => kinds::HOST_FORKED,
             Self::Stopped(stop) => stop.kind(),
         }
     }

@@ -19,6 +19,7 @@ mod discovered;
 mod dump;
 mod error;
 mod expectations;
+pub mod kinds;
 mod launch;
 mod layout;
 mod metrics;

@@ -15,6 +15,7 @@ use serde_json::{Map, Value};
 
 use crate::arguments::replace_options;
 use crate::{BackendKind, Role};
+use crate::kinds;
 
 /// The keys of the option `arguments`.
 const ROLES: [&str; 4] = ["agent", "dbserver", "coordinator", "single"];
@@ -388,9 +389,9 @@ impl LaunchError {
     /// Error kind, such as `usage.options`.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::AgencySize { .. } => "usage.agency_size",
-            Self::Invalid(_) | Self::Malformed(_) => "usage.options",
-            Self::Unsupported { .. } => "cluster.unsupported",
+            Self::AgencySize { .. } => kinds::USAGE_AGENCY_SIZE,
+            Self::Invalid(_) | Self::Malformed(_) => kinds::USAGE_OPTIONS,
+            Self::Unsupported { .. } => kinds::CLUSTER_UNSUPPORTED,
         }
     }
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use agencysh_store::ErrorCode;
 
 use crate::Exit;
+use crate::kinds;
 
 fn with_or_without(tls: bool) -> &'static str {
     if tls { "with" } else { "without" }
@@ -138,30 +139,30 @@ impl ProcessClusterError {
     /// Error kind, such as `cluster.port_taken`.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::File { .. } => "cluster.file",
-            Self::Topology { .. } | Self::TopologyOutput { .. } => "cluster.topology",
-            Self::NoTopology { .. } => "cluster.no_topology",
-            Self::NoFolder { .. } => "cluster.no_folder",
-            Self::TopologyInUse { .. } => "cluster.topology_in_use",
-            Self::InUse { .. } => "cluster.in_use",
-            Self::CopyOfRunning { .. } => "cluster.copy_of_running",
-            Self::AgentsMismatch { .. } => "cluster.other_agents",
-            Self::TlsMismatch { .. } => "cluster.other_tls",
-            Self::Interrupted => "cluster.interrupted",
+            Self::File { .. } => kinds::CLUSTER_FILE,
+            Self::Topology { .. } | Self::TopologyOutput { .. } => kinds::CLUSTER_TOPOLOGY,
+            Self::NoTopology { .. } => kinds::CLUSTER_NO_TOPOLOGY,
+            Self::NoFolder { .. } => kinds::CLUSTER_NO_FOLDER,
+            Self::TopologyInUse { .. } => kinds::CLUSTER_TOPOLOGY_IN_USE,
+            Self::InUse { .. } => kinds::CLUSTER_IN_USE,
+            Self::CopyOfRunning { .. } => kinds::CLUSTER_COPY_OF_RUNNING,
+            Self::AgentsMismatch { .. } => kinds::CLUSTER_OTHER_AGENTS,
+            Self::TlsMismatch { .. } => kinds::CLUSTER_OTHER_TLS,
+            Self::Interrupted => kinds::CLUSTER_INTERRUPTED,
             Self::NoProgram | Self::Start { .. } | Self::NoVersion { .. } | Self::NoJavaScript { .. } => {
-                "cluster.start"
+                kinds::CLUSTER_START
             }
-            Self::Thread(_) => "cluster.no_thread",
-            Self::Port(_) => "cluster.port",
-            Self::EndedAtStart { .. } => "cluster.ended_at_start",
-            Self::PortTaken { .. } => "cluster.port_taken",
-            Self::NotReady { .. } => "cluster.not_ready",
-            Self::NotEmpty { .. } => "cluster.not_empty",
-            Self::ImportRejected { .. } => "cluster.not_taken",
-            Self::UnknownServer { .. } => "cluster.unknown_server",
-            Self::NotRunning { .. } | Self::NoResponse { .. } => "cluster.nobody_there",
-            Self::Refused { .. } => "cluster.refused",
-            Self::Certificates(_) => "cluster.certificates",
+            Self::Thread(_) => kinds::CLUSTER_NO_THREAD,
+            Self::Port(_) => kinds::CLUSTER_PORT,
+            Self::EndedAtStart { .. } => kinds::CLUSTER_ENDED_AT_START,
+            Self::PortTaken { .. } => kinds::CLUSTER_PORT_TAKEN,
+            Self::NotReady { .. } => kinds::CLUSTER_NOT_READY,
+            Self::NotEmpty { .. } => kinds::CLUSTER_NOT_EMPTY,
+            Self::ImportRejected { .. } => kinds::CLUSTER_NOT_TAKEN,
+            Self::UnknownServer { .. } => kinds::CLUSTER_UNKNOWN_SERVER,
+            Self::NotRunning { .. } | Self::NoResponse { .. } => kinds::CLUSTER_NOBODY_THERE,
+            Self::Refused { .. } => kinds::CLUSTER_REFUSED,
+            Self::Certificates(_) => kinds::CLUSTER_CERTIFICATES,
             Self::Client(error) => error.kind(),
             Self::JwtSecret(error) => error.kind(),
         }

@@ -8,6 +8,7 @@ mod backoff;
 mod cancel;
 mod environment;
 mod helper_thread;
+pub mod kinds;
 mod run_control;
 mod run_lock;
 mod seconds;

@@ -1,5 +1,7 @@
 //! The reasons to end a run or a call.
 
+use crate::kinds;
+
 /// Reason to end a run, or the script's current call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -36,14 +38,14 @@ impl Stop {
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::Deadline => "deadline.reached",
-            Self::Interrupted => "run.interrupted",
-            Self::TooManyOperations { .. } => "limit.operations",
-            Self::TooMuchOutput { .. } => "limit.output",
-            Self::TooMuchMemory { .. } => "limit.memory",
-            Self::ScriptDeadline { .. } => "deadline.script",
-            Self::Timeout => "wait.timeout",
-            Self::Cancelled => "task.cancelled",
+            Self::Deadline => kinds::DEADLINE_REACHED,
+            Self::Interrupted => kinds::RUN_INTERRUPTED,
+            Self::TooManyOperations { .. } => kinds::LIMIT_OPERATIONS,
+            Self::TooMuchOutput { .. } => kinds::LIMIT_OUTPUT,
+            Self::TooMuchMemory { .. } => kinds::LIMIT_MEMORY,
+            Self::ScriptDeadline { .. } => kinds::DEADLINE_SCRIPT,
+            Self::Timeout => kinds::WAIT_TIMEOUT,
+            Self::Cancelled => kinds::TASK_CANCELLED,
         }
     }
 

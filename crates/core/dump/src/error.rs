@@ -7,6 +7,8 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_store::LenientParseError;
 use agencysh_store::allocation::OutOfMemory;
 
+use crate::kinds;
+
 /// A dump that cannot be written or read.
 #[derive(Debug, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages name the fields")]
@@ -88,14 +90,14 @@ impl DumpError {
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Client(error) => error.kind(),
-            Self::UnknownAgent { .. } => "agency.unknown_agent",
-            Self::Unwritable { .. } | Self::Exists { .. } => "dump.failed",
-            Self::Forbidden { .. } => "permission.files",
-            Self::Unreadable { .. } => "dump.unreadable",
-            Self::NotADump { .. } | Self::Malformed { .. } => "dump.malformed",
-            Self::TooLarge { .. } | Self::TooLargeToConvert(_) => "dump.too_large",
-            Self::Missing { .. } => "dump.missing",
-            Self::Stopped(_) => "run.stopped",
+            Self::UnknownAgent { .. } => kinds::AGENCY_UNKNOWN_AGENT,
+            Self::Unwritable { .. } | Self::Exists { .. } => kinds::DUMP_FAILED,
+            Self::Forbidden { .. } => kinds::PERMISSION_FILES,
+            Self::Unreadable { .. } => kinds::DUMP_UNREADABLE,
+            Self::NotADump { .. } | Self::Malformed { .. } => kinds::DUMP_MALFORMED,
+            Self::TooLarge { .. } | Self::TooLargeToConvert(_) => kinds::DUMP_TOO_LARGE,
+            Self::Missing { .. } => kinds::DUMP_MISSING,
+            Self::Stopped(_) => kinds::RUN_STOPPED,
         }
     }
 }

@@ -20,13 +20,12 @@ use super::filter::{Filter, mask};
 use super::manifest::{AgentRecord, COORDINATOR, ErrorRecord, FileRecord};
 use super::options::{AgentProcessState, DumpTarget};
 use super::pack::{DumpWriter, NamedPart, PartWriter, finish_part};
+use crate::kinds;
 
 /// Maximum size of configurations and error responses that are kept in memory.
 const MAX_PREFIX_BYTES: usize = 1 << 20;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The kind of error for a response with status 200 that cannot be used.
-const BAD_ANSWER_KIND: &str = "agency.bad_answer";
 
 /// An agent whose data is fetched.
 pub(super) struct AgentToFetch<'a> {
@@ -68,14 +67,14 @@ impl FetchedAgent {
         let status = None;
         if matches!(error, ClientError::Stopped(_)) {
             let message = "timeout of the dump".to_owned();
-            self.add_error(file, ErrorRecord::TIMEOUT_KIND, status, message);
+            self.add_error(file, kinds::DUMP_TIMEOUT, status, message);
         } else {
             self.add_error(file, error.kind(), status, with_causes(error));
         }
     }
 
     fn add_bad_answer(&mut self, file: &str, problem: String) {
-        self.add_error(file, BAD_ANSWER_KIND, Some(200), problem);
+        self.add_error(file, kinds::AGENCY_BAD_ANSWER, Some(200), problem);
     }
 
     /// Records whether the agent leads according to its configuration, and its id unless that is known already.
@@ -312,7 +311,7 @@ impl Fetcher<'_> {
             server_message.as_str().unwrap_or(&response.message)
         };
         let message = format!("status {}: {reason}", response.status);
-        fetched.add_error(file, "agency.refused", Some(response.status), message);
+        fetched.add_error(file, kinds::AGENCY_REFUSED, Some(response.status), message);
         Ok(())
     }
 }

@@ -22,6 +22,7 @@ mod entry;
 mod error;
 mod fetch;
 mod filter;
+pub mod kinds;
 mod liveness;
 mod manifest;
 mod options;

@@ -3,6 +3,8 @@
 use agencysh_model::{Agents, LivenessReport};
 use serde::{Deserialize, Serialize};
 
+use crate::kinds;
+
 /// File name of the manifest.
 pub(super) const MANIFEST_FILE: &str = "manifest.json";
 
@@ -93,10 +95,9 @@ pub struct ErrorRecord {
 }
 
 impl ErrorRecord {
-    pub(crate) const TIMEOUT_KIND: &'static str = "dump.timeout";
 
     /// Returns whether the file is missing because the deadline of the dump had passed.
     pub fn is_timeout(&self) -> bool {
-        self.kind == Self::TIMEOUT_KIND
+        self.kind == kinds::DUMP_TIMEOUT
     }
 }

@@ -8,6 +8,8 @@ use agencysh_runtime::prelude::*;
 
 use agencysh_runtime::run_target::TargetAccess;
 
+use crate::kinds;
+
 /// The settings that only a client of an agency has. A function for single requests may give these names another
 /// meaning.
 const AGENCY_SETTINGS: &[&str] = &["proxy", "connect_to", "timeout", "connect_timeout", "discovery"];
@@ -78,9 +80,9 @@ pub fn permitted(run: &Run, mut settings: ConnectionSettings) -> Result<Connecti
         *file = run.permitted_path(&key_file, FinalSymlink::Follow)?.into();
     }
 
-    permit_pem_file(run, &mut settings.ca_file, "ca_file", "http.ca_file")?;
-    permit_pem_file(run, &mut settings.client_cert, "client_cert", "http.client_cert")?;
-    permit_pem_file(run, &mut settings.client_key, "client_key", "http.client_cert")?;
+    permit_pem_file(run, &mut settings.ca_file, "ca_file", kinds::HTTP_CA_FILE)?;
+    permit_pem_file(run, &mut settings.client_cert, "client_cert", kinds::HTTP_CLIENT_CERT)?;
+    permit_pem_file(run, &mut settings.client_key, "client_key", kinds::HTTP_CLIENT_CERT)?;
     settings.omits_expiry = run.is_arangosh;
     Ok(settings)
 }

@@ -31,6 +31,7 @@ mod data;
 pub mod errors;
 pub mod handle;
 mod handle_trait;
+pub mod kinds;
 pub mod reference;
 pub mod system;
 pub mod task;

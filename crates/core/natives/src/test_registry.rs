@@ -10,6 +10,8 @@ use agencysh_runtime::script::{CallState, ScriptError};
 use rhai::EvalAltResult;
 use serde_json::Value;
 
+use crate::kinds;
+
 /// A suite that a script has added while the test runner loaded it.
 #[derive(Debug, Clone)]
 pub struct TestSuite {
@@ -152,7 +154,7 @@ impl TestRegistry {
             Some(loading) if !loading.is_paused => Ok(action(loading)),
             _ => {
                 let message = "suites can only be added while the test runner loads the script";
-                Err(NativeError::plain("test.not_loading", message))
+                Err(NativeError::plain(kinds::TEST_NOT_LOADING, message))
             }
         }
     }

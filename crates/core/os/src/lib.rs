@@ -8,8 +8,10 @@ pub mod build_id;
 mod causes;
 pub mod detached;
 pub mod directory_lock;
+mod error_kind;
 pub mod fiber;
 pub mod foreign_process;
+pub mod kinds;
 mod lock;
 pub mod memory;
 pub mod open_files;
@@ -28,6 +30,7 @@ use std::path::Path;
 use std::time::Duration;
 
 pub use causes::{causes, with_causes};
+pub use error_kind::{ErrorExit, ErrorKind};
 pub use lock::{LockGuard, lock, swap_contents};
 pub use owner::{ForkedError, OwnerProcess};
 

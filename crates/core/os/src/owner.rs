@@ -1,5 +1,6 @@
 //! The process that owns connections, threads, files and servers.
 
+
 /// The process that created an object. A forked child has a copy of the object's memory, but not its threads, and its
 /// connections, files and servers still belong to the parent.
 #[derive(Debug, Clone, Copy)]
@@ -14,8 +15,6 @@ pub struct ForkedError {
 }
 
 impl ForkedError {
-    /// Stable dotted name.
-    pub const KIND: &'static str = "host.forked";
 }
 
 impl Default for OwnerProcess {

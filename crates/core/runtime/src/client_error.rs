@@ -6,6 +6,7 @@ use agencysh_logging::LogLevelError;
 
 use crate::causes;
 use crate::prelude::*;
+use crate::kinds;
 
 impl From<ClientError> for NativeError {
     fn from(error: ClientError) -> Self {
@@ -76,8 +77,8 @@ impl From<ClientError> for NativeError {
 impl From<LogLevelError> for NativeError {
     fn from(error: LogLevelError) -> Self {
         let kind = match &error {
-            LogLevelError::Topic { .. } => "logging.unknown_topic",
-            _ => "logging.unknown_level",
+            LogLevelError::Topic { .. } => kinds::LOGGING_UNKNOWN_TOPIC,
+            _ => kinds::LOGGING_UNKNOWN_LEVEL,
         };
         Self::arango(kind, ErrorCode::BadParameter, error.to_string())
     }

@@ -6,6 +6,7 @@ use agencysh_dump::DumpError;
 use agencysh_dump::source::SourceError;
 
 use crate::{ErrorCode, NativeError, Permission, with_causes};
+use crate::kinds;
 
 /// Converts an error of a cluster or of one of its servers.
 pub fn cluster_error(error: ClusterError) -> NativeError {
@@ -30,10 +31,10 @@ pub fn source_error(error: SourceError) -> NativeError {
     match error {
         SourceError::Client(error) => error.into(),
         SourceError::Dump(error @ DumpError::UnknownAgent { .. }) => {
-            NativeError::plain("usage.agent", error.to_string())
+            NativeError::plain(kinds::USAGE_AGENT, error.to_string())
         }
         SourceError::Dump(error) if !error.is_file_error() => dump_error(error),
-        other => NativeError::plain("usage.dump", with_causes(&other)),
+        other => NativeError::plain(kinds::USAGE_DUMP, with_causes(&other)),
     }
 }
 

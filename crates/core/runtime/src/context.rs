@@ -22,6 +22,7 @@ use crate::lock;
 use crate::log::{LogLevels, log_on_this_thread};
 use crate::script::resolver::Resolver;
 use crate::run_target::RunTarget;
+use crate::kinds;
 
 /// Receives the output of `print` and `term::write`, including newlines.
 pub type OutputSink = Arc<dyn Fn(&str) + Send + Sync>;
@@ -107,7 +108,7 @@ impl NativeContext {
 
     /// Returns the error for an engine that does not belong to a host.
     pub fn missing() -> NativeError {
-        NativeError::internal("host.no_context", "this engine has no run attached; build it with Host")
+        NativeError::internal(kinds::HOST_NO_CONTEXT, "this engine has no run attached; build it with Host")
     }
 
     /// The running script.
@@ -293,6 +294,6 @@ impl NativeContextBuilder {
 pub fn stop_error(run: &NativeContext) -> NativeError {
     match run.control.check() {
         Err(stop) => stop.into(),
-        Ok(()) => NativeError::plain("run.stopped", "stopped"),
+        Ok(()) => NativeError::plain(kinds::RUN_STOPPED, "stopped"),
     }
 }

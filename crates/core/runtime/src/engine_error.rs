@@ -4,6 +4,7 @@ use rhai::{Dynamic, Position};
 
 use super::convert::string_member;
 use super::{DataHandle, NativeError, missing_key, to_plain};
+use crate::kinds;
 
 /// The cause of an engine error. Types have the names that Rhai gives them, such as `()` and `i64`.
 ///
@@ -176,13 +177,13 @@ impl EngineError {
     /// The kind under which an uncaught error with this message is reported.
     pub fn kind_of(message: &str) -> &'static str {
         match EngineErrorKind::of(message) {
-            EngineErrorKind::MissingKey(_) => missing_key::KIND,
-            EngineErrorKind::UnknownFunction { .. } => "script.unknown_function",
-            EngineErrorKind::UnknownVariable => "script.unknown_variable",
-            EngineErrorKind::UnknownModule => "script.unknown_module",
-            EngineErrorKind::DataRace => "script.data_race",
-            EngineErrorKind::UnboundThis => "script.unbound_this",
-            _ => "script.failed",
+            EngineErrorKind::MissingKey(_) => kinds::SCRIPT_UNKNOWN_KEY,
+            EngineErrorKind::UnknownFunction { .. } => kinds::SCRIPT_UNKNOWN_FUNCTION,
+            EngineErrorKind::UnknownVariable => kinds::SCRIPT_UNKNOWN_VARIABLE,
+            EngineErrorKind::UnknownModule => kinds::SCRIPT_UNKNOWN_MODULE,
+            EngineErrorKind::DataRace => kinds::SCRIPT_DATA_RACE,
+            EngineErrorKind::UnboundThis => kinds::SCRIPT_UNBOUND_THIS,
+            _ => kinds::SCRIPT_FAILED,
         }
     }
 

@@ -13,6 +13,7 @@ use super::NativeContext;
 use super::failures::{ErrorId, Failures, ForeignError};
 use super::prelude::{Call, map_of};
 use super::script::TimeoutTrace;
+use crate::kinds;
 
 /// The `name` of an error map.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -105,12 +106,12 @@ impl NativeError {
 
     /// Creates an `argument.invalid` error (number 10).
     pub fn bad_parameter(message: impl Into<String>) -> Self {
-        Self::arango("argument.invalid", ErrorCode::BadParameter, message)
+        Self::arango(kinds::ARGUMENT_INVALID, ErrorCode::BadParameter, message)
     }
 
     /// Creates an `argument.type` error (number 10).
     pub fn wrong_type(message: impl Into<String>) -> Self {
-        Self::arango("argument.type", ErrorCode::BadParameter, message)
+        Self::arango(kinds::ARGUMENT_TYPE, ErrorCode::BadParameter, message)
     }
 
     /// Creates an internal error (number 4).
@@ -245,13 +246,13 @@ impl From<Stop> for NativeError {
 
 impl From<OutOfMemory> for NativeError {
     fn from(error: OutOfMemory) -> Self {
-        Self::plain("limit.address_space", error.to_string())
+        Self::plain(kinds::LIMIT_ADDRESS_SPACE, error.to_string())
     }
 }
 
 impl From<Box<EvalAltResult>> for NativeError {
     fn from(error: Box<EvalAltResult>) -> Self {
-        let mut native = Self::plain("script.error", error.to_string());
+        let mut native = Self::plain(kinds::SCRIPT_ERROR, error.to_string());
         native.0.script_error = Some(error);
         native
     }
@@ -361,7 +362,7 @@ fn is_unanswered(error: &NativeError) -> bool {
 
 /// Adds to an error about servers that do not respond that the process has run out of files, if it has.
 fn with_lack_of_files(error: NativeError) -> NativeError {
-    if (is_unanswered(&error) || error.kind() == "cluster.not_ready")
+    if (is_unanswered(&error) || error.kind() == kinds::CLUSTER_NOT_READY)
         && let Some(shortage) = agencysh_os::open_files::recent_shortage()
     {
         let message = format!("{}; {shortage}", error.message());

@@ -17,6 +17,7 @@ use crate::prelude::*;
 use crate::rewrite::SyntaxTree;
 use crate::script::resolver::Resolver;
 use crate::script::{Location, ScriptError};
+use crate::kinds;
 
 /// The rules and the loader of a language. The rules get every text, since Rhai can use the language's library, too.
 pub trait Language: Send + Sync {
@@ -103,7 +104,7 @@ pub trait Language: Send + Sync {
 pub fn missing_translator(name: &str) -> NativeError {
     let message =
         format!("cannot run '{name}': agencysh was built without JavaScript; enable its Cargo feature `javascript`");
-    NativeError::plain("port.not_translated", message)
+    NativeError::plain(kinds::PORT_NOT_TRANSLATED, message)
 }
 
 /// The file that a module has been ported from.

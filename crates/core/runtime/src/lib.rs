@@ -63,6 +63,7 @@ pub mod failures;
 pub mod handle;
 mod json_parser;
 pub mod json_path;
+pub mod kinds;
 pub mod language;
 mod large_integer;
 pub mod library;
@@ -96,7 +97,7 @@ use rhai::{Dynamic, Engine, Module, Shared};
 use argument::type_with_article;
 
 pub use agencysh_os::lock;
-pub use agencysh_os::{causes, with_causes};
+pub use agencysh_os::{causes, error_kinds, with_causes};
 pub use agencysh_store::ErrorCode;
 pub use cluster_error::{cluster_error, dump_error, source_error};
 pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, stop_error};

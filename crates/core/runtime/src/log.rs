@@ -14,6 +14,7 @@ use agencysh_logging::secrets::mask;
 use crate::NativeContext;
 use crate::prelude::*;
 use crate::printing::{escape_control_characters, masked};
+use crate::kinds;
 
 pub use agencysh_logging::{LogLevel, LogLevelError};
 
@@ -264,7 +265,7 @@ fn custom_topic(name: &str, built_in: &TopicLevels) -> Result<String> {
     let name = name.to_ascii_lowercase();
     let invalid = |advice: &str| {
         let message = format!("unknown log topic '{name}': {advice}");
-        NativeError::arango("logging.unknown_topic", ErrorCode::BadParameter, message)
+        NativeError::arango(kinds::LOGGING_UNKNOWN_TOPIC, ErrorCode::BadParameter, message)
     };
 
     let is_word = name

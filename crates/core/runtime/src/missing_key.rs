@@ -6,9 +6,8 @@
 use crate::difference::brief;
 use crate::prelude::*;
 use crate::{nearest, tree};
+use crate::kinds;
 
-/// The kind of the error.
-pub const KIND: &str = "script.unknown_key";
 
 /// A similar key is only looked for among this many, since a script may catch the error in a loop.
 const MAX_SEARCHED_KEYS: usize = 100;
@@ -79,7 +78,7 @@ impl MissingKey<'_> {
             self.proposal(),
             self.advice()
         );
-        NativeError::plain(KIND, message).with_context("key", self.key.to_owned())
+        NativeError::plain(kinds::SCRIPT_UNKNOWN_KEY, message).with_context("key", self.key.to_owned())
     }
 
     /// Returns the clause that helps to find the right key: a similar key, or else the keys of a small map. It is empty

@@ -6,6 +6,7 @@ use rand::rngs::{StdRng, SysRng};
 use rand::{Rng, SeedableRng};
 
 use crate::prelude::*;
+use crate::kinds;
 
 /// Random generator of a run.
 #[derive(Default)]
@@ -118,7 +119,7 @@ pub fn with_generator<T>(run: &Run, draw: impl FnOnce(&mut StdRng) -> T) -> Resu
 fn system_generator() -> Result<StdRng> {
     StdRng::try_from_rng(&mut SysRng).map_err(|error| {
         let message = format!("the system's random source failed: {error}");
-        NativeError::internal("random.unavailable", message)
+        NativeError::internal(kinds::RANDOM_UNAVAILABLE, message)
     })
 }
 

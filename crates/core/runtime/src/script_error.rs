@@ -12,26 +12,25 @@ use serde_json::{Map, Value, json};
 use crate::failures::{ErrorId, Failures, ForeignError};
 use crate::library::SOURCE_PREFIX;
 use crate::{ErrorName, NativeContext, NativeError};
+use crate::kinds;
 
-/// The error kind for an expired script deadline. The script can catch this error.
-const SCRIPT_DEADLINE: &str = "deadline.script";
 
 /// The kinds of errors about the text of a script. An unknown function or property is not among them, because it may
 /// result from the type of a value.
 const SOURCE_ERROR_KINDS: &[&str] = &[
-    "import.cycle",
-    "import.not_found",
-    "import.not_needed",
-    "port.not_translated",
-    "script.missing",
-    "script.not_utf8",
-    "script.syntax",
-    "script.too_long",
-    "script.unknown_module",
-    "script.unknown_variable",
-    "script.unreadable",
-    "test.no_tests",
-    "test.uncertain_file",
+    kinds::IMPORT_CYCLE,
+    kinds::IMPORT_NOT_FOUND,
+    kinds::IMPORT_NOT_NEEDED,
+    kinds::PORT_NOT_TRANSLATED,
+    kinds::SCRIPT_MISSING,
+    kinds::SCRIPT_NOT_UTF8,
+    kinds::SCRIPT_SYNTAX,
+    kinds::SCRIPT_TOO_LONG,
+    kinds::SCRIPT_UNKNOWN_MODULE,
+    kinds::SCRIPT_UNKNOWN_VARIABLE,
+    kinds::SCRIPT_UNREADABLE,
+    kinds::TEST_NO_TESTS,
+    kinds::TEST_UNCERTAIN_FILE,
 ];
 
 /// A position in a script.
@@ -289,7 +288,7 @@ impl ScriptError {
             Some(Stop::Deadline | Stop::ScriptDeadline { .. }) => Some("deadline"),
             Some(Stop::Interrupted) => Some("interrupted"),
             Some(_) => Some("limit"),
-            None if self.kind == SCRIPT_DEADLINE => Some("deadline"),
+            None if self.kind == kinds::DEADLINE_SCRIPT => Some("deadline"),
             None => None,
         }
     }

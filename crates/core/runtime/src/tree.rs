@@ -25,6 +25,7 @@ use crate::library::Catalogue;
 use crate::prelude::*;
 use crate::rewrite::is_empty_write_back;
 use crate::tree_pattern::TreePattern;
+use crate::kinds;
 
 /// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
 /// Each is listed with the numbers of arguments that it accepts.
@@ -287,7 +288,7 @@ fn as_json(value: &Dynamic) -> Option<Value> {
 
 fn read_only() -> Box<EvalAltResult> {
     let message = "a tree is read-only: change a copy, made with to_map() or to_array()";
-    NativeError::without_number("tree.read_only", ErrorName::TypeError, message).into_engine_error(Position::NONE)
+    NativeError::without_number(kinds::TREE_READ_ONLY, ErrorName::TypeError, message).into_engine_error(Position::NONE)
 }
 
 /// Rejects an assignment unless the value is unchanged. Rhai writes `tree.name` back after `tree.name.len()`.

@@ -15,6 +15,7 @@ mod difference;
 pub mod entry;
 mod error_code;
 pub mod json;
+pub mod kinds;
 mod object;
 pub mod path;
 pub mod recorded;

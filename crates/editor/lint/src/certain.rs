@@ -11,6 +11,7 @@ use crate::diagnostic::{Diagnostic, IndexedSource};
 use crate::names::KnownNames;
 use crate::semantic::{AnalyzedScript, Node, NodeKind};
 use crate::{Linter, rules};
+use crate::kinds;
 
 /// The kind of the warning about an unknown function that a run may reach.
 pub const UNKNOWN_FUNCTION_KIND: &str = "warning.unknown_function";
@@ -235,7 +236,7 @@ fn untranslated_error(call: Node<'_>) -> Option<Diagnostic> {
     if module != "js" || name != "unsupported" {
         return None;
     }
-    Some(call.diagnostic("port.unsupported", message.to_string()))
+    Some(call.diagnostic(kinds::PORT_UNSUPPORTED, message.to_string()))
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ use crate::names::KnownNames;
 use crate::rules::lost_change;
 use crate::semantic::{AnalyzedScript, Node, NodeKind};
 use crate::{Linter, hints, recovery, rules};
+use crate::kinds;
 
 impl Linter<'_> {
     /// Returns all errors and warnings of a script in the order of its text. `name` is its name in errors.
@@ -209,7 +210,7 @@ fn sort_and_suppress(mut diagnostics: Vec<Diagnostic>, text: &str) -> Vec<Diagno
 /// Returns whether a comment names the kind of a warning, and starts on the same line.
 fn suppresses(comment: &Token, diagnostic: &Diagnostic, text: &str) -> bool {
     let kind = match diagnostic.error.kind.as_str() {
-        lost_change::ERROR_KIND => lost_change::WARNING_KIND,
+        kinds::SCRIPT_LOST_CHANGE => lost_change::WARNING_KIND,
         kind if diagnostic.error.is_warning() => kind,
         _ => return false,
     };

@@ -17,6 +17,7 @@ mod diagnostic;
 mod explain;
 mod hints;
 mod in_place;
+pub mod kinds;
 mod names;
 mod recovery;
 mod rules;

@@ -22,6 +22,7 @@ pub mod builtins;
 mod collections;
 pub mod error;
 pub mod functions;
+pub mod kinds;
 mod language;
 pub mod loader;
 pub mod lodash;
@@ -188,6 +189,6 @@ fn check_limit(ctx: &Call, kind: &str, size: usize, limit: Option<usize>) -> Res
     };
 
     let message = format!("{kind} would be larger than the limit of {limit}");
-    let problem = NativeError::without_number("limit.size", ErrorName::Error, message);
+    let problem = NativeError::without_number(kinds::LIMIT_SIZE, ErrorName::Error, message);
     Err(problem.into_engine_error(ctx.call_position()))
 }

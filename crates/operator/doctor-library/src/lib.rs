@@ -4,6 +4,8 @@
 
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
+pub mod kinds;
+
 use agencysh_client::AgencyClient;
 use agencysh_doctor::{EventRecorder, diagnose, finding_ids};
 use agencysh_dump::Dump;
@@ -55,7 +57,7 @@ fn events_of(source: &Source) -> Result<Dynamic> {
         .map_err(source_error)?;
     if let Some(gap) = gap {
         let message = gap.to_string();
-        return Err(NativeError::plain("doctor.no_log", message));
+        return Err(NativeError::plain(kinds::DOCTOR_NO_LOG, message));
     }
     Ok(from_json(json!(recorder.events())))
 }

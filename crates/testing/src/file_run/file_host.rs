@@ -17,6 +17,7 @@ use crate::isolation::StateSnapshot;
 use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{Failure, HostFactory, Phase, TestSettings, cluster_checks, crash_analysis, failure_dump};
+use crate::kinds;
 
 /// A host of a file, and the state of its cluster.
 pub(crate) struct FileHost<'a> {
@@ -231,7 +232,7 @@ impl FileHost<'_> {
         }
         let lost = self.cluster.watch.as_ref().map(check).unwrap_or_default();
         self.cluster.has_crashed |= !lost.is_empty();
-        let failure = |message| Failure::new(Phase::Cluster, ScriptError::new(crash_analysis::CRASHED_KIND, message));
+        let failure = |message| Failure::new(Phase::Cluster, ScriptError::new(kinds::CLUSTER_CRASHED, message));
         lost.into_iter().map(failure).collect()
     }
 

@@ -33,6 +33,8 @@ use crate::test_host::TestHost;
 use crate::{Failure, FileResult, Observer, Phase};
 use finish::CLUSTER_KEPT;
 
+use crate::kinds;
+
 pub(crate) use file_host::{FileHost, SuiteId};
 pub(crate) use verdicts::{panicked_file, skipped_file};
 
@@ -348,7 +350,7 @@ impl<'a> FileRun<'a> {
 
 /// The failure for a test file without tests, whose function names are probably misspelt.
 fn no_tests() -> Failure {
-    let error = ScriptError::new("test.no_tests", "the file has no tests").with_hint(
+    let error = ScriptError::new(kinds::TEST_NO_TESTS, "the file has no tests").with_hint(
         "tests are functions whose names begin with test_; `test::skip(\"why\");` outside of functions skips the \
          file, and `exclude` in agencysh.toml leaves it out",
     );

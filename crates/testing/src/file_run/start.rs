@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 
 use agencysh_natives::activity::Activity;
-use agencysh_natives::testing::test::{LoadPhase, SKIPPED_KIND};
+use agencysh_natives::testing::test::{LoadPhase, };
 use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::ScriptError;
 
@@ -18,9 +18,10 @@ use crate::protocols::{self, FileOptions};
 use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, Failure, Phase, cluster_checks, crash_analysis};
+use crate::kinds;
 
 impl<'a> FileRun<'a> {
-    /// Creates a host with its servers. Fails with the kind [`SKIPPED_KIND`] if requirements are not met.
+    /// Creates a host with its servers. Fails with the kind `test.skipped` if requirements are not met.
     pub(super) fn create_host(&mut self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
         self.read_options(script)?;
         let requirements = &self.options.requirements(script);
@@ -34,7 +35,7 @@ impl<'a> FileRun<'a> {
             && let Some(reason) =
                 cluster_checks::unmet_requirement(&host, requirements).map_err(|error| cluster_failure(*error))?
         {
-            return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
+            return Err(cluster_failure(ScriptError::new(kinds::TEST_SKIPPED, reason)));
         }
 
         if self.runner.hosts.shares_servers() {
@@ -69,7 +70,7 @@ impl<'a> FileRun<'a> {
                 Activity::enable(host.context());
                 Ok(TestHost(host.into()))
             }
-            Err(error) if error.kind == SKIPPED_KIND && !self.options.names.is_empty() => {
+            Err(error) if error.kind == kinds::TEST_SKIPPED && !self.options.names.is_empty() => {
                 Err(self.options_not_applied(&error.message))
             }
             Err(error) => Err(cluster_failure(*error)),
@@ -108,7 +109,7 @@ impl<'a> FileRun<'a> {
         }
 
         let reason = format!("its getOptions sets {}, but {cause}", self.options.names.join(", "));
-        cluster_failure(ScriptError::new(SKIPPED_KIND, reason))
+        cluster_failure(ScriptError::new(kinds::TEST_SKIPPED, reason))
     }
 
     /// Skips the file if its phases cannot run on the servers of this host.
@@ -121,7 +122,7 @@ impl<'a> FileRun<'a> {
             }
             if script.phases.contains(&LoadPhase::RunSetup) {
                 let reason = format!("its runSetup needs a restart, but {cause}");
-                return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
+                return Err(cluster_failure(ScriptError::new(kinds::TEST_SKIPPED, reason)));
             }
         }
 
@@ -144,7 +145,7 @@ impl<'a> FileRun<'a> {
         self.note_unsupported(&host, failure.as_ref());
         self.result.output += &host.take_output();
         if let Some(failure) = failure {
-            if failure.error.kind != SKIPPED_KIND {
+            if failure.error.kind != kinds::TEST_SKIPPED {
                 self.keep_cluster_if_requested(&host);
             }
             return Err(failure.into());

@@ -22,9 +22,9 @@ use agencysh_runtime::random::with_named_stream;
 use agencysh_runtime::script::ScriptError;
 
 use super::{FileHost, FileRun, NOT_REQUESTED, SuiteId};
-use crate::isolation::LEFT_BEHIND_KIND;
 use crate::test_execution::skip_reason;
 use crate::{Failure, Phase, TestEvent, TestResult, Verdict};
+use crate::kinds;
 
 impl<'a> FileRun<'a> {
     /// Runs tests, suite by suite, until the host is unusable. Returns the remaining ones.
@@ -232,7 +232,7 @@ impl SuiteRun<'_, '_> {
             // Otherwise the run would pass without the remaining tests.
             if result.has_failed_as_expected() {
                 let message = "the test has failed as expected, but has left the cluster unusable";
-                let error = ScriptError::new(LEFT_BEHIND_KIND, message);
+                let error = ScriptError::new(kinds::TEST_LEFT_BEHIND, message);
                 result.failures.push(Failure::new(Phase::Check, error));
                 result.verdict = Verdict::Failed;
                 result.skip_reason = None;

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::{RenderError, failure_text, failures_text, fit_xml_node, unsupported_line, valid_xml_chars};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
+use crate::kinds;
 
 /// The file that says whether the run has succeeded. It is the last of [`summary_files`].
 pub const VERDICT_FILE: &str = "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json";
@@ -87,7 +88,7 @@ fn crashes(run: &TestRun) -> Vec<&Failure> {
         .iter()
         .flat_map(|file| file.tests.iter().flat_map(|test| &test.failures).chain(&file.failures));
     failures
-        .filter(|failure| failure.error.kind == crate::crash_analysis::CRASHED_KIND)
+        .filter(|failure| failure.error.kind == kinds::CLUSTER_CRASHED)
         .collect()
 }
 
@@ -165,7 +166,7 @@ fn test_tree(file: &FileResult, test: &TestResult, render: RenderError) -> Value
     }
 
     let mut kinds = test.failures.iter().map(|failure| failure.error.kind.as_str());
-    if kinds.any(|kind| matches!(kind, "test.timeout" | "test.deadline")) {
+    if kinds.any(|kind| matches!(kind, kinds::TEST_TIMEOUT | kinds::TEST_DEADLINE)) {
         tree["timeout"] = true.into();
     }
     tree

@@ -21,6 +21,7 @@ use super::collect::original_line;
 use super::names::ServerNames;
 use super::transactions::{TERM_PATH, author, node};
 use super::values::contrasted;
+use crate::kinds;
 
 /// Later races mostly follow from the first.
 const MAX_HINTS: usize = 3;
@@ -179,7 +180,7 @@ impl<'a> RaceFinder<'a> {
     /// Describes the first races. `failure` is the error of the test.
     pub(super) fn hints(&self, failure: Option<&ScriptError>) -> Vec<String> {
         // Operators such as `push` keep the changes of others, and are to blame only if they have broken an invariant.
-        let violation = failure.filter(|error| error.kind == "assert.always");
+        let violation = failure.filter(|error| error.kind == kinds::ASSERT_ALWAYS);
         let violated_key = violation.and_then(|error| error.context.get("key")?.as_str());
 
         let mut writes = Vec::from_iter(self.writes.iter().filter(|write| !write.is_guarded));

@@ -33,8 +33,19 @@ value into such a map.
 | `context` | A map with details, such as `func`, `path` or `endpoint` |
 
 Compare `kind` or `error_num`, not the message. Each [function](functions/README.md) lists its kinds under \"Errors\",
-with the error number in parentheses.
+with the error number in parentheses.";
 
+const ERROR_KINDS: &str = "\
+## Kinds
+
+The table has the [exit code](command_line.md#exit-codes) of a command that fails with an error of each kind. A script
+of your own may have changed data by then, so it gets 1 in place of 2, except for `usage.arguments`. A rejected login
+gives 4 whatever its kind is, and the status 502, 503 or 504 of a server that is not ready gives 3.
+
+Three families are named after their cause, and give 1: `assert.NAME` for an assertion, `script.NAME` for the number in
+`errors::make`, and `python.NAME` for an exception in a callback.";
+
+const ERROR_NUMBERS: &str = "\
 ## ArangoDB's error numbers
 
 Each name is a constant of the namespace [`errors`](functions/errors.md), such as `errors::ARANGO_CONFLICT`. In
@@ -69,10 +80,16 @@ fn write_pages(folder: &Path) -> io::Result<usize> {
 }
 
 fn errors() -> MarkdownPage {
-    let mut page = MarkdownPage::new("errors.md", "crates/core/store/src/error_code.rs");
+    let mut page = MarkdownPage::new("errors.md", "the file kinds.rs of each crate, and crates/core/store/src/error_code.rs");
     page.block("# Errors");
     page.block(ERROR_MAP);
 
+    page.block(ERROR_KINDS);
+    let rows = crate::parts::doc::error_kinds().into_iter();
+    let rows = rows.map(|kind| [format!("`{}`", kind.name), (kind.exit_code as u8).to_string()]);
+    page.table(["Kind", "Exit code"], rows);
+
+    page.block(ERROR_NUMBERS);
     let rows = ErrorCode::ALL.iter().map(|error| {
         [
             error.number().to_string(),

@@ -12,6 +12,7 @@ use crate::console::{CommandResult, ExitCode, GlobalOptions};
 use crate::host::ScriptError;
 use crate::parts::CATALOGUE;
 use crate::parts::testing::commands::project_hosts::ProjectHosts;
+use crate::host::kinds;
 
 /// Serves an editor until it exits.
 pub(crate) fn run(options: &GlobalOptions) -> CommandResult {
@@ -35,7 +36,7 @@ impl ScriptChecker for EditorHost {
         match self.0.host_for(path) {
             Ok(host) => host.diagnostics(path, text).unwrap_or_default(),
             Err(problem) => {
-                let error = ScriptError::new("usage.project", problem.to_string());
+                let error = ScriptError::new(kinds::USAGE_PROJECT, problem.to_string());
                 vec![Diagnostic {
                     error,
                     range: 0..0,

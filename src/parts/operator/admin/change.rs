@@ -18,6 +18,7 @@ use serde_json::json;
 use super::confirmed::{ChangeSource, ConfirmedChange};
 use super::progress::{self, JobEnd};
 use super::{CommandContext, ExitCode};
+use crate::host::kinds;
 
 /// Number of steps, and of changed paths, that a preview lists.
 const MAX_PREVIEW_LINES: usize = 30;
@@ -287,7 +288,7 @@ fn check_quorum(client: &AgencyClient) -> NativeResult<()> {
 
     let message = format!("the agency has no quorum and no leader: {missing} of {size} agents do not respond");
     Err(NativeError::arango(
-        "agency.no_leader",
+        kinds::AGENCY_NO_LEADER,
         agencysh_store::ErrorCode::HttpServiceUnavailable,
         message,
     ))

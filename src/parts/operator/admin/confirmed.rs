@@ -15,6 +15,7 @@ use serde_json::json;
 
 use super::change::{ChangeOptions, ChangeOutcome, MAX_ATTEMPTS};
 use super::{CommandContext, usage_error};
+use crate::host::kinds;
 
 /// Where a change comes from.
 pub(super) enum ChangeSource<'a> {
@@ -212,7 +213,7 @@ fn new_undo_path(options: &ChangeOptions) -> NativeResult<PathBuf> {
 
     if !options.dry_run && path.symlink_metadata().is_ok() {
         return Err(usage_error(
-            "undo",
+            kinds::USAGE_UNDO,
             format!(
                 "nothing is changed: '{}' exists; choose another --undo file",
                 path.display()
@@ -229,7 +230,7 @@ fn create_undo_file(path: PathBuf, transaction: &Transaction) -> NativeResult<Pa
     atomic_file::create(&path, text, atomic_file::OWNER_ONLY).map_err(|error| {
         let problem = format!("cannot write '{}': {error}", path.display());
         usage_error(
-            "undo",
+            kinds::USAGE_UNDO,
             format!("nothing is changed: {problem}; choose another --undo file"),
         )
     })?;

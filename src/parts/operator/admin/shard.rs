@@ -20,6 +20,7 @@ use serde_json::json;
 use super::change::{ChangeOptions, MAX_ATTEMPTS, after_help};
 use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
 use super::{CommandContext, ExitCode, usage_error};
+use crate::host::kinds;
 
 /// Time to wait for the replacement of a diverged follower, and the pause between two checks.
 const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(120);
@@ -295,7 +296,7 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
     };
     if !snapshot.tree.is_whole() {
         return Err(usage_error(
-            "dump",
+            kinds::USAGE_DUMP,
             context.text_of(advice![
                 "the dump has only a part of the tree; `",
                 Advice::inspection("doctor"),

@@ -16,6 +16,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::{CommandContext, ExitCode, SourceArgs, SourceOptions, usage_error};
+use crate::host::kinds;
 
 /// Time in which a supervision with the default settings notices that a server has died.
 const DEFAULT_DETECTION_TIME: Duration = Duration::from_secs(7);
@@ -46,7 +47,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &CanRestartArgs) -> Native
     let (source, given) = SourceArgs::split(&args.source, &args.servers);
     let given: &[String] = &given.iter().map(|name| context.agency_name(name)).collect::<Vec<_>>();
     if given.is_empty() {
-        return Err(usage_error("arguments", "name at least one server"));
+        return Err(usage_error(kinds::USAGE_ARGUMENTS, "name at least one server"));
     }
 
     let source = context.source(&source)?;

@@ -13,6 +13,7 @@ use serde_json::json;
 use super::layout::DETAIL_INDENT;
 use super::{CommandContext, ExitCode, SourceArgs, usage_error};
 use crate::parts::operator::admin::change::{ChangeOptions, ChangeOutcome};
+use crate::host::kinds;
 
 const AFTER_HELP: &str = "Examples:
   agencysh doctor --endpoint http://127.0.0.1:8531
@@ -76,13 +77,13 @@ fn as_strs(ids: &[String]) -> Vec<&str> {
 pub(super) fn run(context: &CommandContext<'_>, args: &DoctorArgs) -> NativeResult<ExitCode> {
     if !args.fix.is_empty() {
         if args.source.dump().is_some() || args.source.options.at.is_some() {
-            return Err(usage_error("fix", DUMP_IS_READ_ONLY));
+            return Err(usage_error(kinds::USAGE_FIX, DUMP_IS_READ_ONLY));
         }
         return run_fix(context, &as_strs(&args.fix), &args.change);
     }
     if args.change.yes || args.change.undo.is_some() {
         return Err(usage_error(
-            "fix",
+            kinds::USAGE_FIX,
             "--yes and --undo need --fix ID; without it, doctor changes nothing",
         ));
     }

@@ -10,6 +10,7 @@ use agencysh_natives::{self as natives, NativeResult};
 use serde_json::Value as Json;
 
 use super::{CommandContext, usage_error};
+use crate::host::kinds;
 
 /// Width of a label such as `    cause: `.
 pub(super) const DETAIL_INDENT: usize = 11;
@@ -71,7 +72,7 @@ impl CommandContext<'_> {
         name: &str,
         role: Option<Role>,
     ) -> NativeResult<Server<'a>> {
-        find_server(snapshot, &self.agency_name(name), role).map_err(|refusal| usage_error("name", refusal.to_string()))
+        find_server(snapshot, &self.agency_name(name), role).map_err(|refusal| usage_error(kinds::USAGE_NAME, refusal.to_string()))
     }
 }
 

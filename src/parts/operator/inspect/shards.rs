@@ -17,6 +17,7 @@ use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::{CommandContext, ExitCode, SourceArgs, usage_error};
+use crate::host::kinds;
 
 const AFTER_HELP: &str = "Examples:
   agencysh shards --endpoint http://127.0.0.1:8531
@@ -108,7 +109,7 @@ fn verdict(comparison: &Comparison) -> ChecksumVerdict {
 pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResult<ExitCode> {
     if args.checksums && args.source.dump().is_some() {
         let message = "--checksums needs a running cluster, because a dump has no documents; use --endpoint";
-        return Err(usage_error("dump", message));
+        return Err(usage_error(kinds::USAGE_DUMP, message));
     }
 
     let snapshot = context.source(&args.source)?.checked_snapshot().map_err(source_error)?;
@@ -232,7 +233,7 @@ fn select(
                 Advice::inspection("shards --system"),
                 "` lists them"
             ]);
-            return Err(usage_error("name", message));
+            return Err(usage_error(kinds::USAGE_NAME, message));
         }
     }
 

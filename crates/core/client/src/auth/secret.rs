@@ -7,6 +7,7 @@ use agencysh_os::settings_file;
 
 use super::key::{self, JwtKey, KeyError};
 use crate::CredentialFile;
+use crate::kinds;
 
 /// Maximum length of a shared secret, as in ArangoDB.
 const MAX_SECRET_BYTES: usize = 64;
@@ -57,13 +58,13 @@ impl JwtSecretError {
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::Unreadable { .. } => "auth.secret_unreadable",
-            Self::EmptyFolder { .. } => "auth.no_secret",
-            Self::Empty => "auth.empty_secret",
-            Self::TooLong { .. } => "auth.secret_too_long",
+            Self::Unreadable { .. } => kinds::AUTH_SECRET_UNREADABLE,
+            Self::EmptyFolder { .. } => kinds::AUTH_NO_SECRET,
+            Self::Empty => kinds::AUTH_EMPTY_SECRET,
+            Self::TooLong { .. } => kinds::AUTH_SECRET_TOO_LONG,
             Self::InFile { source, .. } => source.kind(),
-            Self::Key(_) => "auth.bad_key",
-            Self::CannotSign => "auth.cannot_sign",
+            Self::Key(_) => kinds::AUTH_BAD_KEY,
+            Self::CannotSign => kinds::AUTH_CANNOT_SIGN,
         }
     }
 }

@@ -7,6 +7,7 @@ use agencysh_os::ForkedError;
 
 use crate::TokenError;
 use crate::http::HttpError;
+use crate::kinds;
 
 /// Error of an agency operation.
 ///
@@ -175,37 +176,37 @@ impl ClientError {
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::NoEndpoints => "agency.no_endpoints",
-            Self::ReadOnly => "agency.read_only",
-            Self::BadArgument { .. } | Self::Wildcard { .. } => "argument.invalid",
-            Self::NoLeader { .. } => "agency.no_leader",
-            Self::LeaderOutOfReach { .. } => "agency.leader_out_of_reach",
-            Self::Unreachable { .. } => "agency.unreachable",
-            Self::Timeout { .. } => "agency.timeout",
-            Self::UnknownOutcome { .. } => "agency.unknown_outcome",
-            Self::OperationFailed { .. } => "agency.operation_failed",
-            Self::Forbidden { .. } => "agency.forbidden",
+            Self::NoEndpoints => kinds::AGENCY_NO_ENDPOINTS,
+            Self::ReadOnly => kinds::AGENCY_READ_ONLY,
+            Self::BadArgument { .. } | Self::Wildcard { .. } => kinds::ARGUMENT_INVALID,
+            Self::NoLeader { .. } => kinds::AGENCY_NO_LEADER,
+            Self::LeaderOutOfReach { .. } => kinds::AGENCY_LEADER_OUT_OF_REACH,
+            Self::Unreachable { .. } => kinds::AGENCY_UNREACHABLE,
+            Self::Timeout { .. } => kinds::AGENCY_TIMEOUT,
+            Self::UnknownOutcome { .. } => kinds::AGENCY_UNKNOWN_OUTCOME,
+            Self::OperationFailed { .. } => kinds::AGENCY_OPERATION_FAILED,
+            Self::Forbidden { .. } => kinds::AGENCY_FORBIDDEN,
             Self::NotAnInteger { .. }
             | Self::NotAnArray { .. }
             | Self::PathThroughArray { .. }
-            | Self::TypeChanged { .. } => "agency.type_error",
-            Self::CasExhausted { .. } => "agency.cas_exhausted",
-            Self::RedirectLoop { .. } => "agency.redirect_loop",
-            Self::RedirectUnknown { .. } => "agency.redirect_unknown",
-            Self::ConnectionReset { .. } => "agency.reset",
-            Self::WaitTimeout { .. } => "agency.wait_timeout",
-            Self::Compacted { .. } => "agency.compacted",
-            Self::UnknownAgent { .. } => "agency.unknown_agent",
-            Self::Unauthorized { .. } => "agency.unauthorized",
-            Self::NotAnAgent { .. } => "agency.not_an_agent",
-            Self::Rejected { status: 403, .. } => "agency.forbidden",
-            Self::Rejected { status: ..500, .. } => "agency.bad_request",
-            Self::Rejected { .. } => "agency.refused",
-            Self::InvalidResponse { .. } => "agency.bad_response",
+            | Self::TypeChanged { .. } => kinds::AGENCY_TYPE_ERROR,
+            Self::CasExhausted { .. } => kinds::AGENCY_CAS_EXHAUSTED,
+            Self::RedirectLoop { .. } => kinds::AGENCY_REDIRECT_LOOP,
+            Self::RedirectUnknown { .. } => kinds::AGENCY_REDIRECT_UNKNOWN,
+            Self::ConnectionReset { .. } => kinds::AGENCY_RESET,
+            Self::WaitTimeout { .. } => kinds::AGENCY_WAIT_TIMEOUT,
+            Self::Compacted { .. } => kinds::AGENCY_COMPACTED,
+            Self::UnknownAgent { .. } => kinds::AGENCY_UNKNOWN_AGENT,
+            Self::Unauthorized { .. } => kinds::AGENCY_UNAUTHORIZED,
+            Self::NotAnAgent { .. } => kinds::AGENCY_NOT_AN_AGENT,
+            Self::Rejected { status: 403, .. } => kinds::AGENCY_FORBIDDEN,
+            Self::Rejected { status: ..500, .. } => kinds::AGENCY_BAD_REQUEST,
+            Self::Rejected { .. } => kinds::AGENCY_REFUSED,
+            Self::InvalidResponse { .. } => kinds::AGENCY_BAD_RESPONSE,
             Self::Http(error) => error.kind(),
-            Self::Token(_) => "auth.token",
-            Self::Stopped(_) => "run.stopped",
-            Self::Forked(_) => ForkedError::KIND,
+            Self::Token(_) => kinds::AUTH_TOKEN,
+            Self::Stopped(_) => kinds::RUN_STOPPED,
+            Self::Forked(_) => kinds::HOST_FORKED,
         }
     }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 use super::retry::{AttemptError, RetryBudget};
 use super::{ClientError, Endpoints};
 use crate::http::{Endpoint, HttpError};
+use crate::kinds;
 
 /// An agent that knows no leader for longer than an election takes may be cut off from the others.
 const ELECTION_TIME: Duration = Duration::from_secs(5);
@@ -121,7 +122,7 @@ impl<'a> EndpointSelector<'a> {
         }
 
         // The agent has probably ended. If it comes back, a redirect or the pool leads to it again.
-        if matches!(error, AttemptError::Http(cause) if cause.kind() != "http.timeout") {
+        if matches!(error, AttemptError::Http(cause) if cause.kind() != kinds::HTTP_TIMEOUT) {
             self.endpoints.forget(endpoint);
         }
     }

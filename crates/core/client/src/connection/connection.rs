@@ -22,6 +22,8 @@ use crate::http::{
 use crate::{ClientAuth, ClientError, ServerAccess};
 use agencysh_control::RunControl;
 
+use crate::kinds;
+
 /// `server_id` claim of signed tokens.
 const SERVER_ID: &str = "arangosh";
 
@@ -327,10 +329,10 @@ impl ConnectionError {
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::Http(_) => "arango.unreachable",
-            Self::Credentials(_) => "arango.credentials",
-            Self::InvalidBody { .. } => "arango.bad_response",
-            Self::Rejected { .. } => "arango.refused",
+            Self::Http(_) => kinds::ARANGO_UNREACHABLE,
+            Self::Credentials(_) => kinds::ARANGO_CREDENTIALS,
+            Self::InvalidBody { .. } => kinds::ARANGO_BAD_RESPONSE,
+            Self::Rejected { .. } => kinds::ARANGO_REFUSED,
         }
     }
 }

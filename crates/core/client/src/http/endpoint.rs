@@ -11,6 +11,8 @@ use agencysh_logging::secrets::mask_endpoint;
 use percent_encoding::percent_decode_str;
 use url::{Position, Url};
 
+use crate::kinds;
+
 /// Port of an endpoint without one.
 const DEFAULT_PORT: u16 = 8529;
 
@@ -66,7 +68,7 @@ pub enum EndpointError {
 impl EndpointError {
     /// The stable dotted name.
     pub fn kind(&self) -> &'static str {
-        "endpoint.invalid"
+        kinds::ENDPOINT_INVALID
     }
 }
 

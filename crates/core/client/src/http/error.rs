@@ -7,6 +7,7 @@ use agencysh_store::json::MAX_VALUES;
 use agencysh_control::{Stop, rounded_seconds};
 
 use super::{current_request, tls};
+use crate::kinds;
 
 /// Phase of a request that timed out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -171,48 +172,48 @@ fn describe_wrong_server(found: &str, expected: &str, has_other_agency: bool) ->
 impl HttpError {
     /// The error kinds which mean that a server responds, but no secure connection to it can be established.
     pub const TLS_KINDS: [&str; 5] = [
-        "http.tls",
-        "http.tls_client",
-        "http.no_tls",
-        "http.tls_only",
-        "http.plaintext_auth",
+        kinds::HTTP_TLS,
+        kinds::HTTP_TLS_CLIENT,
+        kinds::HTTP_NO_TLS,
+        kinds::HTTP_TLS_ONLY,
+        kinds::HTTP_PLAINTEXT_AUTH,
     ];
 
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::BadUrl { .. } => "http.bad_url",
-            Self::BadRequest { .. } => "http.bad_request",
-            Self::HostNotAllowed { .. } => "http.host_refused",
+            Self::BadUrl { .. } => kinds::HTTP_BAD_URL,
+            Self::BadRequest { .. } => kinds::HTTP_BAD_REQUEST,
+            Self::HostNotAllowed { .. } => kinds::HTTP_HOST_REFUSED,
             Self::CopiedServer { .. }
             | Self::WrongServer {
                 has_other_agency: true, ..
-            } => "http.copied_server",
-            Self::PlaintextAuth { .. } => "http.plaintext_auth",
-            Self::OutsideSimulation { .. } => "simulation.unsupported",
-            Self::Resolve { .. } => "http.resolve",
-            Self::Unreachable { .. } => "http.unreachable",
-            Self::Proxy { .. } => "http.proxy",
-            Self::WrongServer { .. } => "http.wrong_server",
-            Self::Unidentified { .. } => "http.unidentified",
-            Self::OtherAgency { .. } | Self::TwoClusters { .. } => "agency.other_agency",
+            } => kinds::HTTP_COPIED_SERVER,
+            Self::PlaintextAuth { .. } => kinds::HTTP_PLAINTEXT_AUTH,
+            Self::OutsideSimulation { .. } => kinds::SIMULATION_UNSUPPORTED,
+            Self::Resolve { .. } => kinds::HTTP_RESOLVE,
+            Self::Unreachable { .. } => kinds::HTTP_UNREACHABLE,
+            Self::Proxy { .. } => kinds::HTTP_PROXY,
+            Self::WrongServer { .. } => kinds::HTTP_WRONG_SERVER,
+            Self::Unidentified { .. } => kinds::HTTP_UNIDENTIFIED,
+            Self::OtherAgency { .. } | Self::TwoClusters { .. } => kinds::AGENCY_OTHER_AGENCY,
             Self::Unanswered(cause) => cause.kind(),
-            Self::CaFile { .. } => "http.ca_file",
-            Self::ClientCert(_) => "http.client_cert",
-            Self::ClientCertRejected { .. } => "http.tls_client",
-            Self::Tls { .. } => "http.tls",
-            Self::NoTls { .. } => "http.no_tls",
-            Self::TlsOnly { .. } => "http.tls_only",
-            Self::Timeout { .. } | Self::NoTimeLeft { .. } => "http.timeout",
-            Self::Closed { .. } => "http.closed",
-            Self::Truncated { .. } => "http.truncated",
-            Self::Broken { .. } => "http.broken",
-            Self::Protocol { .. } => "http.protocol",
-            Self::TooLarge { .. } | Self::TooManyValues { .. } => "http.too_large",
-            Self::TooManyRedirects { .. } => "http.too_many_redirects",
-            Self::BadRedirect { .. } => "http.bad_redirect",
-            Self::Sink { .. } => "http.sink",
-            Self::Stopped(_) => "http.stopped",
+            Self::CaFile { .. } => kinds::HTTP_CA_FILE,
+            Self::ClientCert(_) => kinds::HTTP_CLIENT_CERT,
+            Self::ClientCertRejected { .. } => kinds::HTTP_TLS_CLIENT,
+            Self::Tls { .. } => kinds::HTTP_TLS,
+            Self::NoTls { .. } => kinds::HTTP_NO_TLS,
+            Self::TlsOnly { .. } => kinds::HTTP_TLS_ONLY,
+            Self::Timeout { .. } | Self::NoTimeLeft { .. } => kinds::HTTP_TIMEOUT,
+            Self::Closed { .. } => kinds::HTTP_CLOSED,
+            Self::Truncated { .. } => kinds::HTTP_TRUNCATED,
+            Self::Broken { .. } => kinds::HTTP_BROKEN,
+            Self::Protocol { .. } => kinds::HTTP_PROTOCOL,
+            Self::TooLarge { .. } | Self::TooManyValues { .. } => kinds::HTTP_TOO_LARGE,
+            Self::TooManyRedirects { .. } => kinds::HTTP_TOO_MANY_REDIRECTS,
+            Self::BadRedirect { .. } => kinds::HTTP_BAD_REDIRECT,
+            Self::Sink { .. } => kinds::HTTP_SINK,
+            Self::Stopped(_) => kinds::HTTP_STOPPED,
         }
     }
 

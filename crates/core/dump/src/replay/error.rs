@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::DumpError;
 use crate::entry::EntryProblem;
+use crate::kinds;
 
 /// A dump that cannot be read or replayed.
 #[derive(Debug, derive_more::Display)]
@@ -27,18 +28,18 @@ impl ReplayError {
     /// Stable dotted name.
     pub fn kind(&self) -> &'static str {
         match &self.problem {
-            ReplayProblem::Unreadable(_) => "replay.unreadable",
+            ReplayProblem::Unreadable(_) => kinds::REPLAY_UNREADABLE,
             ReplayProblem::Dump(error) => error.kind(),
-            ReplayProblem::NoTimestamps => "replay.no_times",
-            ReplayProblem::NotADump => "replay.not_a_dump",
-            ReplayProblem::NoLog => "replay.no_log",
-            ReplayProblem::BadMember { .. } => "replay.bad_member",
-            ReplayProblem::BadEntry { .. } => "replay.bad_entry",
-            ReplayProblem::Conflict { .. } => "replay.conflict",
-            ReplayProblem::Gap { .. } => "replay.gap",
-            ReplayProblem::NoStart { .. } => "replay.no_start",
-            ReplayProblem::OutOfRange { .. } => "replay.out_of_range",
-            ReplayProblem::NoTree => "replay.no_tree",
+            ReplayProblem::NoTimestamps => kinds::REPLAY_NO_TIMES,
+            ReplayProblem::NotADump => kinds::REPLAY_NOT_A_DUMP,
+            ReplayProblem::NoLog => kinds::REPLAY_NO_LOG,
+            ReplayProblem::BadMember { .. } => kinds::REPLAY_BAD_MEMBER,
+            ReplayProblem::BadEntry { .. } => kinds::REPLAY_BAD_ENTRY,
+            ReplayProblem::Conflict { .. } => kinds::REPLAY_CONFLICT,
+            ReplayProblem::Gap { .. } => kinds::REPLAY_GAP,
+            ReplayProblem::NoStart { .. } => kinds::REPLAY_NO_START,
+            ReplayProblem::OutOfRange { .. } => kinds::REPLAY_OUT_OF_RANGE,
+            ReplayProblem::NoTree => kinds::REPLAY_NO_TREE,
         }
     }
 }

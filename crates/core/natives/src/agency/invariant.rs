@@ -14,6 +14,7 @@ use super::{During, to_int, within_timeout};
 use crate::errors::caught::CaughtError;
 use crate::system::wait::without_values;
 use crate::errors::unused_function;
+use crate::kinds;
 
 /// A predicate that has to hold for the values that match an absolute pattern.
 struct Invariant<'a> {
@@ -87,7 +88,7 @@ impl Invariant<'_> {
             let relevant = operations_on(&scope, entry);
             if relevant.is_none_or(|operations| self.store.apply(&operations).is_err()) {
                 let message = format!("cannot apply the log entry {} to '{scope}'", entry.index);
-                return Err(NativeError::plain("agency.bad_response", message));
+                return Err(NativeError::plain(kinds::AGENCY_BAD_RESPONSE, message));
             }
 
             let moment = Moment {
@@ -104,7 +105,7 @@ impl Invariant<'_> {
             return Ok(());
         }
         let message = format!("the pattern '{}' has never matched, so nothing was checked", self.path);
-        let error = NativeError::plain("agency.no_match", message);
+        let error = NativeError::plain(kinds::AGENCY_NO_MATCH, message);
         Err(error
             .with_context("key", self.path.to_owned())
             .with_context("mistake", true))
@@ -138,7 +139,7 @@ fn violation(path: &str, value: Option<&Value>, Moment { index, transaction }: M
         None => format!("at the start, at log index {index}"),
     };
     NativeError::plain(
-        "assert.always",
+        kinds::ASSERT_ALWAYS,
         format!("the predicate fails for '{path}' = {shown} {when}"),
     )
     .with_context("key", path.to_owned())
@@ -160,7 +161,7 @@ fn after_early_end(ctx: &Call, run: &Run, error: NativeError, check_log: impl Fn
     }
 
     match CaughtError::catch(error) {
-        Ok(skip) if skip.kind() == "test.skipped" => check_log().err().unwrap_or_else(|| skip.into()),
+        Ok(skip) if skip.kind() == kinds::TEST_SKIPPED => check_log().err().unwrap_or_else(|| skip.into()),
         Ok(failure) => failure.into(),
         Err(uncatchable) => uncatchable,
     }

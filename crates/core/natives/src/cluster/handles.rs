@@ -9,6 +9,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::run_target::{Clusters, TargetAccess};
 
 use crate::cluster_error;
+use crate::kinds;
 
 /// A script's handle to one server. Scripts see it as a `Server`, which always shows the current state.
 #[derive(Clone, Debug, PartialEq)]
@@ -129,7 +130,7 @@ pub(crate) fn agent_handles(run: &Run, agency: &AgencyClient, ids: &[String]) ->
     let agents = cluster.agents().map_err(cluster_error)?;
     handles_of(&cluster, &agents, ids).ok_or_else(|| {
         let message = format!("the agency no longer lists all of {}; try again", ids.join(", "));
-        NativeError::arango("agency.unknown_agent", ErrorCode::BadParameter, message)
+        NativeError::arango(kinds::AGENCY_UNKNOWN_AGENT, ErrorCode::BadParameter, message)
     })
 }
 

@@ -14,6 +14,7 @@ use serde::Deserialize;
 use super::{Cluster, Server};
 use crate::cluster_error;
 use crate::data::regex::cached_regex;
+use crate::kinds;
 
 /// The time that a server gets for its latest messages.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -57,7 +58,7 @@ struct Entry {
 }
 
 fn no_log(problem: impl ToString) -> NativeError {
-    NativeError::arango("cluster.no_log", ErrorCode::SysError, problem.to_string())
+    NativeError::arango(kinds::CLUSTER_NO_LOG, ErrorCode::SysError, problem.to_string())
 }
 
 /// The word with which a message begins, if that may be its time.

@@ -8,6 +8,7 @@ use agencysh_runtime::prelude::*;
 
 use super::ServerHandle;
 use crate::cluster_error;
+use crate::kinds;
 
 const METRICS_PATH: &str = "/_admin/metrics/v2";
 
@@ -116,7 +117,7 @@ pub mod natives {
         let response = response.map_err(cluster_error)?;
         if response.status != 200 {
             let message = format!("{} refuses its metrics: status {}", server.name(), response.status);
-            return Err(NativeError::arango("cluster.no_metrics", ErrorCode::Internal, message));
+            return Err(NativeError::arango(kinds::CLUSTER_NO_METRICS, ErrorCode::Internal, message));
         }
 
         let text = String::from_utf8_lossy(&response.body);

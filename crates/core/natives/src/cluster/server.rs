@@ -17,6 +17,7 @@ use crate::system::wait::within_timeout;
 use crate::system::http::response::text_response;
 use crate::system::http::{new_request, set_body};
 use crate::system::wait::{Wait, WaitAttempt};
+use crate::kinds;
 
 /// The time that a single server gets to respond during a wait.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -57,7 +58,7 @@ fn supervised_id(server: &ServerHandle) -> Result<String> {
         "{} has no health status: only registered DB-servers and coordinators have one",
         server.name
     );
-    Err(NativeError::arango("usage.role", ErrorCode::BadParameter, message))
+    Err(NativeError::arango(kinds::USAGE_ROLE, ErrorCode::BadParameter, message))
 }
 
 /// Waits until `check` accepts the ids of these DB-servers and coordinators. The wait ends if one is removed.
@@ -83,7 +84,7 @@ fn wait_for_members(
                 if known.entry(paths::REMOVED_SERVERS).exists() && known.reboot_id().is_none() {
                     let message = format!("{} has been removed from the cluster", server.name());
                     return Ok(Err(NativeError::arango(
-                        "cluster.unknown_server",
+                        kinds::CLUSTER_UNKNOWN_SERVER,
                         ErrorCode::BadParameter,
                         message,
                     )));
@@ -405,12 +406,12 @@ pub mod natives {
                 return Ok(String::new());
             }
             let message = format!("the log of {} is unknown: only its owner knows the file", server.name());
-            return Err(NativeError::arango("cluster.no_log", ErrorCode::SysError, message));
+            return Err(NativeError::arango(kinds::CLUSTER_NO_LOG, ErrorCode::SysError, message));
         };
 
         let log = read_end_of_log(&run.permitted_host_path(&path)?).map_err(|error| {
             let message = format!("cannot read the log of {}: {error}", server.name());
-            NativeError::arango("cluster.no_log", ErrorCode::SysError, message)
+            NativeError::arango(kinds::CLUSTER_NO_LOG, ErrorCode::SysError, message)
         })?;
 
         let log = String::from_utf8_lossy(&log);

@@ -9,10 +9,11 @@ use super::wait::{CheckResult, Observation, wait_for};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::system::wait::within_timeout;
 use crate::cluster_error;
+use crate::kinds;
 
 /// The error for a shard or a collection that is not in the Plan.
 pub(super) fn unknown_shard(message: String) -> NativeError {
-    NativeError::arango("cluster.unknown_shard", ErrorCode::ArangoDataSourceNotFound, message)
+    NativeError::arango(kinds::CLUSTER_UNKNOWN_SHARD, ErrorCode::ArangoDataSourceNotFound, message)
 }
 
 /// Creates the `Shard` of a script.
@@ -45,7 +46,7 @@ pub(super) fn keep_diverged(agency: &AgencyClient, shards: Vec<Shard>) -> Result
             let mut parts = vec![format!("cannot compare the replicas of {shard}: {obstacle}")];
             parts.extend(diverged.iter().map(|shard| format!("{shard} has diverged")));
             return Err(NativeError::arango(
-                "cluster.not_compared",
+                kinds::CLUSTER_NOT_COMPARED,
                 ErrorCode::Internal,
                 parts.join("; "),
             ));
@@ -116,7 +117,7 @@ pub mod natives {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let Some(id) = evaluate(agency, shard, |planned| planned.intended_leader().map(str::to_owned))? else {
                 let message = format!("{shard} has no leader now; wait_for_failover(former) returns the next one");
-                return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
+                return Err(NativeError::arango(kinds::CLUSTER_NO_LEADER, ErrorCode::Internal, message));
             };
 
             ServerHandle::find(&shard.cluster, &id)

@@ -13,6 +13,7 @@ use super::{Cluster, Exit};
 use crate::cluster_error;
 use crate::system::env::child_environment;
 use crate::system::process::program_arguments::argument_strings;
+use crate::kinds;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Time between SIGINT and SIGKILL.
@@ -47,7 +48,7 @@ pub(crate) fn kill_tools(run: &Run) -> Vec<String> {
 
 fn io_error(error: io::Error) -> NativeError {
     let message = format!("cannot follow the tool: {error}");
-    NativeError::arango("cluster.tool_start", ErrorCode::Internal, message)
+    NativeError::arango(kinds::CLUSTER_TOOL_START, ErrorCode::Internal, message)
 }
 
 impl RunningTool {
@@ -66,9 +67,9 @@ impl RunningTool {
             ToolError::Cluster(error) => cluster_error(error),
             ToolError::Unknown { .. } => NativeError::bad_parameter(error.to_string()),
             ToolError::NotFound { .. } => {
-                NativeError::arango("cluster.tool_not_found", ErrorCode::FileNotFound, error.to_string())
+                NativeError::arango(kinds::CLUSTER_TOOL_NOT_FOUND, ErrorCode::FileNotFound, error.to_string())
             }
-            _ => NativeError::arango("cluster.tool_start", ErrorCode::Internal, error.to_string()),
+            _ => NativeError::arango(kinds::CLUSTER_TOOL_START, ErrorCode::Internal, error.to_string()),
         })?;
         Ok(Self {
             name: call.tool,
@@ -107,11 +108,11 @@ impl RunningTool {
             self.process.kill();
             let seconds = timeout.unwrap_or_default().as_secs_f64();
             let problem = format!("did not end within {seconds} s and was killed");
-            return Err(self.failure("cluster.tool_timeout", &problem)?);
+            return Err(self.failure(kinds::CLUSTER_TOOL_TIMEOUT, &problem)?);
         };
 
         if check && exit.code != Some(0) {
-            let error = self.failure("cluster.tool_failed", &format!("failed with {exit}"))?;
+            let error = self.failure(kinds::CLUSTER_TOOL_FAILED, &format!("failed with {exit}"))?;
             return Err(error.with_context("exit", optional_number(exit.code)));
         }
         let was_stopped = false;

@@ -15,6 +15,7 @@ use crate::FailureNotes;
 use crate::cluster::arango::data_server;
 use crate::cluster::arango::origin::Origin;
 use crate::handle_trait::{Handle, HandleDeclaration};
+use crate::kinds;
 
 /// The number of anomalies that the report of a failure shows.
 const REPORTED_ANOMALIES: usize = 5;
@@ -108,7 +109,7 @@ pub mod natives {
         };
         let writer = Writer::start(&connection, options, &run.control).map_err(|error| {
             let message = format!("cannot start a writer: {error}");
-            NativeError::arango("writer.start", ErrorCode::Internal, message)
+            NativeError::arango(kinds::WRITER_START, ErrorCode::Internal, message)
         })?;
         Ok(Arc::new(writer))
     }
@@ -171,7 +172,7 @@ pub mod natives {
             Err(ReadBackError::Failed(reason)) => {
                 let remedy = "a coordinator and all shards of the collection must be available";
                 let message = format!("cannot read the documents of the {writer}: {reason}; {remedy}");
-                Err(NativeError::arango("writer.read", ErrorCode::Internal, message))
+                Err(NativeError::arango(kinds::WRITER_READ, ErrorCode::Internal, message))
             }
         })
     }

@@ -13,6 +13,7 @@ use agencysh_runtime::prelude::*;
 use rhai::{FuncRegistration, Module};
 
 use crate::handle_trait::{Handle, HandleDeclaration};
+use crate::kinds;
 
 const USAGE: &str =
     "read the value of a cell with get(), replace it with set(value), or change it as in modify(|| this.push(x))";
@@ -31,7 +32,7 @@ impl Cell {
             Ok(value) => Ok(value),
             Err(TryLockError::Poisoned(poisoned)) => Ok(poisoned.into_inner()),
             Err(TryLockError::WouldBlock) => Err(NativeError::plain(
-                "cell.in_use",
+                kinds::CELL_IN_USE,
                 "a cell cannot be used inside its own modify: its value is `this` there",
             )),
         }

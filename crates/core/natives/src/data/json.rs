@@ -12,6 +12,7 @@ use agencysh_store::json::RepeatedKeys;
 use serde::Serialize;
 
 use crate::data::json_parsing::{parse_text, parse_tree, parse_tree_with};
+use crate::kinds;
 
 /// Maximum path length of `json::set`, which is recursive.
 const MAX_PATH_LENGTH: usize = 256;
@@ -20,7 +21,7 @@ const MAX_PATH_LENGTH: usize = 256;
 const MAX_INDENT: INT = 16;
 
 fn not_written(error: impl ToString) -> NativeError {
-    NativeError::internal("json.not_written", error.to_string())
+    NativeError::internal(kinds::JSON_NOT_WRITTEN, error.to_string())
 }
 
 /// Serializes a value as YAML.

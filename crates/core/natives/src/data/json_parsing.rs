@@ -7,6 +7,8 @@ use agencysh_runtime::{JsonParser, stop_error};
 use agencysh_store::LenientParseError;
 use agencysh_store::json::{RepeatedKeys, parse_with};
 
+use crate::kinds;
+
 /// Maximum nesting depth of JSON strings.
 const MAX_DEPTH: usize = 200;
 
@@ -46,5 +48,5 @@ fn syntax_error(text: &str, error: impl ToString) -> NativeError {
 }
 
 pub(crate) fn malformed(message: impl Into<String>) -> NativeError {
-    NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
+    NativeError::arango(kinds::JSON_MALFORMED, ErrorCode::MalformedJson, message)
 }

@@ -9,6 +9,8 @@ use regex::{Captures, Regex};
 use regex_syntax::ast::{self, Ast, ClassPerl, ClassPerlKind, ClassSetItem};
 use rhai::EvalAltResult;
 
+use crate::kinds;
+
 /// The cache of compiled patterns is cleared when it reaches this size.
 const MAX_CACHED: usize = 100;
 
@@ -29,7 +31,7 @@ pub(crate) fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
         .and_then(|pattern| Regex::new(&pattern).map_err(|error| error.to_string()));
     let regex = regex.map_err(|error| {
         let message = format!("invalid regular expression '{pattern}': {error}");
-        NativeError::without_number("regex.syntax", ErrorName::SyntaxError, message)
+        NativeError::without_number(kinds::REGEX_SYNTAX, ErrorName::SyntaxError, message)
     })?;
 
     if compiled.len() >= MAX_CACHED {

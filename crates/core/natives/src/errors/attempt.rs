@@ -6,14 +6,15 @@ use agencysh_runtime::{EngineError, into_plain};
 use rhai::EvalAltResult;
 
 use super::error_map;
+use crate::kinds;
 
 /// The beginnings of the kinds of thrown errors that count as mistakes.
 const MISTAKES: [&str; 5] = [
-    "argument.type",
+    kinds::ARGUMENT_TYPE,
     "assert.",
     "script.unknown_",
-    "script.unlike_values",
-    "test.skipped",
+    kinds::SCRIPT_UNLIKE_VALUES,
+    kinds::TEST_SKIPPED,
 ];
 
 /// The error of a script function.
@@ -45,7 +46,7 @@ impl ActionError {
             context.is_some_and(|context| context.contains_key("option") || context.contains_key("mistake"));
 
         // Once one of Rhai's errors has been caught and thrown again, its cause is no longer known.
-        let is_rethrown = kind == "script.failed" && map.get("error_num").is_none_or(Dynamic::is_unit);
+        let is_rethrown = kind == kinds::SCRIPT_FAILED && map.get("error_num").is_none_or(Dynamic::is_unit);
         let is_engine_error = EngineError::from_caught(value).is_some() || is_rethrown;
         let is_mistake = is_marked || is_engine_error || MISTAKES.iter().any(|start| kind.starts_with(start));
         Self {

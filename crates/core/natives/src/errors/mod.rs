@@ -23,6 +23,7 @@ use agencysh_runtime::{EngineError, NativeContext};
 use rhai::Module;
 
 use crate::errors::caught::CaughtError;
+use crate::kinds;
 
 /// Number of notes that a run keeps. The oldest ones are dropped.
 const MAX_NOTES: usize = 100;
@@ -86,7 +87,7 @@ fn failed_cleanup(
     let is_ending = exit.is_set() || run.control.check_run().is_err();
     // Skipping a test is no failure, so it must not hide this one.
     let action_error = match action_error.map(CaughtError::catch) {
-        Some(Ok(error)) if error.kind() == "test.skipped" => None,
+        Some(Ok(error)) if error.kind() == kinds::TEST_SKIPPED => None,
         other => other,
     };
 
@@ -117,11 +118,11 @@ fn failed_cleanup(
 pub(crate) fn error_map(error: Dynamic) -> Map {
     let error = expand_trees(error);
     if let Some(text) = error.read_lock::<ImmutableString>() {
-        return NativeError::plain("script.thrown", text.as_str()).to_map();
+        return NativeError::plain(kinds::SCRIPT_THROWN, text.as_str()).to_map();
     }
 
     let Some(map) = error.read_lock::<Map>().map(|map| map.clone()) else {
-        return NativeError::plain("script.thrown", masked(&error))
+        return NativeError::plain(kinds::SCRIPT_THROWN, masked(&error))
             .with_context("value", error.clone())
             .to_map();
     };
@@ -136,7 +137,7 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
         let engine_error = EngineError::from_caught(&error);
         let kind = engine_error
             .as_ref()
-            .map_or("script.thrown", |error| EngineError::kind_of(&error.message));
+            .map_or(kinds::SCRIPT_THROWN, |error| EngineError::kind_of(&error.message));
         let message = engine_error.map(|error| error.message).or(message);
         return NativeError::plain(kind, message.unwrap_or_default())
             .with_context("engine", map)
@@ -144,7 +145,7 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
     }
 
     let kind = string_member(&map, "kind");
-    let kind = kind.unwrap_or_else(|| "script.thrown".to_owned());
+    let kind = kind.unwrap_or_else(|| kinds::SCRIPT_THROWN.to_owned());
     let name = map.get("name").filter(|name| name.is_string()).cloned();
     let message = message.unwrap_or_else(|| masked(&error));
     let mut normalized = NativeError::plain(kind, message).with_context("value", map).to_map();

@@ -2,8 +2,8 @@
 
 use agencysh_runtime::prelude::*;
 
-/// The kind of the error, for tests, tasks and all else that is called to do work.
-pub const KIND: &str = "test.unused_predicate";
+use crate::kinds;
+
 
 /// Says what is wrong with the result of `subject`, such as `test_x` or `the task`, if that is a function.
 pub fn problem(subject: &str, result: &Dynamic) -> Option<String> {
@@ -20,5 +20,5 @@ pub(crate) fn checked(subject: &str, result: Dynamic) -> Result<Dynamic> {
         return Ok(result);
     };
     let message = format!("{problem}; pass that function itself, or put it in an array if it is the result");
-    Err(NativeError::plain(KIND, message).with_context("mistake", true))
+    Err(NativeError::plain(kinds::TEST_UNUSED_PREDICATE, message).with_context("mistake", true))
 }

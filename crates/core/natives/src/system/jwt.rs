@@ -9,6 +9,8 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey};
 use serde_json::Value;
 
+use crate::kinds;
+
 /// Algorithms by their name in the token header; `none` means unsigned.
 const ALGORITHMS: &[NamedAlgorithm] = &[
     NamedAlgorithm::new("HS256", Some(Algorithm::HS256)),
@@ -33,16 +35,12 @@ impl NamedAlgorithm {
     }
 }
 
-fn error(kind: &str, message: impl Into<String>) -> NativeError {
-    NativeError::plain(format!("jwt.{kind}"), message)
-}
-
 fn algorithm(name: &str) -> Result<NamedAlgorithm> {
     let entry = ALGORITHMS.iter().find(|known| known.name.eq_ignore_ascii_case(name));
     entry.copied().ok_or_else(|| {
         let names: Vec<&str> = ALGORITHMS.iter().map(|known| known.name).collect();
         let message = format!("unknown algorithm '{name}', expected one of {}", names.join(", "));
-        error("unknown_algorithm", message)
+        NativeError::plain(kinds::JWT_UNKNOWN_ALGORITHM, message)
     })
 }
 
@@ -60,12 +58,12 @@ impl ScriptKey {
             let key = JwtKey::from_pem(key);
             return key
                 .map(Self::Pem)
-                .map_err(|problem| error("bad_key", problem.to_string()));
+                .map_err(|problem| NativeError::plain(kinds::JWT_BAD_KEY, problem.to_string()));
         }
 
         if is_der_public_key(key) {
             let message = "the key is a public key in DER; convert it with `openssl pkey -pubin -inform DER`";
-            return Err(error("bad_key", message));
+            return Err(NativeError::plain(kinds::JWT_BAD_KEY, message));
         }
         Ok(Self::Secret(key.to_vec()))
     }
@@ -89,7 +87,7 @@ impl ScriptKey {
             }
             _ => return Ok(()),
         };
-        Err(error("wrong_algorithm", problem))
+        Err(NativeError::plain(kinds::JWT_WRONG_ALGORITHM, problem))
     }
 
     fn signing(&self) -> Result<EncodingKey> {
@@ -98,7 +96,7 @@ impl ScriptKey {
             Self::Pem(key) => key
                 .signing()
                 .cloned()
-                .ok_or_else(|| error("bad_key", "a public key cannot sign; use the private key")),
+                .ok_or_else(|| NativeError::plain(kinds::JWT_BAD_KEY, "a public key cannot sign; use the private key")),
         }
     }
 
@@ -123,15 +121,15 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
     let signature = match algorithm {
         None if is_key_empty => String::new(),
         None => {
-            return Err(error(
-                "key_unused",
+            return Err(NativeError::plain(
+                kinds::JWT_KEY_UNUSED,
                 "algorithm none signs nothing: the key must be empty",
             ));
         }
         Some(algorithm) => {
             key.check_algorithm(NamedAlgorithm::new(name, Some(algorithm)))?;
             create_signature(content.as_bytes(), &key.signing()?, algorithm)
-                .map_err(|_| error("not_signed", format!("the key cannot sign with {name}")))?
+                .map_err(|_| NativeError::plain(kinds::JWT_NOT_SIGNED, format!("the key cannot sign with {name}")))?
         }
     };
     Ok(format!("{content}.{signature}"))
@@ -140,7 +138,7 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
 /// Rejects keys that anybody could sign with. HMAC pads keys with NUL bytes, so a key of only NULs is empty.
 fn check_secret(key: &[u8]) -> Result<()> {
     if key.iter().all(|byte| *byte == 0) {
-        return Err(error("empty_key", "the key is empty, so anyone could sign with it"));
+        return Err(NativeError::plain(kinds::JWT_EMPTY_KEY, "the key is empty, so anyone could sign with it"));
     }
     Ok(())
 }
@@ -154,7 +152,7 @@ struct DecodedToken<'a> {
 }
 
 fn malformed() -> NativeError {
-    error("malformed", "the token does not have three segments of base64url JSON")
+    NativeError::plain(kinds::JWT_MALFORMED, "the token does not have three segments of base64url JSON")
 }
 
 fn decode_segment(text: &str) -> Result<Value> {
@@ -194,7 +192,7 @@ fn verified_claims(key: &Dynamic, token: &str, algorithm: Option<&str>) -> Resul
     };
     if !allowed {
         let message = format!("the token uses {name}, which is not accepted");
-        return Err(error("wrong_algorithm", message));
+        return Err(NativeError::plain(kinds::JWT_WRONG_ALGORITHM, message));
     }
     key.check_algorithm(signed_with)?;
 
@@ -208,7 +206,7 @@ fn verified_claims(key: &Dynamic, token: &str, algorithm: Option<&str>) -> Resul
         }
     };
     if !genuine {
-        return Err(error("bad_signature", "the token is not signed with this key"));
+        return Err(NativeError::plain(kinds::JWT_BAD_SIGNATURE, "the token is not signed with this key"));
     }
     Ok(token.claims)
 }

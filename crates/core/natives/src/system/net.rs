@@ -12,6 +12,7 @@ use agencysh_runtime::prelude::*;
 
 use agencysh_runtime::run_target::TargetAccess;
 use crate::system::random;
+use crate::kinds;
 
 /// Default timeout of `can_connect`.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -21,7 +22,7 @@ const MAX_PORT_ATTEMPTS: usize = 20;
 const MAX_PORT: INT = u16::MAX as INT;
 
 fn bad_address(message: String) -> NativeError {
-    NativeError::arango("net.bad_address", ErrorCode::BadParameter, message)
+    NativeError::arango(kinds::NET_BAD_ADDRESS, ErrorCode::BadParameter, message)
 }
 
 /// Returns the `host:port` of an address argument: a port number, or a string with an optional scheme.
@@ -205,7 +206,7 @@ pub(crate) mod natives {
         }
 
         let message = format!("no free port between {min} and {max} in {MAX_PORT_ATTEMPTS} tries");
-        Err(NativeError::internal("net.no_free_port", message))
+        Err(NativeError::internal(kinds::NET_NO_FREE_PORT, message))
     }
 
     /// Returns whether a server accepts TCP connections on an address.

@@ -17,6 +17,7 @@ use nix::poll::{PollFd, PollFlags};
 use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
 
 use crate::system::fs::reading::MAX_FILE_BYTES;
+use crate::kinds;
 
 /// In the order of their ANSI codes, from [`FIRST_COLOR_CODE`] on.
 const COLORS: &[&str] = &["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];
@@ -33,11 +34,11 @@ const BLOCK_BYTES: usize = 64 << 10;
 
 fn unreadable(reason: impl Display) -> NativeError {
     let message = format!("cannot read the standard input: {reason}");
-    NativeError::arango("term.unreadable", ErrorCode::SysError, message)
+    NativeError::arango(kinds::TERM_UNREADABLE, ErrorCode::SysError, message)
 }
 
 fn invalid_input(problem: TextError) -> NativeError {
-    NativeError::plain("term.invalid_text", format!("the standard input is {problem}"))
+    NativeError::plain(kinds::TERM_INVALID_TEXT, format!("the standard input is {problem}"))
 }
 
 fn color_code(name: &str) -> Option<usize> {

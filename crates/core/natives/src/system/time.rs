@@ -11,6 +11,8 @@ use agencysh_runtime::argument::{duration, number, seconds as in_seconds};
 use agencysh_runtime::prelude::*;
 use rhai::EvalAltResult;
 
+use crate::kinds;
+
 /// The instant from which `monotonic` counts.
 #[derive(Default)]
 struct MonotonicStart(OnceLock<Instant>);
@@ -68,7 +70,7 @@ fn call_within_deadline(ctx: &Call, run: &Run, action: &FnPtr) -> EngineResult<D
 }
 
 fn map_format_error(text: Result<String, ::time::error::Format>) -> Result<String> {
-    text.map_err(|error| NativeError::internal("time.unprintable", error.to_string()))
+    text.map_err(|error| NativeError::internal(kinds::TIME_UNPRINTABLE, error.to_string()))
 }
 
 #[natives("time")]
@@ -159,7 +161,7 @@ pub(crate) mod natives {
         let text = text.trim();
         let moment = parse_timestamp(text).map_err(|error| {
             let message = format!("invalid ISO 8601 timestamp '{text}': {error}");
-            NativeError::without_number("time.malformed", ErrorName::SyntaxError, message)
+            NativeError::without_number(kinds::TIME_MALFORMED, ErrorName::SyntaxError, message)
         })?;
 
         #[allow(

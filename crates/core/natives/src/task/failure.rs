@@ -18,12 +18,12 @@ use super::state::TaskState;
 use crate::errors::caught::to_caught_map;
 use crate::errors::error_map;
 use crate::errors::explain::Explainer;
+use crate::kinds;
 
 /// The remedy for a change of a captured variable.
 pub const CAPTURE_HINT: &str = "the variables that a task captures are constants: return the value, or share it in a \
     cell, as in `let count = cell::create(0);` and `count.modify(|| this += 1)`";
 
-const SKIP_KIND: &str = "test.skipped";
 
 /// The reports of further tasks are only counted.
 const MAX_REPORTS: usize = 10;
@@ -62,7 +62,7 @@ impl TaskFailures {
         let map = to_caught_map(&ended.error).unwrap_or_default();
         let kind = string_member(&map, "kind");
         let is_stop = |kind: &str| run.control.check_run().is_err_and(|stop| stop.kind() == kind);
-        if kind.is_none_or(|kind| kind == SKIP_KIND || is_stop(&kind)) || ended.state.has_exited() {
+        if kind.is_none_or(|kind| kind == kinds::TEST_SKIPPED || is_stop(&kind)) || ended.state.has_exited() {
             self.other.get_or_insert(ended);
             return;
         }
@@ -102,10 +102,10 @@ impl TaskFailures {
 
         let mut map = to_map(ctx, run, &error)?;
         // Skipping a test is no failure, so it must not hide one.
-        if string_member(&map, "kind").as_deref() == Some(SKIP_KIND)
+        if string_member(&map, "kind").as_deref() == Some(kinds::TEST_SKIPPED)
             && let Some(report) = report
         {
-            return Err(NativeError::plain("cleanup.failed", &report).with_context("cleanup", report));
+            return Err(NativeError::plain(kinds::CLEANUP_FAILED, &report).with_context("cleanup", report));
         }
         add_context(&mut map, task.number(), report);
 

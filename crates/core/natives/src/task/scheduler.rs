@@ -17,6 +17,7 @@ use super::captures;
 use super::failure::{TaskError, TaskFailures};
 use super::state::TaskState;
 use crate::errors::unused_function;
+use crate::kinds;
 
 /// The most tasks that a run can have at a time. Each stack takes two of the 65,530 mappings that Linux allows.
 const MAX_TASKS: usize = 5000;
@@ -30,7 +31,7 @@ pub(super) fn run_all(ctx: &Call, run: &Run, closures: Array) -> Result<Array> {
     let total = count + run.control.task_count();
     if total > MAX_TASKS {
         let message = format!("a run can have {MAX_TASKS} tasks at a time, not {total}; give each task more work");
-        return Err(NativeError::plain("limit.tasks", message));
+        return Err(NativeError::plain(kinds::LIMIT_TASKS, message));
     }
 
     let fibers = spawn(ctx, run, closures)?;
@@ -62,7 +63,7 @@ pub(super) fn run_all(ctx: &Call, run: &Run, closures: Array) -> Result<Array> {
 fn spawn(ctx: &Call, run: &Run, closures: Array) -> Result<FiberGroup<TaskResult>> {
     let interpreter = Interpreter::of(run).upgrade().ok_or_else(|| {
         let message = "tasks need the engine of a Host, and cannot run in one that the program has built";
-        NativeError::internal("host.no_context", message)
+        NativeError::internal(kinds::HOST_NO_CONTEXT, message)
     })?;
     let caller = Rc::new(CallState::of(ctx));
     let position = ctx.call_position();
@@ -96,11 +97,11 @@ fn spawn(ctx: &Call, run: &Run, closures: Array) -> Result<FiberGroup<TaskResult
 fn no_resources(error: io::Error) -> NativeError {
     let message = format!("the system allows no further task: {error}");
     if error.kind() != io::ErrorKind::OutOfMemory {
-        return NativeError::plain("limit.tasks", message);
+        return NativeError::plain(kinds::LIMIT_TASKS, message);
     }
     let mebibytes = SCRIPT_STACK_BYTES >> 20;
     let message = format!("{message}; each reserves {mebibytes} MiB of address space, which `ulimit -v` limits");
-    NativeError::plain("limit.address_space", message)
+    NativeError::plain(kinds::LIMIT_ADDRESS_SPACE, message)
 }
 
 struct UnfinishedTask {

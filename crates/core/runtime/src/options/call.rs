@@ -120,7 +120,7 @@ impl CallOptions {
     pub fn value(&self, key: &str) -> Result<Option<&Dynamic>> {
         if !self.declared.iter().any(|option| option.name == key) {
             let message = format!("the function reads option '{key}', which it does not declare");
-            return Err(NativeError::arango("internal", ErrorCode::Internal, message));
+            return Err(NativeError::internal(crate::kinds::HOST_INTERNAL, message));
         }
 
         Ok(self.map.get(key).filter(|value| !value.is_unit()))

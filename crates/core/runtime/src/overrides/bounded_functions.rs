@@ -16,6 +16,7 @@ use crate::argument::as_float;
 use crate::call;
 use crate::handle::HandleType;
 use crate::prelude::*;
+use crate::kinds;
 
 /// Size limit of one value in runs without limits.
 const MAX_VALUE_BYTES: usize = 1 << 30;
@@ -32,7 +33,7 @@ pub(super) enum SortOrder {
 /// Returns the `limit.size` error.
 pub fn too_large(subject: &str, limit: usize) -> NativeError {
     let message = format!("{subject} would be larger than the limit of {limit}");
-    NativeError::plain("limit.size", message)
+    NativeError::plain(kinds::LIMIT_SIZE, message)
 }
 
 pub(super) fn check_string(run: &Run, bytes: usize) -> Result<()> {
@@ -68,7 +69,7 @@ fn check_memory(run: &Run, bytes: usize) -> Result<()> {
         return Ok(());
     }
     let message = format!("out of memory: a value would take more than {limit} bytes");
-    Err(NativeError::plain("limit.memory", message))
+    Err(NativeError::plain(kinds::LIMIT_MEMORY, message))
 }
 
 /// Checks that an input which takes `bytes` fits the memory limit, and that the process has room to grow or copy it.

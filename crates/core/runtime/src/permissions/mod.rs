@@ -27,6 +27,8 @@ use crate::prelude::*;
 use directories::resolve_symlinks;
 use pinned_paths::PinnedPaths;
 
+use crate::kinds;
+
 pub use directories::FinalSymlink;
 pub use permitted_path::PermittedPath;
 pub use temp_directory::{TempDirectory, temp_directory};
@@ -65,12 +67,12 @@ impl NativeError {
     /// Creates the error for a missing permission; `object` is the file, host or variable.
     pub fn denied(permission: Permission, object: Option<&str>) -> Self {
         let (kind, subject) = match permission {
-            Permission::Files => ("permission.files", "file access"),
-            Permission::Network => ("permission.network", "network access"),
-            Permission::Ports => ("permission.ports", "testing ports"),
-            Permission::Environment => ("permission.environment", "access to the environment"),
-            Permission::Processes => ("permission.processes", "control of processes and servers"),
-            Permission::AgencyWrites => ("permission.agency_writes", "a call that may change the cluster"),
+            Permission::Files => (kinds::PERMISSION_FILES, "file access"),
+            Permission::Network => (kinds::PERMISSION_NETWORK, "network access"),
+            Permission::Ports => (kinds::PERMISSION_PORTS, "testing ports"),
+            Permission::Environment => (kinds::PERMISSION_ENVIRONMENT, "access to the environment"),
+            Permission::Processes => (kinds::PERMISSION_PROCESSES, "control of processes and servers"),
+            Permission::AgencyWrites => (kinds::PERMISSION_AGENCY_WRITES, "a call that may change the cluster"),
         };
         let hint = match permission {
             Permission::Files => "allow its directory",
@@ -275,7 +277,7 @@ impl NativeContext {
         }
         let message = format!("a simulated run cannot use {what}: choose the backend embedded or processes");
         Err(NativeError::arango(
-            "simulation.unsupported",
+            kinds::SIMULATION_UNSUPPORTED,
             ErrorCode::NotImplemented,
             message,
         ))
@@ -331,7 +333,7 @@ impl NativeContext {
 
         let real = resolve_symlinks(path, last).map_err(|error| {
             let message = format!("{error}: while following {}", path.display());
-            NativeError::arango("fs.failed", ErrorCode::SysError, message)
+            NativeError::arango(kinds::FS_FAILED, ErrorCode::SysError, message)
                 .with_context("path", path.to_string_lossy().into_owned())
         })?;
 

@@ -8,6 +8,7 @@ use std::sync::{Mutex, Once, PoisonError};
 use agencysh_os::process_identity::{has_ended, own_identity};
 
 use crate::prelude::*;
+use crate::kinds;
 
 /// The prefix of the directory name. It is followed by the identity of the process and `_`.
 const PREFIX: &str = "agencysh_";
@@ -92,5 +93,5 @@ pub fn temp_directory(run: &Run) -> Result<PathBuf> {
 
     directory
         .get_or_create()
-        .map_err(|error| NativeError::internal("fs.no_temp", format!("no temporary directory: {error}")))
+        .map_err(|error| NativeError::internal(kinds::FS_NO_TEMP, format!("no temporary directory: {error}")))
 }

@@ -11,6 +11,7 @@ use crate::failures::Failures;
 use crate::handle::HandleType;
 use crate::prelude::*;
 use crate::{LargeInteger, tree};
+use crate::kinds;
 
 /// The advice for a comparison of a number with a string.
 pub const CONVERSION: &str = "convert one side, for example with parse_int(text) or value.to_string()";
@@ -118,7 +119,7 @@ impl ComparisonOperator {
             "'{}' is always false here, because it compares {left} with {right}\n  {remedy}",
             self.symbol
         );
-        NativeError::without_number("script.unlike_values", ErrorName::TypeError, message)
+        NativeError::without_number(kinds::SCRIPT_UNLIKE_VALUES, ErrorName::TypeError, message)
     }
 }
 

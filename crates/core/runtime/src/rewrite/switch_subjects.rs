@@ -12,6 +12,7 @@ use super::visit::Part;
 use crate::handle::HandleType;
 use crate::prelude::*;
 use crate::tree::expand_trees;
+use crate::kinds;
 
 /// The hash by which Rhai finds the case `()`. Only its parser can compute it.
 static UNIT_CASE: LazyLock<Option<u64>> = LazyLock::new(|| {
@@ -38,7 +39,7 @@ pub(super) fn apply(part: Part<'_>) {
         {
             let receiver = handle.name.to_lowercase();
             let message = format!("{} matches no case of a switch\n  write {receiver}.{key}", handle.noun);
-            let error = NativeError::without_number("argument.type", ErrorName::TypeError, message);
+            let error = NativeError::without_number(kinds::ARGUMENT_TYPE, ErrorName::TypeError, message);
             return Err(error.into_engine_error(subject.start_position()));
         }
         Ok(expand_trees(value))

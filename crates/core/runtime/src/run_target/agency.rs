@@ -7,6 +7,7 @@ use agencysh_control::RunControl;
 
 use super::rules;
 use crate::prelude::*;
+use crate::kinds;
 
 /// Returns the client of the agency that a run was started with, with the permissions of the run; `None` if there is
 /// no such agency.
@@ -26,7 +27,7 @@ pub fn current_client(run: &Run) -> Result<AgencyClient> {
     rules::check_target(run)?;
     target_client(run)?.ok_or_else(|| {
         let message = "this run has no agency: give it a target, or use agency::connect(#{ endpoints: [...] })";
-        NativeError::arango("agency.no_target", ErrorCode::SimpleClientCouldNotConnect, message)
+        NativeError::arango(kinds::AGENCY_NO_TARGET, ErrorCode::SimpleClientCouldNotConnect, message)
     })
 }
 

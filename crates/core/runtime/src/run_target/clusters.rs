@@ -11,6 +11,7 @@ use serde_json::{Map as JsonMap, Value};
 
 use crate::prelude::*;
 use crate::{NativeContext, Permissions, cluster_error};
+use crate::kinds;
 
 /// Creates clusters for scripts, within the permissions of their run.
 pub trait ClusterLauncher: Send + Sync {
@@ -254,12 +255,12 @@ impl Clusters {
     fn launcher(&self) -> Result<&Arc<dyn ClusterLauncher>> {
         self.launcher.as_ref().ok_or_else(|| {
             let message = "this host cannot launch clusters";
-            NativeError::arango("cluster.unsupported", ErrorCode::NotImplemented, message)
+            NativeError::arango(kinds::CLUSTER_UNSUPPORTED, ErrorCode::NotImplemented, message)
         })
     }
 }
 
 fn no_cluster() -> NativeError {
     let message = "this run has no cluster: give it a target with servers";
-    NativeError::arango("cluster.not_ours", ErrorCode::Forbidden, message)
+    NativeError::arango(kinds::CLUSTER_NOT_OURS, ErrorCode::Forbidden, message)
 }

@@ -8,6 +8,7 @@ use agencysh_control::RunControl;
 
 use super::identity::{ClusterId, SeenClusters};
 use crate::prelude::*;
+use crate::kinds;
 
 /// Returns the options of the run's first connection when a script first uses it.
 pub type FirstConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> + Send + Sync>;
@@ -144,7 +145,7 @@ impl Connections {
                 self.current(control)
             }
             CurrentConnection::None(NoConnection { reason, doubt }) => {
-                let error = NativeError::arango("arango.no_connection", ErrorCode::SimpleClientCouldNotConnect, reason);
+                let error = NativeError::arango(kinds::ARANGO_NO_CONNECTION, ErrorCode::SimpleClientCouldNotConnect, reason);
                 Err(match doubt {
                     Some(_) => error.with_context("in_doubt", true),
                     None => error,

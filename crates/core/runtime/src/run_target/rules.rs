@@ -12,6 +12,7 @@ use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use super::connections::{CurrentConnection, Doubt};
 use super::identity::{self, ClusterId, cluster_of, launched_cluster};
 use crate::prelude::*;
+use crate::kinds;
 
 /// Rule 2: refuses the names of the target while `arango` is in another cluster.
 ///
@@ -27,7 +28,7 @@ pub fn check_target(run: &Run) -> Result<()> {
             "arango has moved to {url}, which is not known to belong to the target; to use agency, cluster and the \
              managers, reconnect to the target"
         );
-        return Err(NativeError::plain("usage.target", message));
+        return Err(NativeError::plain(kinds::USAGE_TARGET, message));
     }
     Ok(())
 }

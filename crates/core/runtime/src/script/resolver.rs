@@ -26,6 +26,7 @@ use crate::link::{File, Linker, Prepared, SourceRole};
 use crate::prelude::Call;
 use crate::source::Sources;
 use crate::{EngineResult, NativeContext, NativeError, lock, with_causes};
+use crate::kinds;
 
 pub(crate) use lazy::add_library_functions;
 
@@ -327,7 +328,7 @@ impl Resolver {
         let catalogue = self.context.catalogue;
         if catalogue.namespaces().any(|namespace| namespace == name) {
             let message = format!("'{name}' needs no import: {name}::… can be called directly");
-            return Err(NativeError::plain("import.not_needed", message).with_context("module", path.to_owned()));
+            return Err(NativeError::plain(kinds::IMPORT_NOT_NEEDED, message).with_context("module", path.to_owned()));
         }
 
         Err(not_found(catalogue, path, &candidates))
@@ -545,7 +546,7 @@ impl Resolver {
         let mut chain: Vec<&str> = loading[first..].iter().map(|source| source.name.as_str()).collect();
         chain.push(&module.name);
         let message = format!("import cycle: {}", chain.join(" -> "));
-        Err(NativeError::plain("import.cycle", message))
+        Err(NativeError::plain(kinds::IMPORT_CYCLE, message))
     }
 
     /// Reads, parses and runs a module, and returns its exports.
@@ -628,7 +629,7 @@ impl Resolver {
             }
         };
         file.ok_or_else(|| {
-            NativeError::internal("import.cycle", "the module has not begun").into_engine_error(call.call_position())
+            NativeError::internal(kinds::IMPORT_CYCLE, "the module has not begun").into_engine_error(call.call_position())
         })
     }
 
@@ -704,7 +705,7 @@ fn ambiguous_import(path: &str, name: &str, file: &ModuleSource) -> NativeError 
         file.name,
         library::SOURCE_PREFIX
     );
-    NativeError::plain("import.ambiguous", message).with_context("module", path.to_owned())
+    NativeError::plain(kinds::IMPORT_AMBIGUOUS, message).with_context("module", path.to_owned())
 }
 
 /// The error for a module that is in none of the files that were tried.
@@ -725,7 +726,7 @@ fn not_found(catalogue: &Catalogue, path: &str, tried: &[PathBuf]) -> NativeErro
     } else {
         format!("module '{path}' not found: it is not in the standard library, and there is no file {files}")
     };
-    NativeError::plain("import.not_found", message).with_context("module", path.to_owned())
+    NativeError::plain(kinds::IMPORT_NOT_FOUND, message).with_context("module", path.to_owned())
 }
 
 /// Empties the lines that begin with a comment. They are half of the standard library, and slow for Rhai to read.

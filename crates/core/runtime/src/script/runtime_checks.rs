@@ -18,6 +18,7 @@ use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 
 use super::{ExitRequest, TimeoutTrace};
 use crate::{MAX_CALL_DEPTH, NativeContext, NativeError};
+use crate::kinds;
 
 /// The CPU time that a script gets after its deadline to notice it and clean up. It starts again after each error. Time
 /// spent waiting or not scheduled does not count.
@@ -194,7 +195,7 @@ impl RuntimeChecks {
     #[cold]
     fn stack_overflow(&self) -> Box<EvalAltResult> {
         let message = format!("function calls are nested more than {} levels deep", self.call_depth);
-        NativeError::plain("script.stack_overflow", message).into_engine_error(Position::NONE)
+        NativeError::plain(kinds::SCRIPT_STACK_OVERFLOW, message).into_engine_error(Position::NONE)
     }
 
     /// Reads the clock. If a tick has passed, starts the next one and returns true.
@@ -326,7 +327,7 @@ fn is_long_string(value: &Dynamic, min_bytes: u64) -> bool {
 
 fn out_of_memory(reason: String) -> Box<EvalAltResult> {
     let message = format!("out of memory: {reason}");
-    NativeError::plain("limit.memory", message).into_engine_error(Position::NONE)
+    NativeError::plain(kinds::LIMIT_MEMORY, message).into_engine_error(Position::NONE)
 }
 
 fn millis(duration: Duration) -> u64 {

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use agencysh_os::text::{self, TextError};
 use agencysh_store::allocation::{OutOfMemory, check_available};
 
+use crate::kinds;
+
 /// Maximum size of a script. It also stops the reading of endless devices such as `/dev/zero`.
 pub const MAX_SCRIPT_BYTES: u64 = 64 << 20;
 
@@ -31,16 +33,14 @@ pub enum ScriptFileError {
 }
 
 impl ScriptFileError {
-    /// The kind of [`Self::Missing`].
-    pub const MISSING_KIND: &'static str = "script.missing";
 
     /// Stable dotted kind.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::Missing { .. } => Self::MISSING_KIND,
-            Self::Unreadable { .. } => "script.unreadable",
-            Self::TooLong { .. } => "script.too_long",
-            Self::NotText { .. } => "script.not_utf8",
+            Self::Missing { .. } => kinds::SCRIPT_MISSING,
+            Self::Unreadable { .. } => kinds::SCRIPT_UNREADABLE,
+            Self::TooLong { .. } => kinds::SCRIPT_TOO_LONG,
+            Self::NotText { .. } => kinds::SCRIPT_NOT_UTF8,
         }
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::head;
 use crate::allocation::OutOfMemory;
 use crate::json::MAX_VALUES;
+use crate::kinds;
 
 /// Invalid VelocyPack; all offsets are in bytes.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -59,17 +60,17 @@ impl VpackError {
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Invalid { problem, .. } => match problem {
-                VpackProblem::Truncated => "vpack.truncated",
-                VpackProblem::NoJsonForm => "vpack.no_json_form",
-                VpackProblem::WrongLength => "vpack.wrong_length",
-                VpackProblem::WrongCount => "vpack.wrong_count",
-                VpackProblem::WrongName => "vpack.wrong_name",
-                VpackProblem::TooDeep => "vpack.too_deep",
+                VpackProblem::Truncated => kinds::VPACK_TRUNCATED,
+                VpackProblem::NoJsonForm => kinds::VPACK_NO_JSON_FORM,
+                VpackProblem::WrongLength => kinds::VPACK_WRONG_LENGTH,
+                VpackProblem::WrongCount => kinds::VPACK_WRONG_COUNT,
+                VpackProblem::WrongName => kinds::VPACK_WRONG_NAME,
+                VpackProblem::TooDeep => kinds::VPACK_TOO_DEEP,
             },
-            Self::Trailing { .. } => "vpack.trailing",
-            Self::DuplicateName { .. } => "vpack.duplicate_name",
-            Self::TooManyValues => "vpack.too_many_values",
-            Self::OutOfMemory(_) => "limit.address_space",
+            Self::Trailing { .. } => kinds::VPACK_TRAILING,
+            Self::DuplicateName { .. } => kinds::VPACK_DUPLICATE_NAME,
+            Self::TooManyValues => kinds::VPACK_TOO_MANY_VALUES,
+            Self::OutOfMemory(_) => kinds::LIMIT_ADDRESS_SPACE,
         }
     }
 }

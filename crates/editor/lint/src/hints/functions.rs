@@ -20,8 +20,8 @@ use agencysh_syntax::index::ScriptIndex;
 use super::{handles, javascript, values};
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::names::KnownNames;
+use crate::kinds;
 
-const KIND: &str = "script.unknown_function";
 /// A hint lists the functions of a module only up to this number.
 const MAX_LISTED_FUNCTIONS: usize = 50;
 
@@ -51,7 +51,7 @@ pub(super) fn explain(signature: &str, offset: usize, names: &KnownNames<'_>) ->
     if !name.starts_with(|first: char| first.is_alphabetic() || first == '_') {
         let message = format!("operator {name} is not defined for {list}");
         return source
-            .diagnostic(KIND, offset, message)
+            .diagnostic(kinds::SCRIPT_UNKNOWN_FUNCTION, offset, message)
             .with_hint(values::operand_hint(name, &types));
     }
 
@@ -71,7 +71,7 @@ pub(super) fn explain(signature: &str, offset: usize, names: &KnownNames<'_>) ->
     };
 
     let message = format!("no function matches this call: {} ({list})", call.name);
-    source.diagnostic(KIND, offset, message).with_hint(hint(&call, names))
+    source.diagnostic(kinds::SCRIPT_UNKNOWN_FUNCTION, offset, message).with_hint(hint(&call, names))
 }
 
 /// Returns the first hint that applies, from the most specific one to a guess at a misspelled name.
@@ -451,7 +451,7 @@ fn similar_name_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hi
 fn explain_closure_call(name: &str, values: usize, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let diagnostic = names
         .source
-        .diagnostic(KIND, offset, "a closure is called with a wrong number of arguments");
+        .diagnostic(kinds::SCRIPT_UNKNOWN_FUNCTION, offset, "a closure is called with a wrong number of arguments");
     let Some((text, parameters)) = names.linter.interpreter.sources.closure(name) else {
         return diagnostic;
     };

@@ -16,6 +16,7 @@ use rhai::{EvalAltResult, ParseErrorType};
 
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::names::KnownNames;
+use crate::kinds;
 
 /// Explains an error at an offset of a script. `error` must be the innermost one, not a call or import wrapper.
 pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
@@ -43,11 +44,11 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &KnownNames<'
         {
             let message = format!("a key must be a string, not {}", handle.noun);
             source
-                .diagnostic("script.failed", offset, message)
+                .diagnostic(kinds::SCRIPT_FAILED, offset, message)
                 .with_hint(handles::key_hint(handle))
         }
         other if let Some((message, hint)) = values::member_of_unit(other, offset, &source.index) => {
-            source.diagnostic("script.failed", offset, message).with_hint(hint)
+            source.diagnostic(kinds::SCRIPT_FAILED, offset, message).with_hint(hint)
         }
         other => described().with_hint(values::hint(other, offset, names)),
     };

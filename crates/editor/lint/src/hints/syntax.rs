@@ -9,6 +9,7 @@ use rhai::{LexError, ParseErrorType};
 
 use super::{javascript, values};
 use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
+use crate::kinds;
 
 /// Explains a syntax error. Known token patterns are tried first, since they are more specific than the error's kind.
 pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &IndexedSource) -> Diagnostic {
@@ -16,7 +17,7 @@ pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &IndexedSou
     let at = index.token_at(offset);
     // Rhai reports a missing token at the end of the one before, but the unexpected token says more.
     let offset = index.code.get(at).map_or(offset, |token| offset.max(token.start));
-    let diagnostic = |offset| source.diagnostic("script.syntax", offset, error.to_string());
+    let diagnostic = |offset| source.diagnostic(kinds::SCRIPT_SYNTAX, offset, error.to_string());
 
     if at >= 2 && [at - 2, at - 1, at].map(|at| index.token(at)) == ["log", "::", "debug"] {
         let hint = Hint::new("'debug' is a reserved word: write log::at(\"debug\", message)");

@@ -6,11 +6,12 @@ use agencysh_syntax::index::DeclarationKind;
 use super::{handles, javascript};
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::names::KnownNames;
+use crate::kinds;
 
 /// Reports an unknown variable, whose `name` may have a `module::` prefix.
 pub(crate) fn unknown(name: &str, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let message = format!("unknown variable '{name}'");
-    let diagnostic = names.source.diagnostic("script.unknown_variable", offset, message);
+    let diagnostic = names.source.diagnostic(kinds::SCRIPT_UNKNOWN_VARIABLE, offset, message);
 
     let hint = match name.rsplit_once("::") {
         Some((module, item)) => module_variable_hint(module, item, &diagnostic, names),
@@ -153,7 +154,7 @@ pub(super) fn unknown_module(name: &str, offset: usize, names: &KnownNames<'_>) 
     let index = &names.source.index;
     let diagnostic = names
         .source
-        .diagnostic("script.unknown_module", offset, format!("unknown module '{name}'"));
+        .diagnostic(kinds::SCRIPT_UNKNOWN_MODULE, offset, format!("unknown module '{name}'"));
     let import = format!("import \"{name}\" as {name};");
 
     let hint = if let Some(near) = nearest(name, names.modules()) {

@@ -6,14 +6,13 @@ use agencysh_natives::handle;
 
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
+use crate::kinds;
 
 pub(super) const CELL_HINT: &str =
     "change `this` itself, as in modify(|| this.push(x)) or modify(|| this[i].n = 1), or store the copy with set";
 
 pub(crate) const WARNING_KIND: &str = "warning.lost_change";
 
-/// In the closure of `agency::update` it is an error, since that would store something else in place of the value.
-pub(crate) const ERROR_KIND: &str = "script.lost_change";
 
 pub(crate) fn check(node: Node<'_>) -> Option<Diagnostic> {
     changed_copy(node).or_else(|| stored_removal(node))
@@ -34,7 +33,7 @@ fn stored_removal(call: Node<'_>) -> Option<Diagnostic> {
 
     let message = format!("'update' would store what '{name}' has taken out, and not what is left");
     let hint = Hint::new("change a variable in a statement of its own, and end the function with that variable");
-    Some(call.diagnostic(ERROR_KIND, message).with_hint(hint))
+    Some(call.diagnostic(kinds::SCRIPT_LOST_CHANGE, message).with_hint(hint))
 }
 
 /// Returns whether a value is the parameter of a function, or a copy of it, perhaps with a default.
@@ -85,7 +84,7 @@ fn changed_copy(usage: Node<'_>) -> Option<Diagnostic> {
     let name = variable.name();
     let diagnostic = if is_stored_value(variable) {
         let message = format!("'{name}' is a copy: 'update' stores what the closure returns, and not this change");
-        usage.diagnostic(ERROR_KIND, message)
+        usage.diagnostic(kinds::SCRIPT_LOST_CHANGE, message)
     } else {
         usage.diagnostic(
             WARNING_KIND,

@@ -8,6 +8,7 @@ use crate::diagnostic::Diagnostic;
 use crate::hints::functions::{self, FailedCall};
 use crate::names::KnownNames;
 use crate::semantic::{Node, NodeKind};
+use crate::kinds;
 
 /// Checks the name and the number of arguments of a call. The types of the arguments are left to the run.
 pub(crate) fn check(call: Node<'_>, names: &KnownNames<'_>) -> Option<Diagnostic> {
@@ -50,7 +51,7 @@ pub(crate) fn check(call: Node<'_>, names: &KnownNames<'_>) -> Option<Diagnostic
         types: &[],
     };
     let hint = functions::hint(&failed, names);
-    Some(call.diagnostic("script.unknown_function", message).with_hint(hint))
+    Some(call.diagnostic(kinds::SCRIPT_UNKNOWN_FUNCTION, message).with_hint(hint))
 }
 
 /// Checks a method call on a handle. Besides its own methods, a handle has the functions of the script, those of the
@@ -91,7 +92,7 @@ fn check_method(call: Node<'_>, handle: &HandleType, names: &KnownNames<'_>) -> 
         types: &[handle.name],
     };
     let hint = functions::hint(&failed, names);
-    Some(call.diagnostic("script.unknown_function", message).with_hint(hint))
+    Some(call.diagnostic(kinds::SCRIPT_UNKNOWN_FUNCTION, message).with_hint(hint))
 }
 
 fn wrong_count(name: &str, arguments: usize, accepted: &BTreeSet<usize>) -> String {

@@ -5,6 +5,7 @@ use agencysh_runtime::nearest;
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::names::KnownNames;
 use crate::semantic::{Node, NodeKind};
+use crate::kinds;
 
 /// Checks a map literal that is passed directly to a documented function, in a position where that takes options.
 pub(super) fn check(map: Node<'_>, names: &KnownNames<'_>) -> Vec<Diagnostic> {
@@ -37,7 +38,7 @@ pub(super) fn check(map: Node<'_>, names: &KnownNames<'_>) -> Vec<Diagnostic> {
     let mut diagnostics = Vec::new();
     for (key, position) in keys.iter().filter(|(key, _)| !known.contains(&key.as_str())) {
         let message = format!("'{function}' has no option '{key}'");
-        let diagnostic = source.diagnostic("script.unknown_option", source.offset(*position), message);
+        let diagnostic = source.diagnostic(kinds::SCRIPT_UNKNOWN_OPTION, source.offset(*position), message);
         let hint = match nearest(key, &known) {
             Some(near) => Hint::did_you_mean(diagnostic.range.clone(), near),
             None if takes_properties => Hint::new("ArangoDB's own properties belong in the map before the options"),

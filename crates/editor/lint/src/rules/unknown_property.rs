@@ -5,8 +5,8 @@ use agencysh_natives::handle::unknown_property;
 use crate::diagnostic::{Diagnostic, Fix};
 use crate::hints::handles::assignment_hint;
 use crate::semantic::{Node, NodeKind};
+use crate::kinds;
 
-const KIND: &str = "script.unknown_property";
 
 pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
     let NodeKind::Member(name) = member.kind() else {
@@ -16,7 +16,7 @@ pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
 
     if member.is_first_child() && matches!(member.parent()?.kind(), NodeKind::Assignment { .. }) {
         let message = format!("'{name}' of {} cannot be assigned", handle.noun);
-        return Some(member.diagnostic(KIND, message).with_hint(assignment_hint(
+        return Some(member.diagnostic(kinds::SCRIPT_UNKNOWN_PROPERTY, message).with_hint(assignment_hint(
             member.script.catalogue,
             handle,
             name,
@@ -27,7 +27,7 @@ pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
     }
 
     let catalogue = member.script.catalogue;
-    let mut diagnostic = member.diagnostic(KIND, unknown_property(catalogue, handle, name));
+    let mut diagnostic = member.diagnostic(kinds::SCRIPT_UNKNOWN_PROPERTY, unknown_property(catalogue, handle, name));
     if catalogue.has_method(handle, name, 0) {
         diagnostic.fix = Some(Fix::replace(member.range(), format!("{name}()")));
     }
@@ -41,13 +41,13 @@ mod tests {
 
     #[test]
     fn a_method_without_parentheses_is_fixed() {
-        assert_fixed(KIND, "jobs::get(1).state", "jobs::get(1).state()");
+        assert_fixed(kinds::SCRIPT_UNKNOWN_PROPERTY, "jobs::get(1).state", "jobs::get(1).state()");
     }
 
     #[test]
     fn handles_are_followed_through_variables_lists_and_functions() {
         assert_reported(
-            KIND,
+            kinds::SCRIPT_UNKNOWN_PROPERTY,
             &[
                 "let log = logs::create(); log.id = 1;",
                 r#"import "agency/jobs" as j; for job in j::all() { job.type }"#,

@@ -23,6 +23,7 @@ use crate::values::coercion::{primitive_to_string, to_string, type_of};
 use crate::values::convert::{from_len, to_js, to_object};
 use crate::values::null::is_null;
 use crate::{Call, Result, error};
+use crate::kinds;
 
 /// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
 pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
@@ -112,7 +113,7 @@ fn loop_error(value: &Dynamic) -> Box<EvalAltResult> {
     } else {
         "an object is not iterable: loop over its keys() or values()"
     };
-    let error = NativeError::without_number("argument.type", ErrorName::TypeError, message);
+    let error = NativeError::without_number(kinds::ARGUMENT_TYPE, ErrorName::TypeError, message);
     error.into_engine_error(Position::NONE)
 }
 

@@ -24,6 +24,7 @@ use crate::objects::prototypes::{BuiltinMethod, lacks_method};
 use crate::values::coercion::{self, primitive_to_string};
 use crate::values::convert::{from_data, to_js};
 use crate::{Call, Optional, Result, run_of};
+use crate::kinds;
 
 /// Maximum number of frames in the `stack` of an error.
 const MAX_STACK_FRAMES: usize = 32;
@@ -31,8 +32,6 @@ const MAX_STACK_FRAMES: usize = 32;
 /// The property by which scripts recognize an `ArangoError`.
 const IS_ARANGO_ERROR: &str = "isArangoError";
 
-/// The kind of the error at a place without a translation.
-pub(crate) const UNSUPPORTED: &str = "port.unsupported";
 
 /// Creates an error with a name such as `TypeError`.
 pub(crate) fn create(ctx: &Call, name: &str, message: &str) -> JsObject {
@@ -126,7 +125,7 @@ pub(crate) fn throw(ctx: &Call, error: JsObject) -> Box<EvalAltResult> {
 /// Aborts the run at a JavaScript feature that we lack. The error cannot be caught, because the script's `catch` blocks
 /// do not expect it.
 pub(crate) fn unsupported(ctx: &Call, message: &str) -> Box<EvalAltResult> {
-    abort(ctx, UNSUPPORTED, message)
+    abort(ctx, kinds::PORT_UNSUPPORTED, message)
 }
 
 pub(crate) fn type_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
@@ -296,7 +295,7 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
     // The standard members move to the top level. What remains of the properties becomes the context.
     let mut map = Map::new();
     let kind = properties.remove("kind").filter(Dynamic::is_string);
-    map.insert("kind".into(), kind.unwrap_or_else(|| "script.thrown".into()));
+    map.insert("kind".into(), kind.unwrap_or_else(|| kinds::SCRIPT_THROWN.into()));
     map.insert("error_num".into(), properties.remove("errorNum").unwrap_or_default());
     for key in ["name", "message", "code"] {
         map.insert(key.into(), properties.remove(key).unwrap_or_default());

@@ -24,6 +24,7 @@ use crate::values::coercion::{to_integer, to_string, type_of};
 use crate::values::convert::{elements_of, from_result, is_function, to_js};
 use crate::values::null::is_nil;
 use crate::{Call, MethodResult, Rest, Result, error};
+use crate::kinds;
 
 /// A function that is not a function pointer of the script.
 pub(crate) enum Function {
@@ -138,7 +139,7 @@ fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {
     let run = crate::run_of(ctx)?;
     let exit = run.extension::<ExitRequest>();
     if exit.is_set() {
-        if let Some(stop) = exit.recover(error::UNSUPPORTED) {
+        if let Some(stop) = exit.recover(kinds::PORT_UNSUPPORTED) {
             // The abort is what gets reported, even if the block throws.
             drop(run_block());
             exit.resume_abort(stop);
@@ -173,7 +174,7 @@ fn is_skip(error: &EvalAltResult) -> bool {
         Some(object) => object.own_property("kind"),
         None => thrown.read_lock::<Map>().and_then(|map| map.get("kind").cloned()),
     };
-    kind.is_some_and(|kind| kind.to_string() == "test.skipped")
+    kind.is_some_and(|kind| kind.to_string() == kinds::TEST_SKIPPED)
 }
 
 /// [`call`] for a function pointer of Rhai.

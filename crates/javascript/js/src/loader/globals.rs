@@ -24,6 +24,7 @@ use crate::objects::object::{JsObject, ObjectKind};
 use crate::values::coercion::to_string;
 use crate::values::convert::{elements_of, to_js};
 use crate::{Call, Optional, Result, error, run_of};
+use crate::kinds;
 
 /// The module whose exports are the initial values of global variables.
 pub const MODULE: &str = "arangosh/globals";
@@ -227,7 +228,7 @@ pub(crate) fn new_function(ctx: &Call, args: &[Dynamic]) -> Result {
 /// Turns the abort at an unsupported construct, which the executed code itself cannot catch, into an ordinary error.
 fn as_catchable(ctx: &Call, problem: Box<EvalAltResult>) -> Result {
     let run = run_of(ctx)?;
-    let abort = run.extension::<ExitRequest>().recover(error::UNSUPPORTED);
+    let abort = run.extension::<ExitRequest>().recover(kinds::PORT_UNSUPPORTED);
     let message = match abort {
         Some(abort) => match abort.location {
             Some(location) => {
@@ -241,7 +242,7 @@ fn as_catchable(ctx: &Call, problem: Box<EvalAltResult>) -> Result {
     };
 
     let converted = error::create(ctx, "Error", &message);
-    converted.insert("kind", error::UNSUPPORTED.into());
+    converted.insert("kind", kinds::PORT_UNSUPPORTED.into());
     Err(error::throw(ctx, converted))
 }
 

@@ -22,9 +22,8 @@ use super::lookup::script_path;
 use super::port_header::PortHeader;
 use super::timing::{Timing, timings};
 use super::tokens::{after_closing_bracket, required_name, string_value, tokens};
+use crate::kinds;
 
-/// The kind of the error for a forwarder whose port does not exist.
-pub const MISSING_PORT_KIND: &str = "script.missing_port";
 
 /// The file name prefix of a module that exports its suite, which ArangoDB's runner calls for each configuration.
 const TEST_MODULE_PREFIX: &str = "test-module-";
@@ -35,7 +34,7 @@ const DECLARING_FUNCTIONS: [&str; 5] = ["describe", "it", "suite", "xdescribe", 
 /// Returns the kind of a file in JavaScript.
 ///
 /// # Errors
-/// [`MISSING_PORT_KIND`]
+/// `script.missing_port`
 pub fn kind_of(file: &Path, text: &str) -> Result<FileKind, NativeError> {
     let tokens = tokens(text);
     if let Some(port) = forwarded_port(file, &tokens) {
@@ -154,7 +153,7 @@ fn missing_port(file: &Path, port: &Path) -> NativeError {
         shortest_path(file).display(),
         shortest_path(port).display()
     );
-    NativeError::plain(MISSING_PORT_KIND, message)
+    NativeError::plain(kinds::SCRIPT_MISSING_PORT, message)
 }
 
 /// The positions at which a name is used, other than for a member of an object.

@@ -50,6 +50,8 @@ use agencysh_runtime::script::resolver::Resolver;
 use lookup::{CheckedFiles, Importer, Inclusion, Lookup, ResolvedModule, SourceFiles};
 use translation::{Form, TranslatedScript};
 
+use crate::kinds;
+
 pub use cache::FoundModules;
 pub use port_header::PortHeader;
 pub(crate) use require::{INSTALLED_PREFIX, RequiredModule, is_installed, read_required, require};
@@ -105,7 +107,7 @@ pub(crate) fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
     let Some(ResolvedModule::File(file)) = find(&resolver, caller, Inclusion::Load, path) else {
         let message = format!("cannot load '{path}': there is no such file");
         return Err(at_call(NativeError::arango(
-            "fs.not_found",
+            kinds::FS_NOT_FOUND,
             ErrorCode::FileNotFound,
             message,
         )));
@@ -221,6 +223,6 @@ pub(crate) fn translate(resolver: &Resolver, name: &str, text: &str, form: &Form
 fn read_permitted(file: &Path) -> Result<String> {
     CheckedFiles(|_: &Path| Ok(())).read(file).map_err(|reason| {
         let message = format!("cannot read '{}': {reason}", file.display());
-        NativeError::plain("port.not_translated", message)
+        NativeError::plain(kinds::PORT_NOT_TRANSLATED, message)
     })
 }

@@ -15,6 +15,7 @@ use crate::loader::{caller_of, modules};
 use crate::objects::members;
 use crate::objects::object::JsObject;
 use crate::{Call, Result, run_of};
+use crate::kinds;
 
 /// The name by which the file is required.
 const MODULE: &str = "@arangodb/testutils/agency";
@@ -80,7 +81,7 @@ pub(super) fn install(ctx: &Call, instance_manager: &Dynamic) -> Result<()> {
             other => other.to_string(),
         };
         let message = format!("the agency manager in '{}' cannot be used: {reason}", file.display());
-        abort(ctx, "import.unusable_manager", &message)
+        abort(ctx, kinds::IMPORT_UNUSABLE_MANAGER, &message)
     })
 }
 

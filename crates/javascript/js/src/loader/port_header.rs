@@ -20,6 +20,7 @@ use sha2::{Digest, Sha256};
 
 use super::kind::kind_of;
 use super::stub::{STUB_ADVICE, is_stub};
+use crate::kinds;
 
 const SOURCE_LINE: &str = "// Ported from ";
 const LOADED_MARK: &str = ", for internal.load";
@@ -179,7 +180,7 @@ impl PortHeader {
             }
             Err(error) => format!("'{}' may be outdated: {}", script.display(), with_causes(&error)),
         };
-        Some(ScriptError::new("test.outdated_translation", problem).with_hint(hint))
+        Some(ScriptError::new(kinds::TEST_OUTDATED_TRANSLATION, problem).with_hint(hint))
     }
 }
 

@@ -9,11 +9,12 @@ use agencysh_runtime::script::abort;
 use agencysh_runtime::script::paths::{has_extension, is_file_path};
 use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 
-use super::kind::{MISSING_PORT_KIND, check_forwarder};
+use super::kind::{check_forwarder};
 use super::lookup::{
     Inclusion, MANAGER_MODULES, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice,
 };
 use super::{FoundModules, caller_of, find, read_permitted, with_lookup, without_eval_suffix};
+use crate::kinds;
 
 /// Precedes a name for [`require`] that means ArangoDB's file, although agencysh has a module of that name.
 pub const INSTALLED_PREFIX: &str = "installed:";
@@ -53,18 +54,18 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
     let (resolver, caller) = caller_of(call)?;
     let location = locate(&resolver, caller, path);
     // In arangosh this `require` would succeed, so a `catch` must not hide that agencysh lacks the module.
-    if location.as_ref().is_err_and(|error| error.kind() == "import.not_found") && comes_with_arangosh(path) {
+    if location.as_ref().is_err_and(|error| error.kind() == kinds::IMPORT_NOT_FOUND) && comes_with_arangosh(path) {
         let advice = installation_advice(path, resolver.context.has_startup_directory);
         return Err(abort(
             call,
-            "port.unsupported",
+            kinds::PORT_UNSUPPORTED,
             &format!("the module {path} has no translation; {advice}"),
         ));
     }
 
     // Nor must it hide that the code of a module has been lost.
     if let Err(error) = &location
-        && error.kind() == MISSING_PORT_KIND
+        && error.kind() == kinds::SCRIPT_MISSING_PORT
     {
         return Err(abort(call, error.kind(), error.message()));
     }
@@ -180,7 +181,7 @@ fn not_found(resolver: &Resolver, path: &str) -> NativeError {
         "add its directory to the module path"
     };
     let message = format!("module '{path}' not found: {reason}");
-    NativeError::arango("import.not_found", ErrorCode::ModuleNotFound, message).with_context("module", path.to_owned())
+    NativeError::arango(kinds::IMPORT_NOT_FOUND, ErrorCode::ModuleNotFound, message).with_context("module", path.to_owned())
 }
 
 /// Returns whether [`require`] can find ArangoDB's file for a module that agencysh also provides.

@@ -8,6 +8,8 @@ use agencysh_os::detached::spawn_detached;
 use agencysh_os::{POLL_INTERVAL, lock};
 use agencysh_runtime::{NativeContext, NativeError};
 
+use crate::kinds;
+
 /// The queue of a thread, which ends when the queue is dropped.
 type Worker = SyncSender<Box<dyn FnOnce() + Send>>;
 
@@ -56,5 +58,5 @@ fn start_worker() -> Option<Worker> {
 }
 
 fn search_failed(problem: impl Display) -> NativeError {
-    NativeError::internal("js.regex_failed", format!("the search failed: {problem}"))
+    NativeError::internal(kinds::JS_REGEX_FAILED, format!("the search failed: {problem}"))
 }

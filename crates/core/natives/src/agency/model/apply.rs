@@ -10,15 +10,16 @@ use serde::Deserialize;
 
 use crate::advice_target;
 use crate::agency::{During, to_int};
-use crate::system::wait::{Attempts, CONFLICT_KIND, Wait, WaitAttempt};
+use crate::system::wait::{Attempts, Wait, WaitAttempt};
+use crate::kinds;
 
 /// Converts the refusal of a change, for commands and scripts alike.
 pub fn refusal_error(refusal: &Refusal, target: &AdviceTarget) -> NativeError {
     let message = refusal.advice().text_for(target);
     match refusal {
-        Refusal::UnknownName(_) => NativeError::plain("usage.name", message),
+        Refusal::UnknownName(_) => NativeError::plain(kinds::USAGE_NAME, message),
         Refusal::WrongState(_) | Refusal::NotYet { .. } => {
-            NativeError::plain("change.refused", format!("nothing is changed: {message}"))
+            NativeError::plain(kinds::CHANGE_REFUSED, format!("nothing is changed: {message}"))
         }
     }
 }
@@ -184,7 +185,7 @@ fn conflict(paths: &[String]) -> NativeError {
     } else {
         paths.join(", ")
     };
-    NativeError::plain(CONFLICT_KIND, format!("conflict with another client at {paths}"))
+    NativeError::plain(kinds::AGENCY_CONFLICT, format!("conflict with another client at {paths}"))
 }
 
 #[natives("model")]
@@ -224,7 +225,7 @@ pub mod natives {
 
         let waits_while_refused = options.is_set("wait")?;
         let mut wait = Wait::new(run, &options.string("label")?.unwrap_or_default(), &options)?;
-        wait.kinds.push(CONFLICT_KIND.to_owned());
+        wait.kinds.push(kinds::AGENCY_CONFLICT.to_owned());
         if !waits_while_refused {
             wait.timeout = options.timeout()?.unwrap_or(agency.timeout());
         }

@@ -17,6 +17,8 @@ use agencysh_model::{LivenessReport, Reads, Scope, Snapshot, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_store::segments;
 
+use crate::kinds;
+
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
 pub struct Model {
@@ -92,5 +94,5 @@ impl Model {
 
 fn not_read(path: &str) -> NativeError {
     let message = format!("{} was not read; add it to the paths of the model", paths::short(path));
-    NativeError::plain("model.not_read", message)
+    NativeError::plain(kinds::MODEL_NOT_READ, message)
 }

@@ -14,6 +14,7 @@ use crate::cluster::dump::open_dump;
 use crate::agency::within_timeout;
 use agencysh_runtime::run_target::current_client;
 use crate::source_error;
+use crate::kinds;
 
 /// Returns whether a command argument looks like the name of a dump, whether or not the file exists.
 pub fn is_dump_name(argument: &str) -> bool {
@@ -50,14 +51,14 @@ pub struct TargetOption(pub OnceLock<&'static str>);
 pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Result<Source> {
     let Some(path) = dump else {
         if at.is_some() {
-            return Err(NativeError::plain("usage.at", "reading an earlier state needs a dump"));
+            return Err(NativeError::plain(kinds::USAGE_AT, "reading an earlier state needs a dump"));
         }
         return Ok(Source::Live(current_client(run)?));
     };
 
     if let Some(option) = run.extension::<TargetOption>().0.get() {
         let message = format!("--{option} has no effect, because the dump '{path}' is read; leave out one of the two");
-        return Err(NativeError::plain("usage.dump", message));
+        return Err(NativeError::plain(kinds::USAGE_DUMP, message));
     }
 
     let dump = open_dump(run, path, |error| source_error(SourceError::Dump(error)))?;
@@ -65,7 +66,7 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
 }
 
 fn path_error(error: ClientError) -> NativeError {
-    NativeError::plain("usage.path", error.to_string())
+    NativeError::plain(kinds::USAGE_PATH, error.to_string())
 }
 
 /// Reads absolute paths, and the arrays that they may point into. Without a leader, an agent's own copy has to do.
@@ -121,7 +122,7 @@ pub mod natives {
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
         let run = &NativeContext::of(ctx)?;
         let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
-        let at = at.map_err(|problem| NativeError::plain("usage.at", format!("invalid moment: {problem}")))?;
+        let at = at.map_err(|problem| NativeError::plain(kinds::USAGE_AT, format!("invalid moment: {problem}")))?;
 
         let paths = arguments
             .iter()
@@ -140,7 +141,7 @@ pub mod natives {
         let agent = options.string("agent")?;
         if agent.is_some() && dump.is_none() {
             return Err(NativeError::plain(
-                "usage.agent",
+                kinds::USAGE_AGENT,
                 "choosing an agent needs a dump; `agencysh dump --endpoint URL` takes one",
             ));
         }

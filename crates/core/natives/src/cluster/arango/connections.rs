@@ -13,6 +13,7 @@ use agencysh_runtime::run_target::{TargetAccess, rules};
 
 use super::error::{to_script_error, to_transport_error};
 use crate::connection_settings::{self, settings_error};
+use crate::kinds;
 
 /// Timeout for checking a new connection.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -541,7 +542,7 @@ pub mod natives {
         let Some(connection) = run.target.connections.with_handle(digits) else {
             let message = format!("no connection has the handle '{handle}'");
             let code = ErrorCode::SimpleClientCouldNotConnect;
-            return Err(NativeError::arango("arango.unknown_handle", code, message));
+            return Err(NativeError::arango(kinds::ARANGO_UNKNOWN_HANDLE, code, message));
         };
 
         if !database.is_empty() {

@@ -17,6 +17,7 @@ use serde_json::Value;
 
 use super::error::to_script_error;
 use crate::cluster_error;
+use crate::kinds;
 
 /// An agent has no other database.
 const ROLE_PATH: &str = "/_db/_system/_admin/server/role";
@@ -92,7 +93,7 @@ fn connect_to_coordinator(run: &Run, connection: &Arc<Connection>) -> Result<Con
     let url = agent.endpoint.url();
     let refuse = |problem: &str| {
         let message = format!("db does not work on the agent {url}, and {problem}; connect to a coordinator");
-        NativeError::arango("arango.no_coordinator", ErrorCode::SimpleClientCouldNotConnect, message)
+        NativeError::arango(kinds::ARANGO_NO_COORDINATOR, ErrorCode::SimpleClientCouldNotConnect, message)
     };
 
     if cluster_of(run, connection)? != ClusterId::TARGET {

@@ -6,15 +6,16 @@ use agencysh_control::Stop;
 use agencysh_runtime::prelude::*;
 
 use crate::system::http::transport::TransportError;
+use crate::kinds;
 
 /// Returns the error kind for the number of a transport error.
 fn transport_kind(error_num: i64) -> Option<&'static str> {
     match ErrorCode::from_number(error_num)? {
-        ErrorCode::HttpRequestTimeout => Some("arango.timeout"),
-        ErrorCode::SimpleClientUnknownError => Some("arango.transport"),
-        ErrorCode::SimpleClientCouldNotConnect => Some("arango.unreachable"),
-        ErrorCode::SimpleClientCouldNotWrite => Some("arango.not_written"),
-        ErrorCode::SimpleClientCouldNotRead => Some("arango.not_read"),
+        ErrorCode::HttpRequestTimeout => Some(kinds::ARANGO_TIMEOUT),
+        ErrorCode::SimpleClientUnknownError => Some(kinds::ARANGO_TRANSPORT),
+        ErrorCode::SimpleClientCouldNotConnect => Some(kinds::ARANGO_UNREACHABLE),
+        ErrorCode::SimpleClientCouldNotWrite => Some(kinds::ARANGO_NOT_WRITTEN),
+        ErrorCode::SimpleClientCouldNotRead => Some(kinds::ARANGO_NOT_READ),
         _ => None,
     }
 }
@@ -22,11 +23,11 @@ fn transport_kind(error_num: i64) -> Option<&'static str> {
 /// Returns a kind of the HTTP client that its error number would hide, such as that of a TLS error.
 fn specific_kind(error: &HttpError) -> Option<&'static str> {
     let mut kinds = HttpError::TLS_KINDS.into_iter().chain([
-        "http.proxy",
-        "http.wrong_server",
-        "http.copied_server",
-        "http.unidentified",
-        "agency.other_agency",
+        kinds::HTTP_PROXY,
+        kinds::HTTP_WRONG_SERVER,
+        kinds::HTTP_COPIED_SERVER,
+        kinds::HTTP_UNIDENTIFIED,
+        kinds::AGENCY_OTHER_AGENCY,
     ]);
     kinds.find(|specific| *specific == error.kind())
 }
@@ -42,7 +43,7 @@ pub(super) fn to_transport_error(error: HttpError, path: &str, code: Option<Erro
     let TransportError { error_num, message, .. } = TransportError::from_http(error, path)?;
 
     let error_num = INT::from(error_num);
-    let kind = specific.or(transport_kind(error_num)).unwrap_or("arango.transport");
+    let kind = specific.or(transport_kind(error_num)).unwrap_or(kinds::ARANGO_TRANSPORT);
     Ok(NativeError::arango(kind, code.map_or(error_num, INT::from), message).with_context("transport", cause))
 }
 
@@ -68,7 +69,7 @@ pub(super) fn to_script_error(error: ConnectionError, path: &str, code: Option<E
 /// the request could be sent again.
 pub(super) fn to_write_error(error: ConnectionError, path: &str) -> NativeError {
     let lost = match &error {
-        ConnectionError::Http(HttpError::Stopped(Stop::Timeout)) => Some("http.timeout"),
+        ConnectionError::Http(HttpError::Stopped(Stop::Timeout)) => Some(kinds::HTTP_TIMEOUT),
         ConnectionError::Http(HttpError::Stopped(_)) => None,
         ConnectionError::Http(error) if error.may_have_arrived() => Some(error.kind()),
         _ => None,
@@ -77,7 +78,7 @@ pub(super) fn to_write_error(error: ConnectionError, path: &str) -> NativeError 
     let Some(transport) = lost else { return cause };
 
     let message = format!("unknown outcome of a write: {}", cause.message());
-    NativeError::arango("arango.unknown_outcome", ErrorCode::SimpleClientCouldNotRead, message)
+    NativeError::arango(kinds::ARANGO_UNKNOWN_OUTCOME, ErrorCode::SimpleClientCouldNotRead, message)
         .with_context("transport", transport)
         .with_context("outcome", "unknown")
 }

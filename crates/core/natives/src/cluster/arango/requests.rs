@@ -16,6 +16,7 @@ use super::origin::Origin;
 use super::data_server;
 use crate::LIBRARY;
 use crate::system::http::{HTTP_METHODS, percent_encoded};
+use crate::kinds;
 
 const MAX_KEY_BYTES: usize = 254;
 
@@ -117,7 +118,7 @@ fn checked_body(run: &Run, response: ServerResponse, options: &CallOptions) -> R
     if unless.is_some_and(|numbers| numbers.iter().any(|known| known.as_int() == Ok(number))) {
         return Ok(Dynamic::UNIT);
     }
-    Err(NativeError::arango("arango.error", number, response.error_message()).with_code(response.status.into()))
+    Err(NativeError::arango(kinds::ARANGO_ERROR, number, response.error_message()).with_code(response.status.into()))
 }
 
 /// Converts a large response on a thread that can be abandoned, since the deadline may pass meanwhile.
@@ -176,7 +177,7 @@ fn reject_unreadable(response: &ServerResponse) -> Result<()> {
         return Ok(());
     };
     let message = format!("the VelocyPack of the response cannot be converted: {error}");
-    Err(NativeError::arango("arango.bad_response", ErrorCode::Internal, message).with_code(response.status.into()))
+    Err(NativeError::arango(kinds::ARANGO_BAD_RESPONSE, ErrorCode::Internal, message).with_code(response.status.into()))
 }
 
 /// Who gets a parsed body.
@@ -319,7 +320,7 @@ fn reject_diversion(response: &ServerResponse) -> Result<()> {
     let Some(message) = response.diversion() else {
         return Ok(());
     };
-    Err(NativeError::arango("arango.bad_response", ErrorCode::Internal, message).with_code(response.status.into()))
+    Err(NativeError::arango(kinds::ARANGO_BAD_RESPONSE, ErrorCode::Internal, message).with_code(response.status.into()))
 }
 
 #[natives("arango")]
@@ -461,7 +462,7 @@ pub mod natives {
         let (name, key) = id.split_once('/').unwrap_or((collection, &id));
 
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte);
-        let bad_request = |code: ErrorCode| NativeError::arango("arango.error", code, code.message()).with_code(400);
+        let bad_request = |code: ErrorCode| NativeError::arango(kinds::ARANGO_ERROR, code, code.message()).with_code(400);
         if key.is_empty() || key.len() > MAX_KEY_BYTES || !key.bytes().all(is_allowed) {
             return Err(bad_request(ErrorCode::ArangoDocumentHandleBad));
         }

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::{running_servers, send};
 use crate::cluster::{Cluster, Role, ServerHandle};
 use crate::cluster_error;
+use crate::kinds;
 
 /// The names of one setting of an agent.
 struct AgentSetting {
@@ -78,7 +79,7 @@ fn change_all(
 
     let names: Vec<String> = failures.keys().map(ToString::to_string).collect();
     let message = format!("{description} failed on {}", names.join(", "));
-    let error = NativeError::arango("cluster.not_configured", ErrorCode::Internal, message);
+    let error = NativeError::arango(kinds::CLUSTER_NOT_CONFIGURED, ErrorCode::Internal, message);
     Err(error
         .with_context("failures", failures)
         .with_context("previous", previous))

@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use crate::cluster::{Cluster, Role, ServerHandle};
 use crate::cluster_error;
+use crate::kinds;
 
 /// Timeout of a request to one server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -48,7 +49,7 @@ pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option
             .request(server.name(), method, path, body, REQUEST_TIMEOUT)
     };
     let response = match attempt() {
-        Err(error) if matches!(error.kind(), "http.broken" | "http.closed" | "http.truncated") => attempt(),
+        Err(error) if matches!(error.kind(), kinds::HTTP_BROKEN | kinds::HTTP_CLOSED | kinds::HTTP_TRUNCATED) => attempt(),
         response => response,
     };
     let response = response.map_err(cluster_error)?;
@@ -58,7 +59,7 @@ pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option
         let status = response.status;
         let body = String::from_utf8_lossy(&response.body);
         let message = format!("{name} responded with status {status}: {}", body.trim());
-        return Err(NativeError::arango("cluster.refused", ErrorCode::Forbidden, message).with_code(status.into()));
+        return Err(NativeError::arango(kinds::CLUSTER_REFUSED, ErrorCode::Forbidden, message).with_code(status.into()));
     }
 
     if has_too_many_values(&response.body) {
@@ -75,6 +76,6 @@ pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option
             "the response of {} to {method} {path} is not JSON: {error}",
             server.name()
         );
-        NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
+        NativeError::arango(kinds::JSON_MALFORMED, ErrorCode::MalformedJson, message)
     })
 }

@@ -6,6 +6,7 @@ use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::{EvalAltResult, ParseErrorType, Position};
 
 use super::thrown;
+use crate::kinds;
 
 /// The remedy for the error `script.data_race`.
 pub const DATA_RACE_HINT: &str = "a closure may only read the variable with which its chain of methods begins, \
@@ -21,21 +22,21 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
         EvalAltResult::ErrorRuntime(value, _) => thrown::explain(interpreter, value),
         EvalAltResult::ErrorTerminated(token, _) => {
             let stopped = token.clone().try_cast::<Stop>().map(stop_error);
-            stopped.unwrap_or_else(|| ScriptError::new("run.ended", "the run was ended"))
+            stopped.unwrap_or_else(|| ScriptError::new(kinds::RUN_ENDED, "the run was ended"))
         }
         EvalAltResult::ErrorParsing(ParseErrorType::ModuleUndefined(name), _)
         | EvalAltResult::ErrorModuleNotFound(name, _) => {
             let missing = interpreter.context.catalogue.missing_feature(name);
             let message = missing.unwrap_or_else(|| format!("unknown module '{name}'"));
-            ScriptError::new("script.unknown_module", message)
+            ScriptError::new(kinds::SCRIPT_UNKNOWN_MODULE, message)
         }
         EvalAltResult::ErrorParsing(ParseErrorType::VariableUndefined(_), _)
-        | EvalAltResult::ErrorVariableNotFound(..) => ScriptError::new("script.unknown_variable", message_of(error)),
-        EvalAltResult::ErrorParsing(..) => ScriptError::new("script.syntax", message_of(error)),
-        EvalAltResult::ErrorFunctionNotFound(..) => ScriptError::new("script.unknown_function", message_of(error)),
+        | EvalAltResult::ErrorVariableNotFound(..) => ScriptError::new(kinds::SCRIPT_UNKNOWN_VARIABLE, message_of(error)),
+        EvalAltResult::ErrorParsing(..) => ScriptError::new(kinds::SCRIPT_SYNTAX, message_of(error)),
+        EvalAltResult::ErrorFunctionNotFound(..) => ScriptError::new(kinds::SCRIPT_UNKNOWN_FUNCTION, message_of(error)),
         EvalAltResult::ErrorPropertyNotFound(key, _) => agencysh_runtime::missing_key::error(key).into(),
         EvalAltResult::ErrorDataRace(..) => simple(
-            "script.data_race",
+            kinds::SCRIPT_DATA_RACE,
             "a closure uses a variable that is locked",
             DATA_RACE_HINT,
         ),
@@ -43,24 +44,24 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
             let limits = &interpreter.context.limits;
             let levels = limits.call_depth.min(agencysh_runtime::MAX_CALL_DEPTH);
             let message = format!("function calls are nested more than {levels} levels deep");
-            simple("script.stack_overflow", &message, "is there an infinite recursion?")
+            simple(kinds::SCRIPT_STACK_OVERFLOW, &message, "is there an infinite recursion?")
         }
         EvalAltResult::ErrorDataTooLarge(part, _) => simple(
-            "limit.size",
+            kinds::LIMIT_SIZE,
             &format!("a value became too large: {}", part.to_lowercase()),
             "the run's limits can be raised",
         ),
         EvalAltResult::ErrorUnboundThis(_) => simple(
-            "script.unbound_this",
+            kinds::SCRIPT_UNBOUND_THIS,
             "'this' has no value here",
             "call the function as a method: value.function(); a closure does not get the `this` around it",
         ),
         // In conditions, the engine names the type as Rust does.
         EvalAltResult::ErrorMismatchDataType(_, actual, _) => {
             let name = interpreter.engine.map_type_name(actual);
-            ScriptError::new("script.failed", message_of(error).replace(actual, name))
+            ScriptError::new(kinds::SCRIPT_FAILED, message_of(error).replace(actual, name))
         }
-        _ => ScriptError::new("script.failed", message_of(error)),
+        _ => ScriptError::new(kinds::SCRIPT_FAILED, message_of(error)),
     }
 }
 

@@ -17,9 +17,11 @@ use agencysh_runtime::link::{closure_name, written_name};
 use agencysh_runtime::rewrite::{CLOSURE_PREFIX, MAX_POSITION};
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::{Frame, Location, ScriptError};
-use agencysh_runtime::{EngineError, ErrorName, NativeError, missing_key};
+use agencysh_runtime::{EngineError, ErrorName, NativeError};
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{EvalAltResult, Position};
+
+use crate::kinds;
 
 
 pub use engine::{DATA_RACE_HINT, describe, stop_error};
@@ -129,7 +131,7 @@ impl<'a> Explainer<'a> {
         source: &str,
         position: Position,
     ) -> Option<String> {
-        if error.kind == missing_key::KIND {
+        if error.kind == kinds::SCRIPT_UNKNOWN_KEY {
             if error.trace.last().is_some_and(|frame| frame.function == "eval") {
                 return Some("in the text of `eval`, only map.get(key) allows a key to be missing".into());
             }
@@ -167,7 +169,7 @@ impl<'a> Explainer<'a> {
         if !self.interpreter.sources.is_translated(source) {
             return None;
         }
-        Some(NativeError::without_number("script.thrown", ErrorName::TypeError, message).into())
+        Some(NativeError::without_number(kinds::SCRIPT_THROWN, ErrorName::TypeError, message).into())
     }
 
     /// Returns whether a source is a user's Rhai script that uses the `js` module.

@@ -8,6 +8,7 @@ use rhai::{Dynamic, Map as RhaiMap};
 use serde_json::{Map, Value};
 
 use crate::{ErrorName, to_json};
+use crate::kinds;
 
 /// Converts a thrown value to a script error.
 pub(super) fn explain(interpreter: &Interpreter, value: &Dynamic) -> ScriptError {
@@ -17,13 +18,13 @@ pub(super) fn explain(interpreter: &Interpreter, value: &Dynamic) -> ScriptError
         .map(Dynamic::from);
     let value = thrown.as_ref().unwrap_or(value);
     let Some(map) = value.read_lock::<RhaiMap>().map(|map| map.clone()) else {
-        return ScriptError::new("script.thrown", thrown_text(value));
+        return ScriptError::new(kinds::SCRIPT_THROWN, thrown_text(value));
     };
 
     let text = |key: &str| map.get(key).and_then(|text| text.clone().into_string().ok());
     let number = |key: &str| map.get(key).and_then(|number| number.as_int().ok());
     let json = masked_json(value).unwrap_or_default();
-    let kind = text("kind").unwrap_or_else(|| "script.thrown".to_owned());
+    let kind = text("kind").unwrap_or_else(|| kinds::SCRIPT_THROWN.to_owned());
     let message = text("message").unwrap_or_else(|| masked_text(value));
 
     // Our own errors have a `kind` and a `context` member. For any other map, the whole map is the context.
@@ -81,30 +82,30 @@ fn thrown_text(value: &Dynamic) -> String {
 /// Suggested fix for errors of a kind.
 pub fn hint_for(kind: &str) -> Option<&'static str> {
     Some(match kind {
-        "agency.unreachable" => "is an agent running there?",
-        "agency.no_leader" => "is a majority of the agents running? agency::health() shows each of them",
-        "agency.unauthorized" => "connect with the agents' JWT secret",
-        "agency.unknown_outcome" => "agency::inquire(ids) returns the outcome once the agency is available again",
-        "arango.unknown_outcome" => "read the data to see whether it was changed, before you repeat the call",
-        "agency.operation_failed" => {
+        kinds::AGENCY_UNREACHABLE => "is an agent running there?",
+        kinds::AGENCY_NO_LEADER => "is a majority of the agents running? agency::health() shows each of them",
+        kinds::AGENCY_UNAUTHORIZED => "connect with the agents' JWT secret",
+        kinds::AGENCY_UNKNOWN_OUTCOME => "agency::inquire(ids) returns the outcome once the agency is available again",
+        kinds::ARANGO_UNKNOWN_OUTCOME => "read the data to see whether it was changed, before you repeat the call",
+        kinds::AGENCY_OPERATION_FAILED => {
             "does the operation match the type of the value at the path? keys must not contain '/'"
         }
-        "agency.cas_exhausted" | "agency.conflict" => "other clients write the same path; retry, or write less often",
-        "fs.outside_temp" => "remove it anyway with a second argument: remove_dir_all(path, true)",
-        "agency.other_agency" => "check where the endpoint leads, and that a topology file is the current one",
-        "http.wrong_server" => "the cluster or its topology has named this address, but it leads elsewhere",
-        "http.tls" => "name the certificates to trust (ca_file), or turn verification off (insecure)",
-        "http.tls_client" => "connect with a client certificate that the server trusts",
-        "http.no_tls" => "the endpoint of a server without TLS begins with http:// or tcp://",
-        "http.tls_only" => "the endpoint of a server with TLS begins with https:// or ssl://",
-        "http.plaintext_auth" => {
+        kinds::AGENCY_CAS_EXHAUSTED | kinds::AGENCY_CONFLICT => "other clients write the same path; retry, or write less often",
+        kinds::FS_OUTSIDE_TEMP => "remove it anyway with a second argument: remove_dir_all(path, true)",
+        kinds::AGENCY_OTHER_AGENCY => "check where the endpoint leads, and that a topology file is the current one",
+        kinds::HTTP_WRONG_SERVER => "the cluster or its topology has named this address, but it leads elsewhere",
+        kinds::HTTP_TLS => "name the certificates to trust (ca_file), or turn verification off (insecure)",
+        kinds::HTTP_TLS_CLIENT => "connect with a client certificate that the server trusts",
+        kinds::HTTP_NO_TLS => "the endpoint of a server without TLS begins with http:// or tcp://",
+        kinds::HTTP_TLS_ONLY => "the endpoint of a server with TLS begins with https:// or ssl://",
+        kinds::HTTP_PLAINTEXT_AUTH => {
             "the server must redirect to https:// and announce ssl:// endpoints; \
              to trust an agent without TLS, name it among the endpoints, too"
         }
-        "http.too_large" => "read a smaller part: agency.get of a path further down; agencysh dump takes up to 1 GiB",
-        "limit.memory" => "the run's limits can be raised",
-        "script.stack_overflow" => "is there an infinite recursion?",
-        "deadline.script" => "the script's own deadline: time::clear_deadline() removes it",
+        kinds::HTTP_TOO_LARGE => "read a smaller part: agency.get of a path further down; agencysh dump takes up to 1 GiB",
+        kinds::LIMIT_MEMORY => "the run's limits can be raised",
+        kinds::SCRIPT_STACK_OVERFLOW => "is there an infinite recursion?",
+        kinds::DEADLINE_SCRIPT => "the script's own deadline: time::clear_deadline() removes it",
         _ => return None,
     })
 }

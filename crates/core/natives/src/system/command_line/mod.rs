@@ -9,6 +9,8 @@ use agencysh_runtime::script::exit;
 use clap::{ArgMatches, Command};
 use parameter::ScriptParameter;
 
+use crate::kinds;
+
 const KEYS: &[&str] = &["about", "details", "arguments", "options", "examples", "exit_codes"];
 
 /// Arguments, options and help of a script.
@@ -156,7 +158,7 @@ pub(crate) mod natives {
             Err(error) => {
                 let text = error.render().to_string();
                 let message = text.strip_prefix("error: ").unwrap_or(&text).trim_end();
-                Err(NativeError::arango("usage.arguments", ErrorCode::BadParameter, message))
+                Err(NativeError::arango(kinds::USAGE_ARGUMENTS, ErrorCode::BadParameter, message))
             }
         }
     }

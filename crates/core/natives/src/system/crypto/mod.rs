@@ -12,6 +12,7 @@ use jsonwebtoken::{Algorithm, EncodingKey};
 use subtle::ConstantTimeEq;
 
 use crate::system::crypto::digest::HashAlgorithm;
+use crate::kinds;
 
 const MAX_PBKDF2_ITERATIONS: INT = 100_000_000;
 /// Bytes encoded between two deadline checks.
@@ -52,13 +53,13 @@ fn encode_in_chunks(
 
 fn bad_encoding(encoding: &str, error: &dyn std::fmt::Display) -> NativeError {
     let message = format!("invalid {encoding}: {error}");
-    NativeError::arango("crypto.bad_encoding", ErrorCode::BadParameter, message)
+    NativeError::arango(kinds::CRYPTO_BAD_ENCODING, ErrorCode::BadParameter, message)
 }
 
 /// The error for an invalid key. It has no details, so that no part of the key can leak into a message.
 fn bad_key() -> NativeError {
     let message = "not a usable RSA private key in PEM format";
-    NativeError::arango("crypto.bad_key", ErrorCode::Failed, message)
+    NativeError::arango(kinds::CRYPTO_BAD_KEY, ErrorCode::Failed, message)
 }
 
 /// Returns the one-time password of RFC 4226.

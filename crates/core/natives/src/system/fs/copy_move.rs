@@ -13,6 +13,7 @@ use agencysh_runtime::temp_directory;
 use super::files::{open_non_blocking, run_until_deadline};
 use super::metadata::entry_names;
 use super::{CHUNK_BYTES, entry, fs_error, io_error, not_a_directory, not_a_file, paths, resolve, resolve_no_follow};
+use crate::kinds;
 
 /// A temporary directory with a shorter path, such as `/`, would let scripts remove too much.
 const MIN_TEMP_PATH_BYTES: usize = 6;
@@ -21,14 +22,14 @@ const REMOVING_DIRECTORY: &str = "removing directory";
 
 /// The error for a target that a copy or move cannot use.
 fn target_exists(action: &str, path: &Path, message: &str) -> NativeError {
-    fs_error("exists", ErrorCode::BadParameter, action, path, message)
+    fs_error(kinds::FS_EXISTS, ErrorCode::BadParameter, action, path, message)
 }
 
 /// Converts errors from copying a file. Unlike with [`io_error`], all of them get the same kind and number.
 fn copy_error(from: &Path) -> impl Fn(io::Error) -> NativeError {
     move |error| match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(stop) => Stop::clone(stop).into(),
-        None => fs_error("failed", ErrorCode::BadParameter, "copying", from, &error.to_string()),
+        None => fs_error(kinds::FS_FAILED, ErrorCode::BadParameter, "copying", from, &error.to_string()),
     }
 }
 
@@ -129,7 +130,7 @@ fn move_by_copying(from: &PermittedPath, to: &PermittedPath, is_directory: bool,
 fn remove_file(path: &PermittedPath) -> Result<()> {
     if fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_dir()) {
         return Err(fs_error(
-            "failed",
+            kinds::FS_FAILED,
             ErrorCode::SysError,
             "removing",
             path,
@@ -148,7 +149,7 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
     if within.is_some_and(|within| real == within || !real.starts_with(within)) {
         let message = "not below the temporary directory and not forced";
         return Err(fs_error(
-            "outside_temp",
+            kinds::FS_OUTSIDE_TEMP,
             ErrorCode::BadParameter,
             REMOVING_DIRECTORY,
             path,
@@ -382,7 +383,7 @@ pub(crate) mod natives {
             && within.as_os_str().len() < MIN_TEMP_PATH_BYTES
         {
             let message = "the path of the temporary directory is too short to remove trees in it";
-            return Err(NativeError::arango("fs.outside_temp", ErrorCode::BadParameter, message)
+            return Err(NativeError::arango(kinds::FS_OUTSIDE_TEMP, ErrorCode::BadParameter, message)
                 .with_context("path", path.to_owned()));
         }
 

@@ -15,6 +15,7 @@ use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
 
 use super::{CHUNK_BYTES, fs_error, io_error, is_stop};
+use crate::kinds;
 
 /// Checks the run's deadline before each read of at most [`CHUNK_BYTES`].
 pub(crate) struct DeadlineReader<'d, R> {
@@ -201,7 +202,7 @@ impl StagedFile {
 
 /// The error for a file that would be overwritten.
 pub(crate) fn exists(action: &str, path: &Path) -> NativeError {
-    fs_error("exists", ErrorCode::CannotOverwriteFile, action, path, "already exists")
+    fs_error(kinds::FS_EXISTS, ErrorCode::CannotOverwriteFile, action, path, "already exists")
 }
 
 /// Converts errors of writing a file.
@@ -211,7 +212,7 @@ pub(crate) fn cannot_write(action: &str, path: &Path) -> impl Fn(io::Error) -> N
             io_error(action, path)(error)
         } else {
             let message = error.to_string();
-            fs_error("cannot_write", ErrorCode::CannotWriteFile, action, path, &message)
+            fs_error(kinds::FS_CANNOT_WRITE, ErrorCode::CannotWriteFile, action, path, &message)
         }
     }
 }

@@ -10,6 +10,7 @@ use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
 use super::{fs_error, io_error, not_a_directory, resolve, resolve_no_follow};
+use crate::kinds;
 
 /// The sorted names in a directory.
 pub(super) fn entry_names(path: &PermittedPath, control: &RunControl) -> Result<Vec<OsString>> {
@@ -110,7 +111,7 @@ pub(crate) mod natives {
         let metadata = fs::metadata(path).map_err(io_error("measuring", path))?;
         if metadata.is_dir() {
             return Err(fs_error(
-                "not_found",
+                kinds::FS_NOT_FOUND,
                 ErrorCode::FileNotFound,
                 "measuring",
                 path,

@@ -27,6 +27,8 @@ use agencysh_control::Stop;
 use agencysh_os::text::TextError;
 use agencysh_runtime::prelude::*;
 
+use crate::kinds;
+
 pub use agencysh_runtime::TempDirectory;
 pub(super) use agencysh_runtime::{resolve, resolve_no_follow};
 pub(super) use files::{StagedFile, cannot_write, exists};
@@ -39,10 +41,10 @@ const BUFFER_BYTES: usize = 64 * 1024;
 /// Memory for a short string in an array, such as a line or a field.
 const ELEMENT_BYTES: usize = 48;
 
-/// The error `fs.<kind>`; `action` is a gerund such as "reading".
+/// The error of an action on a path; `action` is a gerund such as "reading".
 fn fs_error(kind: &str, code: ErrorCode, action: &str, path: &Path, message: &str) -> NativeError {
     let path = path.to_string_lossy();
-    NativeError::arango(format!("fs.{kind}"), code, format!("{message}: while {action} {path}"))
+    NativeError::arango(kind, code, format!("{message}: while {action} {path}"))
         .with_context("path", path.into_owned())
 }
 
@@ -51,16 +53,16 @@ fn invalid_text(path: &str, problem: TextError) -> NativeError {
     let message = format!(
         "'{path}' is {problem}; fs::read_blob returns its bytes, and the option `lossy: true` replaces the invalid ones"
     );
-    NativeError::plain("fs.invalid_text", message).with_context("path", path.to_owned())
+    NativeError::plain(kinds::FS_INVALID_TEXT, message).with_context("path", path.to_owned())
 }
 
 fn not_a_file(action: &str, path: &Path) -> NativeError {
-    fs_error("not_file", ErrorCode::BadParameter, action, path, "not a regular file")
+    fs_error(kinds::FS_NOT_FILE, ErrorCode::BadParameter, action, path, "not a regular file")
 }
 
 fn not_a_directory(action: &str, path: &Path) -> NativeError {
     fs_error(
-        "not_directory",
+        kinds::FS_NOT_DIRECTORY,
         ErrorCode::BadParameter,
         action,
         path,
@@ -76,12 +78,12 @@ pub(crate) fn io_error(action: &str, path: &Path) -> impl Fn(io::Error) -> Nativ
         }
 
         let (kind, code) = match error.kind() {
-            ErrorKind::NotFound => ("not_found", ErrorCode::FileNotFound),
-            ErrorKind::AlreadyExists => ("exists", ErrorCode::FileExists),
+            ErrorKind::NotFound => (kinds::FS_NOT_FOUND, ErrorCode::FileNotFound),
+            ErrorKind::AlreadyExists => (kinds::FS_EXISTS, ErrorCode::FileExists),
             ErrorKind::PermissionDenied if error.raw_os_error() == Some(Errno::EPERM as i32) => {
-                ("forbidden", ErrorCode::Forbidden)
+                (kinds::FS_FORBIDDEN, ErrorCode::Forbidden)
             }
-            _ => ("failed", ErrorCode::SysError),
+            _ => (kinds::FS_FAILED, ErrorCode::SysError),
         };
         with_errno(fs_error(kind, code, action, path, &error.to_string()), &error)
     }

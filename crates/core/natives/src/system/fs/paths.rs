@@ -5,6 +5,8 @@ use std::path::Path;
 use agencysh_runtime::argument::{as_integer, type_with_article};
 use agencysh_runtime::prelude::*;
 
+use crate::kinds;
+
 /// Parses permission bits: octal digits, or the number itself.
 ///
 /// # Errors
@@ -21,7 +23,7 @@ pub(super) fn parse_mode(mode: &Dynamic) -> Result<u32> {
 
     bits.filter(|bits| *bits <= 0o7777).ok_or_else(|| {
         let message = format!("'{mode}' is not a file mode: 1 to 5 octal digits");
-        NativeError::without_number("fs.bad_mode", ErrorName::TypeError, message)
+        NativeError::without_number(kinds::FS_BAD_MODE, ErrorName::TypeError, message)
     })
 }
 
@@ -68,7 +70,7 @@ pub(crate) mod natives {
             let string = segment.read_lock::<ImmutableString>().ok_or_else(|| {
                 let found = type_with_article(&segment);
                 let message = format!("a path segment must be a string, not {found}");
-                NativeError::without_number("argument.type", ErrorName::TypeError, message)
+                NativeError::without_number(kinds::ARGUMENT_TYPE, ErrorName::TypeError, message)
             })?;
             if !string.is_empty() {
                 strings.push(string.to_string());
@@ -130,7 +132,7 @@ pub(crate) mod natives {
         let inside = normalize(relative.trim_start_matches('/'));
         if inside == ".." || inside.starts_with("../") || inside.contains('\0') {
             let message = format!("'{relative}' is not below '{base}'");
-            return Err(NativeError::arango("fs.outside_base", ErrorCode::BadParameter, message)
+            return Err(NativeError::arango(kinds::FS_OUTSIDE_BASE, ErrorCode::BadParameter, message)
                 .with_context("path", relative.to_owned()));
         }
 
@@ -161,7 +163,7 @@ pub(crate) mod natives {
 
         let directory = std::env::current_dir().map_err(|error| {
             let message = format!("no working directory: {error}");
-            NativeError::arango("fs.failed", ErrorCode::SysError, message)
+            NativeError::arango(kinds::FS_FAILED, ErrorCode::SysError, message)
         })?;
 
         let path = if path.is_empty() {

@@ -9,13 +9,14 @@ use agencysh_runtime::prelude::*;
 
 use super::files::{DeadlineFile, DeadlineReader};
 use super::{BUFFER_BYTES, ELEMENT_BYTES, fs_error, invalid_text, io_error, resolve};
+use crate::kinds;
 
 /// Maximum size of a file that is read whole.
 pub(crate) const MAX_FILE_BYTES: u64 = 1 << 30;
 
 fn too_large(action: &str, path: &Path) -> NativeError {
     let message = format!("more than {MAX_FILE_BYTES} bytes");
-    fs_error("too_large", ErrorCode::SysError, action, path, &message)
+    fs_error(kinds::FS_TOO_LARGE, ErrorCode::SysError, action, path, &message)
 }
 
 /// Reads everything, up to `MAX_FILE_BYTES`. `expected_bytes` only sizes the buffer, and is 0 if it is unknown.

@@ -12,6 +12,7 @@ use csv::{ReaderBuilder, StringRecord};
 use super::files::DeadlineFile;
 use super::{BUFFER_BYTES, ELEMENT_BYTES, fs_error, invalid_text, io_error, path_string, resolve};
 use crate::data::json_parsing::parse_text;
+use crate::kinds;
 
 /// Calls a script function with a record, and with the record's number if the function takes two parameters.
 fn call_with_record(ctx: &Call, action: &FnPtr, record: Dynamic, number: INT) -> Result<()> {
@@ -102,7 +103,7 @@ fn ascii_character(option: &str, text: &str) -> Result<u8> {
         _ => {
             let message = format!("option '{option}' must be one ASCII character, not '{text}'");
             Err(
-                NativeError::without_number("fs.bad_separator", ErrorName::TypeError, message)
+                NativeError::without_number(kinds::FS_BAD_SEPARATOR, ErrorName::TypeError, message)
                     .with_context("option", option.to_owned()),
             )
         }
@@ -145,7 +146,7 @@ fn check_separator(path: &Path, start: &[u8], options: &CallOptions) -> Result<(
                  `separator: \"{separator}\"`, or `separator: \",\"` if that is wrong",
                 path.display()
             );
-            let error = NativeError::plain("fs.ambiguous_separator", message);
+            let error = NativeError::plain(kinds::FS_AMBIGUOUS_SEPARATOR, message);
             return Err(error.with_context("path", path_string(path)));
         }
     }
@@ -163,13 +164,13 @@ fn csv_error(path: &Path, error: csv::Error) -> NativeError {
     let message = error.to_string();
     match error.into_kind() {
         csv::ErrorKind::Io(error) => csv_read_error(path, error),
-        _ => fs_error("failed", ErrorCode::SysError, "reading", path, &message),
+        _ => fs_error(kinds::FS_FAILED, ErrorCode::SysError, "reading", path, &message),
     }
 }
 
 fn malformed_line(path: &Path, line_number: INT, message: &str) -> NativeError {
     let message = format!("{message}: in line {line_number} of {}", path.display());
-    NativeError::arango("json.malformed", ErrorCode::MalformedJson, message)
+    NativeError::arango(kinds::JSON_MALFORMED, ErrorCode::MalformedJson, message)
         .with_context("path", path.to_string_lossy().into_owned())
         .with_context("line", line_number)
 }

@@ -15,12 +15,13 @@ use nix::errno::Errno;
 use super::files::{StagedFile, is_named_pipe, run_until_deadline, write_to_pipe};
 use super::paths::parse_mode;
 use super::{CHUNK_BYTES, io_error, resolve, resolve_no_follow};
+use crate::kinds;
 
 /// Resolves a path, which must not be empty.
 fn resolve_non_empty(run: &Run, path: &str) -> Result<PermittedPath> {
     if path.is_empty() {
         return Err(NativeError::without_number(
-            "argument.type",
+            kinds::ARGUMENT_TYPE,
             ErrorName::TypeError,
             "the path is empty",
         ));

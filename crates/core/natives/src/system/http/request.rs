@@ -23,6 +23,7 @@ use crate::connection_settings::{self, settings_error};
 use agencysh_runtime::run_target::TargetAccess;
 use crate::system::http::response::{lossy_string, response_map};
 use crate::system::http::transport::TransportError;
+use crate::kinds;
 
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
@@ -275,7 +276,7 @@ fn tls_options(given: &ConnectionSettings, options: &CallOptions) -> Result<TlsO
 }
 
 fn bad_url(url: &str, reason: &str) -> NativeError {
-    NativeError::without_number("http.bad_url", ErrorName::SyntaxError, format!("'{url}' {reason}"))
+    NativeError::without_number(kinds::HTTP_BAD_URL, ErrorName::SyntaxError, format!("'{url}' {reason}"))
         .with_context("url", url.to_owned())
 }
 

@@ -22,6 +22,7 @@ use crate::system::env::EnvironmentVariables;
 use super::pipes::{MAX_PIPE_CAPACITY, OutputPipe, read_available};
 use super::script::StartedScript;
 use super::{child_status_map, send_signal};
+use crate::kinds;
 
 /// The reason given when a monitored child's exit expires the script's deadline. ` - ` and the pid are appended.
 const MONITOR_REASON: &str = "a monitored process has ended";
@@ -301,7 +302,7 @@ impl Children {
             let thread = std::thread::Builder::new().name("agencysh-children".to_owned());
             *watcher = Some(thread.spawn(move || shared.watch()).map_err(|error| {
                 let message = format!("cannot start a thread that waits for processes: {error}");
-                NativeError::internal("process.no_thread", message)
+                NativeError::internal(kinds::PROCESS_NO_THREAD, message)
             })?);
         }
         Ok(())

@@ -34,6 +34,8 @@ use serde::Serialize;
 
 use agencysh_runtime::prelude::*;
 
+use crate::kinds;
+
 pub(crate) use children::end_children;
 pub use children::inherit_processes;
 pub use script::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_scripts};
@@ -41,7 +43,7 @@ pub use script::{ChildShell, EndedScripts, ParentTarget, ScriptOwner, end_script
 /// Error for a process that is not a child of this run.
 fn unknown_process(pid: INT) -> NativeError {
     let message = format!("this run has not started a process {pid}");
-    NativeError::arango("process.unknown", ErrorCode::ArangoDataSourceNotFound, message).with_context("pid", pid)
+    NativeError::arango(kinds::PROCESS_UNKNOWN, ErrorCode::ArangoDataSourceNotFound, message).with_context("pid", pid)
 }
 
 /// Returns a function for `map_err` that adds the pid to the context of an error.

@@ -9,6 +9,7 @@ use agencysh_runtime::prelude::*;
 use nix::poll::{PollFd, PollFlags};
 
 use super::{Children, with_pid};
+use crate::kinds;
 
 /// As in arangosh's `readPipe`.
 const DEFAULT_READ_BYTES: INT = 1023;
@@ -106,7 +107,7 @@ fn poll_pipe(pipe: &impl AsFd, events: PollFlags) {
 
 fn no_pipe(pid: INT) -> NativeError {
     let message = format!("there is no such pipe of a process {pid} that this run has started");
-    NativeError::arango("process.no_pipe", ErrorCode::ArangoDataSourceNotFound, message).with_context("pid", pid)
+    NativeError::arango(kinds::PROCESS_NO_PIPE, ErrorCode::ArangoDataSourceNotFound, message).with_context("pid", pid)
 }
 
 /// Writes what fits into a non-blocking pipe and returns the number of bytes; `None` without a reader.

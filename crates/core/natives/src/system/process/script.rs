@@ -21,6 +21,7 @@ use super::spawn::SpawnRequest;
 use super::{Child, ChildState, Children, Communication, unknown_process};
 use crate::cluster_error;
 use crate::test_registry::TestRegistry;
+use crate::kinds;
 
 /// A longer error of a child is cut off.
 const MAX_ERROR_BYTES: usize = 4096;
@@ -159,7 +160,7 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
             path.display()
         );
         return Err(NativeError::arango(
-            "process.not_found",
+            kinds::PROCESS_NOT_FOUND,
             ErrorCode::FileNotFound,
             message,
         ));
@@ -172,7 +173,7 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
         agencysh_client::unsupported::add(&run.control, entry);
         let message = "another process cannot reach simulated servers: use embedded servers or processes";
         return Err(NativeError::arango(
-            "process.simulated",
+            kinds::PROCESS_SIMULATED,
             ErrorCode::NotImplemented,
             message,
         ));
@@ -272,7 +273,7 @@ pub(super) fn register(run: &Run, pid: INT, file: &str, target: &TargetFile) {
 fn take_failure(child: &mut Child) -> Option<NativeError> {
     let script = child.script.as_ref()?;
     let name = &script.name;
-    let failed = |how: &str| NativeError::plain("process.script_failed", format!("{name} {how}"));
+    let failed = |how: &str| NativeError::plain(kinds::PROCESS_SCRIPT_FAILED, format!("{name} {how}"));
     let error = match child.state {
         ChildState::Running | ChildState::Stopped | ChildState::Exited(0) => return None,
         ChildState::Exited(code) => {
@@ -303,7 +304,7 @@ pub(super) fn wait(run: &Run, pid: INT, timeout: Option<Duration>) -> Result<()>
     if children.with_child(pid, |child| child.state.has_ended()) != Some(true) {
         run.control.check()?;
         let message = format!("{name} is still running after the timeout");
-        return Err(NativeError::plain("process.timeout", message).with_context("pid", pid));
+        return Err(NativeError::plain(kinds::PROCESS_TIMEOUT, message).with_context("pid", pid));
     }
     children.with_child(pid, take_failure).flatten().map_or(Ok(()), Err)
 }

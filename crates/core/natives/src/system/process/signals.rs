@@ -15,6 +15,7 @@ use nix::unistd::Pid;
 use super::{Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid};
 use crate::activity::{Activity, ClusterChange};
 use crate::with_errno;
+use crate::kinds;
 
 const SIGNAL_NUMBERS: std::ops::RangeInclusive<INT> = 1..=64;
 /// The first real-time signal; these have no names of their own.
@@ -27,7 +28,7 @@ const FIRST_REAL_TIME: INT = 34;
 pub(super) fn parse_pid(pid: INT) -> Result<Option<Pid>> {
     if pid <= 0 {
         let message = format!("{pid} refers to a process group, not a single process");
-        return Err(NativeError::arango("process.group", ErrorCode::Forbidden, message).with_context("pid", pid));
+        return Err(NativeError::arango(kinds::PROCESS_GROUP, ErrorCode::Forbidden, message).with_context("pid", pid));
     }
     Ok(i32::try_from(pid).ok().map(Pid::from_raw))
 }
@@ -81,7 +82,7 @@ pub(super) fn send_signal(pid: Pid, signal: Option<Signal>) -> Result<bool> {
 }
 
 pub(super) fn forbidden_error(pid: INT, message: &str, error: io::Error) -> NativeError {
-    let native = NativeError::arango("process.forbidden", ErrorCode::Forbidden, format!("{message}: {error}"));
+    let native = NativeError::arango(kinds::PROCESS_FORBIDDEN, ErrorCode::Forbidden, format!("{message}: {error}"));
     with_errno(native.with_context("pid", pid), &error)
 }
 

@@ -21,6 +21,7 @@ use nix::sys::signal::SigSet;
 use nix::unistd::Pid;
 
 use crate::with_errno;
+use crate::kinds;
 
 /// Maximum number of retries while the executable is still open for writing.
 const MAX_BUSY_RETRIES: u32 = 20;
@@ -240,9 +241,9 @@ fn spawn_error(message: &str, path: String, error: &io::Error) -> NativeError {
     let message = format!("{message}: {error}");
     let native = match error.kind() {
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
-            NativeError::arango("process.not_found", ErrorCode::FileNotFound, message)
+            NativeError::arango(kinds::PROCESS_NOT_FOUND, ErrorCode::FileNotFound, message)
         }
-        _ => NativeError::plain("process.not_started", message),
+        _ => NativeError::plain(kinds::PROCESS_NOT_STARTED, message),
     };
     with_errno(native.with_context("path", path), error)
 }

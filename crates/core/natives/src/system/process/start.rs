@@ -19,6 +19,7 @@ use crate::system::env::child_environment;
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
 use crate::test_registry::TestRegistry;
+use crate::kinds;
 
 /// The time that `arangod --version` may take.
 const VERSION_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
@@ -322,7 +323,7 @@ fn set_non_blocking<T: AsFd>(pipe: T) -> Result<T> {
 
 fn pipe_error(error: io::Error) -> NativeError {
     let message = format!("cannot create a pipe: {error}");
-    NativeError::arango("process.no_stream", ErrorCode::SysError, message)
+    NativeError::arango(kinds::PROCESS_NO_STREAM, ErrorCode::SysError, message)
 }
 
 #[natives("process")]
@@ -518,7 +519,7 @@ pub(crate) mod natives {
         let input = None;
         let capture = true;
         let result = match run_to_end(run, request, &stdio, input, capture, Some(VERSION_TIMEOUT)) {
-            Err(error) if error.kind() == "process.not_found" => return Ok(Dynamic::UNIT),
+            Err(error) if error.kind() == kinds::PROCESS_NOT_FOUND => return Ok(Dynamic::UNIT),
             result => result?,
         };
 

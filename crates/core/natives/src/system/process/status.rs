@@ -11,6 +11,7 @@ use nix::poll::{PollFd, PollFlags};
 use super::pipes::{MAX_PIPE_CAPACITY, read_available};
 use super::start::StdioPipes;
 use super::{ChildState, Children, write_available};
+use crate::kinds;
 
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
@@ -181,7 +182,7 @@ fn capture(pipe: &mut Option<PipeReader>, captured: &mut Option<Vec<u8>>) -> Res
         let max = MAX_OUTPUT_BYTES >> 20;
         let message = format!("the process writes more than {max} MiB; redirect its output to a file");
         return Err(NativeError::arango(
-            "process.too_much_output",
+            kinds::PROCESS_TOO_MUCH_OUTPUT,
             ErrorCode::OutOfMemory,
             message,
         ));

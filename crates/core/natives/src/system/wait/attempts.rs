@@ -19,6 +19,7 @@ use agencysh_runtime::{masked, missing_key};
 use crate::errors::caught::CaughtError;
 use crate::errors::comparison::describe;
 use crate::test_registry::{InterruptedWait, TestRegistry};
+use crate::kinds;
 
 /// How many levels of a captured array or map are searched for a key, and how many elements on each. Keys come from
 /// settings, and large data must not slow down every attempt.
@@ -31,8 +32,6 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 /// If the timeout cuts an attempt off sooner than this, the attempt's error says nothing about the servers.
 const MIN_CONCLUSIVE_ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
-/// The kind of the error for a write whose basis another client has changed. The change is then decided again.
-pub(crate) const CONFLICT_KIND: &str = "agency.conflict";
 
 /// The result of an attempt that has not failed.
 pub(crate) enum WaitAttempt<T> {
@@ -80,7 +79,7 @@ pub(crate) fn condition<T>(
         Ok(outcome) => return Ok(outcome),
         Err(error) => CaughtError::catch(error)?,
     };
-    if error.kind() == missing_key::KIND || missing_key::is_member_of_unit(&error.message()) {
+    if error.kind() == kinds::SCRIPT_UNKNOWN_KEY || missing_key::is_member_of_unit(&error.message()) {
         Ok(WaitAttempt::MissingKey(error))
     } else {
         Err(error.into())
@@ -134,7 +133,7 @@ pub(crate) fn without_values(error: NativeError, kinds: &[String]) -> NativeErro
         Err(uncatchable) => return uncatchable,
     };
     let kind = error.kind();
-    let has_values = kind.starts_with("assert.") || (kind == "script.thrown" && kinds.contains(&kind));
+    let has_values = kind.starts_with("assert.") || (kind == kinds::SCRIPT_THROWN && kinds.contains(&kind));
     if !has_values {
         return error.into();
     }
@@ -166,7 +165,7 @@ impl WaitObstacle {
     }
 
     fn is_conflict(&self) -> bool {
-        matches!(self, Self::Error(error) if error.kind() == CONFLICT_KIND)
+        matches!(self, Self::Error(error) if error.kind() == kinds::AGENCY_CONFLICT)
     }
 
     fn reason(&self) -> Dynamic {
@@ -291,7 +290,7 @@ impl Wait {
         {
             let error = CaughtError::catch(error)?;
             let message = format!("{}; in the attempt before, {}", error.message(), conflict.text());
-            let is_cut_off = error.kind() == "agency.unknown_outcome";
+            let is_cut_off = error.kind() == kinds::AGENCY_UNKNOWN_OUTCOME;
             return Err(if is_cut_off {
                 error.to_native().with_message(message)
             } else {

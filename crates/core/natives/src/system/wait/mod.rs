@@ -12,7 +12,7 @@ use agencysh_runtime::run_target::current_client;
 
 use crate::LIBRARY;
 
-pub(crate) use attempts::{Attempts, CONFLICT_KIND, Wait, WaitAttempt, condition, is_over, without_values};
+pub(crate) use attempts::{Attempts, Wait, WaitAttempt, condition, is_over, without_values};
 
 /// Returns `policy` with the changes in a map, whose keys are the options of `wait::set_backoff`.
 ///

@@ -4,8 +4,9 @@ use agencysh_runtime::NativeContext;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::script::ScriptError;
 
-use super::SKIPPED_KIND;
 use agencysh_runtime::run_target::Clusters;
+
+use crate::kinds;
 
 /// Starts to observe the code that the runner calls next.
 pub fn begin(run: &NativeContext) {
@@ -19,7 +20,7 @@ pub fn precedes_unsupported(run: &NativeContext, error: &ScriptError) -> bool {
     let came_first = error
         .id
         .is_some_and(|id| run.extension::<Failures>().precedes_unsupported(id));
-    error.kind != SKIPPED_KIND && (came_first || unsupported_so_far(run).is_empty())
+    error.kind != kinds::TEST_SKIPPED && (came_first || unsupported_so_far(run).is_empty())
 }
 
 /// The unsupported features that the runner has not taken yet. They remain for it to take.

@@ -28,10 +28,10 @@ use crate::errors::natives::normalize;
 use crate::system::http::DEFAULT_TIMEOUT;
 use agencysh_runtime::script::file_kind::{FileKind, follow_forwarder};
 
+use crate::kinds;
+
 pub use crate::test_registry::{InterruptedWait, LoadPhase, SuiteCounts, TestRegistry, TestServices, TestSuite};
 
-/// Error kind that marks a test as skipped.
-pub const SKIPPED_KIND: &str = "test.skipped";
 
 /// Records an error as a failure of the running test; outside tests it is raised.
 pub(super) fn record_failure(ctx: &Call, error: Dynamic) -> EngineResult<()> {
@@ -60,7 +60,7 @@ fn is_test_function(name: &str) -> bool {
 }
 
 fn invalid_suite(message: &str) -> NativeError {
-    NativeError::without_number("argument.invalid", ErrorName::TypeError, message)
+    NativeError::without_number(kinds::ARGUMENT_INVALID, ErrorName::TypeError, message)
 }
 
 /// Parses `[name, function]`.
@@ -170,7 +170,7 @@ pub(crate) mod natives {
     /// }
     /// ```
     fn skip(reason: &str) -> Result<()> {
-        Err(NativeError::plain(SKIPPED_KIND, reason))
+        Err(NativeError::plain(kinds::TEST_SKIPPED, reason))
     }
 
     /// Skips the running test unless the cluster of the run has a feature; outside of functions, it skips the file.
@@ -329,7 +329,7 @@ pub(crate) mod natives {
         suite.caller = Some(CallState::of(ctx));
 
         let counts = run.extension::<TestRegistry>().await_suite(suite)?;
-        let counts = counts.ok_or_else(|| abort(ctx, "test.ended", "the test runner has ended the file"))?;
+        let counts = counts.ok_or_else(|| abort(ctx, kinds::TEST_ENDED, "the test runner has ended the file"))?;
         Ok(map_of([
             ("passed", counts.passed.into()),
             ("failed", counts.failed.into()),

@@ -4,6 +4,8 @@ use std::sync::Mutex;
 
 use agencysh_runtime::prelude::*;
 
+use crate::kinds;
+
 /// The calls of `test::defer` and `test::expect_failure` in one attempt of a test.
 #[derive(Debug, Default)]
 pub struct TestRequests {
@@ -41,6 +43,6 @@ pub(super) fn change(run: &Run, function: &str, change: impl FnOnce(&mut TestReq
     let changed = lock(&open.0).as_mut().map(change);
     changed.ok_or_else(|| {
         let message = format!("{function} works only in a test or its set_up, under the test runner");
-        NativeError::plain("test.not_running", message)
+        NativeError::plain(kinds::TEST_NOT_RUNNING, message)
     })
 }

@@ -17,9 +17,10 @@ use agencysh_runtime::source::Sources;
 use rhai::EvalAltResult;
 
 use super::sequence::{self, Suite, TestStep};
-use super::{SKIPPED_KIND, TestRegistry, TestSuite};
+use super::{TestRegistry, TestSuite};
 use crate::NativeContext;
 use crate::errors::error_map;
+use crate::kinds;
 
 /// A value that a test or hook has thrown.
 #[derive(Clone)]
@@ -105,7 +106,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
     /// Records one failure for the run, which names all tests and hooks that have failed.
     fn record_failure(&self) {
         let message = format!("a suite has failed in {}", self.failed.join(", "));
-        let error = NativeError::plain("test.suite_failed", message).to_map();
+        let error = NativeError::plain(kinds::TEST_SUITE_FAILED, message).to_map();
         // The call itself is in jsunity.
         let line = self.run.extension::<CurrentLine>().get();
         let failures = self.run.extension::<Failures>();
@@ -152,7 +153,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         }
 
         pause_at_failure(self.run, || {
-            self.explain(&error).filter(|error| error.kind != SKIPPED_KIND)
+            self.explain(&error).filter(|error| error.kind != kinds::TEST_SKIPPED)
         });
 
         let error = match error.unwrap_inner() {
@@ -176,7 +177,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
 
     /// Returns the report of an error, and lets the run go on if the error has aborted it.
     fn recover_and_describe(&self, error: &EvalAltResult) -> String {
-        let explained = match self.run.extension::<ExitRequest>().recover("port.unsupported") {
+        let explained = match self.run.extension::<ExitRequest>().recover(kinds::PORT_UNSUPPORTED) {
             Some(abort) => Some(self.run.extension::<Sources>().with_original_locations(abort)),
             None => self.explain(error),
         };
@@ -325,7 +326,7 @@ impl Suite for ScriptSuite<'_, '_> {
 /// Returns the reason if the function called `test::skip`. In `tear_down` it is too late to skip, so that fails.
 fn skip_reason(thrown: &PhaseFailure) -> Option<Dynamic> {
     let mut error = error_map(thrown.error.clone());
-    let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == SKIPPED_KIND);
+    let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == kinds::TEST_SKIPPED);
     if !is_skip || thrown.phase == "tear_down" {
         return None;
     }

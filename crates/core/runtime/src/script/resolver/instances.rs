@@ -12,6 +12,7 @@ use super::{ModuleSource, Resolver};
 use crate::language::{Language, Original};
 use crate::script::paths::has_extension;
 use crate::{NativeError, lock};
+use crate::kinds;
 
 /// The files that have been asked for since the last script began.
 #[derive(Default)]
@@ -90,5 +91,5 @@ fn two_versions(used: &ModuleSource, wanted: &ModuleSource) -> NativeError {
          remove the JavaScript, or port it again",
         used.name, wanted.name
     );
-    NativeError::plain("import.two_versions", message)
+    NativeError::plain(kinds::IMPORT_TWO_VERSIONS, message)
 }

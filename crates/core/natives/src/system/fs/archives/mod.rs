@@ -7,6 +7,7 @@ use agencysh_runtime::prelude::*;
 use zip::result::ZipError;
 
 use crate::system::fs::{fs_error, io_error, is_stop};
+use crate::kinds;
 
 pub(crate) mod pack;
 pub(crate) mod unpack;
@@ -20,11 +21,11 @@ fn zip_error(action: &str, path: &Path, error: ZipError) -> NativeError {
 }
 
 fn bad_archive(action: &str, path: &Path, message: &str) -> NativeError {
-    fs_error("bad_archive", ErrorCode::Internal, action, path, message)
+    fs_error(kinds::FS_BAD_ARCHIVE, ErrorCode::Internal, action, path, message)
 }
 
 fn wrong_password(action: &str, path: &Path, message: &str) -> NativeError {
-    fs_error("wrong_password", ErrorCode::Internal, action, path, message)
+    fs_error(kinds::FS_WRONG_PASSWORD, ErrorCode::Internal, action, path, message)
 }
 
 /// Converts an error from reading an archive. An error without an OS error number comes from the decoder.

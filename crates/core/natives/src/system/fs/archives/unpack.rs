@@ -13,6 +13,7 @@ use zip::ZipArchive;
 use super::{bad_archive, bad_content, wrong_password, zip_error};
 use crate::system::fs::files::{DeadlineReader, StagedFile, open_non_blocking};
 use crate::system::fs::{BUFFER_BYTES, cannot_write, exists, fs_error, io_error, not_a_file, paths, resolve};
+use crate::kinds;
 
 const UNPACKING: &str = "unpacking";
 
@@ -86,7 +87,7 @@ fn members(run: &Run, archive: &mut ArchiveReader<'_>, source: &Path, flatten: b
 /// The error for a member that could lead out of the target directory.
 fn rejected(source: &Path, name: &str, reason: &str) -> NativeError {
     let message = format!("'{name}' in it {reason}");
-    fs_error("outside_base", ErrorCode::BadParameter, UNPACKING, source, &message)
+    fs_error(kinds::FS_OUTSIDE_BASE, ErrorCode::BadParameter, UNPACKING, source, &message)
         .with_context("member", name.to_owned())
 }
 
@@ -115,7 +116,7 @@ fn check_free_space(members: &[ArchiveMember], target: &Path) -> Result<()> {
     if required > free && disk.blocks() > 0 {
         let message = format!("{required} bytes are required, but only {free} are free");
         return Err(fs_error(
-            "no_space",
+            kinds::FS_NO_SPACE,
             ErrorCode::CannotWriteFile,
             UNPACKING,
             target,
@@ -153,7 +154,7 @@ fn create_directories(run: &Run, target: &Path, member: &ArchiveMember) -> Resul
 
 fn symlink_error(path: &Path) -> NativeError {
     let message = "the path contains a symbolic link, which may point outside of the directory";
-    fs_error("outside_base", ErrorCode::BadParameter, UNPACKING, path, message)
+    fs_error(kinds::FS_OUTSIDE_BASE, ErrorCode::BadParameter, UNPACKING, path, message)
 }
 
 /// Writes one member to `path`. The file appears only once it is complete and has the size that the archive states.

@@ -1,0 +1,36 @@
+//! The kinds of errors of this crate, with their exit codes, and those of the crates below it.
+
+pub use agencysh_dump::kinds::*;
+
+agencysh_os::error_kinds! {
+    CLUSTER_CERTIFICATES = "cluster.certificates" => Failed,
+    CLUSTER_COPY_OF_RUNNING = "cluster.copy_of_running" => Failed,
+    CLUSTER_ENDED_AT_START = "cluster.ended_at_start" => Failed,
+    CLUSTER_FILE = "cluster.file" => Failed,
+    CLUSTER_HARNESS_FAILED = "cluster.harness_failed" => Failed,
+    CLUSTER_IN_USE = "cluster.in_use" => Failed,
+    CLUSTER_INTERRUPTED = "cluster.interrupted" => Failed,
+    CLUSTER_NO_FOLDER = "cluster.no_folder" => Failed,
+    CLUSTER_NO_THREAD = "cluster.no_thread" => Failed,
+    CLUSTER_NO_TOPOLOGY = "cluster.no_topology" => Failed,
+    CLUSTER_NOBODY_THERE = "cluster.nobody_there" => Failed,
+    CLUSTER_NOT_EMPTY = "cluster.not_empty" => Failed,
+    CLUSTER_NOT_ENDED = "cluster.not_ended" => Failed,
+    CLUSTER_NOT_OURS = "cluster.not_ours" => Failed,
+    CLUSTER_NOT_READY = "cluster.not_ready" => Failed,
+    CLUSTER_NOT_TAKEN = "cluster.not_taken" => Failed,
+    CLUSTER_OTHER_AGENTS = "cluster.other_agents" => Failed,
+    CLUSTER_OTHER_TLS = "cluster.other_tls" => Failed,
+    CLUSTER_PORT = "cluster.port" => Failed,
+    CLUSTER_PORT_TAKEN = "cluster.port_taken" => Failed,
+    CLUSTER_REFUSED = "cluster.refused" => Failed,
+    CLUSTER_START = "cluster.start" => Failed,
+    CLUSTER_TOPOLOGY = "cluster.topology" => Failed,
+    CLUSTER_TOPOLOGY_IN_USE = "cluster.topology_in_use" => Failed,
+    CLUSTER_UNKNOWN_SERVER = "cluster.unknown_server" => Failed,
+    CLUSTER_UNSUPPORTED = "cluster.unsupported" => Failed,
+    CLUSTER_WRONG_STATE = "cluster.wrong_state" => Failed,
+    PERMISSION_AGENCY_WRITES = "permission.agency_writes" => Failed,
+    USAGE_AGENCY_SIZE = "usage.agency_size" => Usage,
+    USAGE_OPTIONS = "usage.options" => Usage,
+}
