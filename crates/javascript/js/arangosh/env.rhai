@@ -7,6 +7,7 @@
 //! assert::equal(variables.RETRIES, "3");
 //! ```
 
+import "<stdlib>/arangosh/support/environment" as environment;
 import "<stdlib>/arangosh/support/servers" as servers;
 
 /// Returns the default of a variable. Reading `INSTANCEINFO` starts the cluster of the run in order to describe it.
@@ -30,4 +31,7 @@ fn member(name) {
 /// Returns what is stored when a script assigns a value: the environment has only strings.
 ///
 /// `env::assigned(name: string, value: any) -> string`
-fn assigned(name, value) { js::text(value) }
+fn assigned(name, value) {
+    environment::record_assignment(name);
+    js::text(value)
+}

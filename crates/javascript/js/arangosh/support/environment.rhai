@@ -10,6 +10,19 @@
 
 const VARIABLES = cell::create(());
 
+// The keys are the names that the script has assigned to since the last `apply`.
+const ASSIGNED = cell::create(#{});
+
+/// Records an assignment. It counts even if the value stays the same, since a child may not inherit that.
+///
+/// `environment::record_assignment(name: string) -> ()`
+fn record_assignment(name) {
+    let assigned = global::ASSIGNED;
+    if global::VARIABLES.get() != () {
+        assigned.modify(|| { this[name] = true; });
+    }
+}
+
 /// Returns the environment variables, always the same object.
 ///
 /// `environment::variables() -> Object`
@@ -27,6 +40,8 @@ fn variables() {
 fn apply() {
     let variables = variables();
     let names = js::keys(variables);
+    let assigned = global::ASSIGNED.get();
+    global::ASSIGNED.set(#{});
 
     for name in env::all().keys() {
         if !js::includes(names, name) {
@@ -37,7 +52,7 @@ fn apply() {
     for name in names {
         // Once a variable is set, it hides what the embedding program does to its own environment.
         let value = js::text(variables[name]);
-        if env::get(name) != value {
+        if env::get(name) != value || name in assigned {
             env::set(name, value);
         }
     }
