@@ -68,10 +68,10 @@ impl InterruptHandle {
     /// Why the current run has to end now, if it has to. A cleanup in any of its tasks puts that off.
     #[cfg(feature = "cli")]
     pub(crate) fn stop_reason(&self) -> Option<Stop> {
-        self.control
-            .check_run()
-            .err()
-            .filter(|_| !self.control.is_task_cleaning_up())
+        if self.control.is_task_cleaning_up() {
+            return None;
+        }
+        self.control.check_run().err()
     }
 }
 

@@ -93,7 +93,7 @@ pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, Leni
     parse_with(text, RepeatedKeys::KeepLast, cancel)
 }
 
-/// What becomes of an object that has a key twice.
+/// How the parser treats duplicate keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RepeatedKeys {
     /// The last value wins.

@@ -12,9 +12,9 @@ use agencysh_store::{Object, Store, Value, absolute_path, overlap};
 use super::reading::{WITH_HIDDEN_KEYS, note_if_secret};
 use super::{During, to_int, within_timeout};
 use crate::errors::caught::CaughtError;
-use crate::system::wait::without_values;
 use crate::errors::unused_function;
 use crate::kinds;
+use crate::system::wait::without_values;
 
 /// A predicate that has to hold for the values that match an absolute pattern.
 struct Invariant<'a> {
@@ -33,7 +33,7 @@ struct Invariant<'a> {
 #[derive(Clone, Copy)]
 struct Moment<'a> {
     index: u64,
-    /// What has led to it, unless it is the state at the start.
+    /// The transaction of that entry; `None` for the state at the start.
     transaction: Option<&'a Value>,
 }
 

@@ -65,7 +65,7 @@ pub(crate) fn child_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment = own_environment(run);
     for name in TARGET_VARIABLES {
         let is_inherited = !lock(&variables.changes).contains_key(name);
-        let Some(value) = environment.get_mut(OsStr::new(name)).filter(|_| is_inherited) else {
+        let (Some(value), true) = (environment.get_mut(OsStr::new(name)), is_inherited) else {
             continue;
         };
 

@@ -11,12 +11,12 @@ use agencysh_store::json::MAX_EXACT_INTEGER;
 use agencysh_store::vpack::{self, Document};
 use serde_json::Value;
 
+use super::data_server;
 use super::error::{to_script_error, to_write_error};
 use super::origin::Origin;
-use super::data_server;
 use crate::LIBRARY;
-use crate::system::http::{HTTP_METHODS, percent_encoded};
 use crate::kinds;
+use crate::system::http::{HTTP_METHODS, percent_encoded};
 
 const MAX_KEY_BYTES: usize = 254;
 
@@ -39,7 +39,7 @@ impl Recipient {
     }
 }
 
-/// What the caller knows about the effect of a request.
+/// Whether the caller has declared a request to be a write.
 #[derive(Clone, Copy, PartialEq)]
 enum Effect {
     /// It changes data, so its outcome is unknown if the response is lost.
@@ -462,7 +462,8 @@ pub mod natives {
         let (name, key) = id.split_once('/').unwrap_or((collection, &id));
 
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte);
-        let bad_request = |code: ErrorCode| NativeError::arango(kinds::ARANGO_ERROR, code, code.message()).with_code(400);
+        let bad_request =
+            |code: ErrorCode| NativeError::arango(kinds::ARANGO_ERROR, code, code.message()).with_code(400);
         if key.is_empty() || key.len() > MAX_KEY_BYTES || !key.bytes().all(is_allowed) {
             return Err(bad_request(ErrorCode::ArangoDocumentHandleBad));
         }
