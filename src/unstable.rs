@@ -25,8 +25,9 @@ pub use {
 };
 
 pub use crate::host::{
-    Frontend, Target, attach_arguments, call_function, call_in_module, cluster_of_scripts, eval_with, import_module, kinds,
-    on_caller_stack, rebind_handle, script_error, set_variable, share_cluster, spare_builder, target_choice, variable,
+    Frontend, Target, attach_arguments, call_function, call_in_module, cluster_of_scripts, eval_with, import_module,
+    kinds, on_caller_stack, rebind_handle, script_error, set_variable, share_cluster, spare_builder, target_choice,
+    variable,
 };
 pub use crate::parts::CATALOGUE;
 pub use crate::parts::constructors::launch_cluster;

@@ -8,8 +8,8 @@ use std::time::Duration;
 use agencysh_cluster::{Action, Fault, Role, ServerControl, State};
 use serde_json::Value;
 
-use crate::{AgencyClient, HostError, RunningServers};
 use crate::host::kinds;
+use crate::{AgencyClient, HostError, RunningServers};
 
 /// The backend and the servers of a cluster to start.
 #[derive(Debug, Clone)]

@@ -10,13 +10,13 @@ use crate::console::args::options;
 use crate::console::run::{after_run, read_file, reject_test_file, report_result, run_file};
 use crate::console::watch::FileWatch;
 use crate::console::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt};
+use crate::host::kinds;
 use crate::host::target_choice::Servers;
 use crate::host::{Script, ScriptKind, Target};
 use crate::parts::CATALOGUE;
 use crate::parts::javascript::script_path;
 use crate::parts::testing::commands::script_hosts::file_builder;
 use crate::parts::testing::project::ProjectSettings;
-use crate::host::kinds;
 
 /// Runs a script file, and runs it again whenever it or one of its modules changes, until Ctrl-C. Servers that it has
 /// started are reused as long as all of them are running.
@@ -40,10 +40,7 @@ pub(crate) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
 fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
     let scripts = [file.to_owned()];
     let watch = FileWatch::new(&scripts);
-    let starts_servers = matches!(
-        options.connection.choice()?.servers,
-        Servers::Started(_)
-    );
+    let starts_servers = matches!(options.connection.choice()?.servers, Servers::Started(_));
 
     // The topology file may name another cluster later.
     let running = if starts_servers {

@@ -1,8 +1,8 @@
 //! Runs a command that works on an agency, and reports its errors. The commands for keys and the operator's share this.
 
 use crate::console::{CommandResult, ExitCode, GlobalOptions, Reporter};
-use crate::host::{Host, HostError, ScriptError};
 use crate::host::kinds;
+use crate::host::{Host, HostError, ScriptError};
 
 /// Runs a command against the agency that the command line selects, and reports any error.
 pub(crate) fn run_in_host(

@@ -3,8 +3,8 @@
 use agencysh_control::Stop;
 use agencysh_os::ErrorExit;
 
-use crate::host::{HostError, ScriptError, ScriptOutcome};
 use crate::host::kinds;
+use crate::host::{HostError, ScriptError, ScriptOutcome};
 
 /// Exit code of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -113,7 +113,9 @@ impl ExitCode {
                 (401, _) => Some(Self::UNAUTHORIZED),
                 // A server is starting, or a proxy has no server behind it. Other numbers concern one operation.
                 (502..=504, 502..=504) => Some(Self::UNREACHABLE),
-                (502..=504, _) if matches!(kind, kinds::ARANGO_REFUSED | kinds::ARANGO_BAD_RESPONSE) => Some(Self::UNREACHABLE),
+                (502..=504, _) if matches!(kind, kinds::ARANGO_REFUSED | kinds::ARANGO_BAD_RESPONSE) => {
+                    Some(Self::UNREACHABLE)
+                }
                 _ => None,
             },
         }

@@ -16,8 +16,8 @@ use agencysh_runtime::script::read_script_lossy_from;
 use crate::console::args::options;
 use crate::console::output::{self, final_error};
 use crate::console::{CommandResult, ExitCode, GlobalOptions, interrupt, parent, used_seed};
-use crate::host::{Host, HostError, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, read_script_from};
 use crate::host::kinds;
+use crate::host::{Host, HostError, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, read_script_from};
 
 pub(crate) const STDIN: &str = "<stdin>";
 

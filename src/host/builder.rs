@@ -7,13 +7,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_control::{Backoff, RunControl, RunLock, Waits};
-use agencysh_runtime::run_target::{Clusters, RunTarget};
 use agencysh_natives::errors::explain::InstalledAdviser;
 use agencysh_natives::system::env::{EnvironmentVariables, HostOptions};
 use agencysh_natives::system::fs::TempDirectory;
 use agencysh_natives::system::log::{LogFunction, LogLevels, LogRecord, LogSink};
 use agencysh_natives::{ChildShell, NativeContext, NativeContextBuilder, Permissions};
 use agencysh_os::{OwnerProcess, lock};
+use agencysh_runtime::run_target::{Clusters, RunTarget};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::{ImportHook, ModuleSearch};
@@ -67,7 +67,7 @@ pub struct HostBuilder {
     pub(super) javascript_working_dir: Option<PathBuf>,
     pub(super) on_import: Option<ImportHook>,
     pub(super) temp_dir: Option<PathBuf>,
-    pub(super) options: serde_json::Map<String, serde_json::Value>,
+    pub(crate) options: serde_json::Map<String, serde_json::Value>,
     pub(super) arguments: Vec<String>,
     pub(crate) modules: Vec<(String, Shared<Module>)>,
     pub(super) module_sources: HashMap<String, Arc<str>>,

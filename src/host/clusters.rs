@@ -12,12 +12,12 @@ use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 use agencysh_cluster::{Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_natives::connection_settings::{self, settings_error};
-use agencysh_runtime::run_target::TargetAccess;
-use agencysh_runtime::run_target::{ClusterLauncher, ClusterSource, FoundCluster};
 use agencysh_natives::{
     FinalSymlink, NativeContext, NativeError, NativeResult, Permission, cluster_error, with_causes,
 };
 use agencysh_runtime::log::{LogLevel, log};
+use agencysh_runtime::run_target::TargetAccess;
+use agencysh_runtime::run_target::{ClusterLauncher, ClusterSource, FoundCluster};
 use serde_json::{Map as JsonMap, Value};
 
 use crate::host::backends::{self, StartHook};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use agencysh_runtime::run_target::{Clusters, rules};
 use agencysh_natives::activity::Activity;
 use agencysh_natives::testing::test::TestRegistry;
 use agencysh_runtime::link::CurrentLine;
+use agencysh_runtime::run_target::{Clusters, rules};
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
 
 use super::script_stack::ScriptStack;

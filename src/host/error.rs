@@ -16,7 +16,6 @@ use serde_json::{Map, Value};
 
 use crate::host::kinds;
 
-
 /// The error of a script or of any call of this library, or a warning of a check.
 ///
 /// Its [kind](Self::kind) is stable, and is the one that scripts see. Passwords, tokens and keys are masked.

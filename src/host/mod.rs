@@ -59,10 +59,10 @@ use agencysh_control::{RunGuard, RunLock, Stop, WAIT_HOOK_INTERVAL, is_work_canc
 use agencysh_logging::credentials::EnteredCredentials;
 use agencysh_os::{OwnerProcess, lock};
 
-use agencysh_runtime::run_target::RunTarget;
 use agencysh_natives::{Invocation, NativeContext};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, log};
+use agencysh_runtime::run_target::RunTarget;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::debugger::Debugger;
 use agencysh_runtime::script::interpreter::Interpreter;

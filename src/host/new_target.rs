@@ -62,7 +62,10 @@ pub(super) fn hand_over(
 
     let objects = former.context.catalogue.objects();
     let globals = objects.all_globals(&former.context);
-    let dropped_globals: Vec<_> = globals.into_iter().filter(|(_, value)| !portable.admits(value)).collect();
+    let dropped_globals: Vec<_> = globals
+        .into_iter()
+        .filter(|(_, value)| !portable.admits(value))
+        .collect();
 
     new.start_run(None, new.timeout);
     let earlier = Arc::clone(&former.interpreter);

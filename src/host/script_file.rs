@@ -9,7 +9,6 @@ use agencysh_runtime::script::paths::is_javascript;
 use super::{Host, HostBuilder, HostError, Script, ScriptError};
 use crate::host::kinds;
 
-
 impl Host {
     /// Returns the script that runs for a file: the port if it is a forwarder, and otherwise the file itself.
     ///
@@ -26,7 +25,8 @@ impl Host {
             follow_forwarder(self.context.catalogue.language(), path).map_err(ScriptError::from)?;
         if classification.needs_runner {
             let message = format!("'{}' is a test file, and `run` does not run its tests", path.display());
-            let mut error = ScriptError::new(kinds::RUN_TEST_FILE, message).with_hint("pass it to the test runner instead");
+            let mut error =
+                ScriptError::new(kinds::RUN_TEST_FILE, message).with_hint("pass it to the test runner instead");
             error.prevented_start = true;
             return Err(error.into());
         }

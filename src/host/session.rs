@@ -11,10 +11,10 @@ use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};
 use agencysh_runtime::objects::Objects;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
+use agencysh_runtime::run_target::rules;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::ModuleSource;
-use agencysh_runtime::run_target::rules;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
@@ -202,8 +202,7 @@ impl ReplSession {
             // The alias may now lead to the other version of its module, such as a new port.
             let stem = |source: &ModuleSource| Path::new(&source.id).with_extension("");
             let is_dropped = source.is_ok_and(|source| dropped.iter().any(|other| stem(other) == stem(&source)));
-            if is_dropped && let Err(error) = self.load_module(module.clone())
-            {
+            if is_dropped && let Err(error) = self.load_module(module.clone()) {
                 result.error.get_or_insert(error);
             }
         }
@@ -369,11 +368,9 @@ impl ReplSession {
             whole.set_source(source_name);
 
             let Interpreter { engine, resolver, .. } = interpreter;
-            let inherited = modules
-                .iter()
-                .filter_map(|(alias, SessionImport { importer, path })| {
-                    Some((alias.into(), resolver.loaded_module(importer, path)?))
-                });
+            let inherited = modules.iter().filter_map(|(alias, SessionImport { importer, path })| {
+                Some((alias.into(), resolver.loaded_module(importer, path)?))
+            });
             let inherited = script_imports.into_iter().chain(inherited);
             let linked = resolver.linker.link_input(&whole, inherited.collect());
             let result = linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));

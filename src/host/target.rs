@@ -175,7 +175,9 @@ impl Target {
                 });
             }
             #[expect(clippy::disallowed_methods, reason = "the options are those of the host")]
-            Self::Launched(options) => settings.create_cluster(*options, settings.on_start.clone(), &context.control)?,
+            Self::Launched(options) => {
+                settings.create_cluster(*options, settings.on_start.clone(), &context.control)?
+            }
             Self::Shared(cluster) => {
                 let cluster = cluster.with_control(context.control.clone());
                 cluster.backend().add_host_log(settings.log_queue.clone());

@@ -100,12 +100,10 @@ impl TargetSetting {
 /// The kind of a run, on which its default depends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RunKind {
-    /// `agencysh FILE`, `run`, `eval`, `--javascript.execute` and the REPL.
+    /// `agencysh FILE`, `run`, `eval`, `--javascript.execute` and the REPL. Other commands refuse its default.
     Script,
     /// `agencysh test`.
     Test,
-    /// Any other command, such as `get` or `doctor`.
-    Command,
     /// A session of pytest.
     Pytest,
     /// A host in Rust, Python or C.
@@ -203,7 +201,6 @@ fn default_servers(kind: RunKind, empty_variable: Option<&TargetSetting>, defaul
     match kind {
         RunKind::Script | RunKind::Pytest => Servers::Started(BackendKind::Embedded),
         RunKind::Test => Servers::Started(BackendKind::Simulated),
-        // A command that needs servers then fails.
-        RunKind::Command | RunKind::Library => Servers::None,
+        RunKind::Library => Servers::None,
     }
 }

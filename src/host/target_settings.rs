@@ -8,8 +8,8 @@ use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
 use agencysh_client::http::{Routing, TlsOptions};
 use agencysh_cluster::Cluster;
 use agencysh_logging::queue::LogQueue;
-use agencysh_runtime::run_target::Clusters;
 use agencysh_natives::{NativeContextBuilder, Permissions};
+use agencysh_runtime::run_target::Clusters;
 
 use super::backends::{Emulator, StartHook};
 

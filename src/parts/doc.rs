@@ -379,7 +379,10 @@ mod tests {
 
         // The code that chooses the exit code is below the parts.
         let mut of_parts = KINDS_OF_PARTS.concat().into_iter();
-        assert_eq!(of_parts.find(|kind| kind.exit_code != agencysh_os::ErrorExit::Failed), None);
+        assert_eq!(
+            of_parts.find(|kind| kind.exit_code != agencysh_os::ErrorExit::Failed),
+            None
+        );
     }
 
     #[test]

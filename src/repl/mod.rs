@@ -184,7 +184,13 @@ impl<'a> TerminalRepl<'a> {
         Ok(Self {
             options,
             args,
-            runner: EntryRunner::new(options, Rc::clone(&session), probe, target, interrupt::on_ctrl_c_in_repl),
+            runner: EntryRunner::new(
+                options,
+                Rc::clone(&session),
+                probe,
+                target,
+                interrupt::on_ctrl_c_in_repl,
+            ),
             editor,
             history,
             prompt,

@@ -20,8 +20,8 @@ use super::{completion, pasted, tokens};
 use crate::console::args::connection::TargetSummary;
 use crate::console::language::{PromptLanguage, PromptSession, Refusal, TranslatedEntry};
 use crate::console::{ExitCode, GlobalOptions, Reporter, interrupt, output, run};
-use crate::host::{HostError, InterruptHandle, RunResult, ScriptError, TargetProbe};
 use crate::host::kinds;
+use crate::host::{HostError, InterruptHandle, RunResult, ScriptError, TargetProbe};
 
 /// Precedes each line when the translation of an entry is shown.
 pub(super) const TRANSLATION_PROMPT: &str = "rhai> ";
@@ -453,7 +453,8 @@ fn is_abort(error: &ScriptError) -> bool {
 /// Adds a hint if `code` starts with an unknown name that would be a command with a colon, such as `status`.
 fn suggest_missing_colon(failure: &mut HostError, code: &str) {
     let error = &mut failure.error;
-    let is_unknown_name = [kinds::SCRIPT_UNKNOWN_VARIABLE, kinds::SCRIPT_UNKNOWN_FUNCTION].contains(&error.kind.as_str())
+    let is_unknown_name = [kinds::SCRIPT_UNKNOWN_VARIABLE, kinds::SCRIPT_UNKNOWN_FUNCTION]
+        .contains(&error.kind.as_str())
         || error.class.as_deref() == Some("ReferenceError");
     let is_at_start = error
         .location

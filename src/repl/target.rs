@@ -8,7 +8,7 @@ use super::command::expand_path;
 use super::languages;
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::runner::EntryRunner;
-use crate::console::args::connection::TargetSummary;
+use crate::console::args::connection::{ServerOptions, TargetSummary};
 use crate::console::args::options;
 use crate::console::{UsageError, output};
 use crate::host::{Dropped, Target, new_target};
@@ -52,6 +52,7 @@ impl EntryRunner<'_> {
         let mut session = self.session.borrow_mut();
         let mut builder = new_target::builder_for(session.host(), target);
         builder.guards_target = true;
+        builder.options.extend(ServerOptions::members_for(url));
         let dropped = session.move_to(options::build(builder)?).map_err(UsageError::of)?;
 
         (self.handle_interrupts)(session.host().interrupt_handle());
@@ -92,7 +93,11 @@ impl EntryRunner<'_> {
 
         if let Some(text) = &refusal {
             let is_paused = self.session.borrow().host().is_paused();
-            let alternative = if is_paused { "" } else { ", or switch with `:target URL`" };
+            let alternative = if is_paused {
+                ""
+            } else {
+                ", or switch with `:target URL`"
+            };
             output::note(&format!("note: {text}{alternative}"));
         }
         self.target_refusal = refusal;
@@ -108,7 +113,10 @@ impl EntryRunner<'_> {
         variables.dedup();
 
         for (text, names) in [
-            ("these variables are dropped, as they hold more than plain data", variables),
+            (
+                "these variables are dropped, as they hold more than plain data",
+                variables,
+            ),
             ("these imports are dropped", dropped.imports),
         ] {
             if !names.is_empty() {

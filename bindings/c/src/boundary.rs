@@ -4,7 +4,7 @@ use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use agencysh_rs::HostError;
-use agencysh::unstable::kinds;
+use agencysh_rs::unstable::kinds;
 
 /// An error for an invalid argument.
 pub(crate) fn invalid(message: String) -> HostError {

@@ -5,7 +5,7 @@ use std::ffi::c_void;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use agencysh_rs::HostError;
-use agencysh::unstable::kinds;
+use agencysh_rs::unstable::kinds;
 
 thread_local! {
     /// Hosts whose callbacks run on this thread, innermost last.

@@ -5,9 +5,9 @@ use std::ffi::{CString, c_char, c_void};
 use std::ptr::null;
 use std::sync::{Mutex, PoisonError};
 
+use agencysh_rs::unstable::kinds;
 use agencysh_rs::unstable::{ErrorName, NativeContext, NativeError, NativeResult, RunControl, to_json};
 use agencysh_rs::{HostError, from_json};
-use agencysh::unstable::kinds;
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc};
 use serde_json::Value;
 

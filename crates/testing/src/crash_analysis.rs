@@ -6,9 +6,8 @@ use agencysh_cluster::{BackendKind, Cluster, IncidentKind, ServerIncident};
 use agencysh_logging::secrets::mask_source;
 use agencysh_runtime::script::ScriptError;
 
-use crate::{Failure, Phase, Section};
 use crate::kinds;
-
+use crate::{Failure, Phase, Section};
 
 /// Time for the servers to stop at the end of a file; the search for leaks is slow.
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);

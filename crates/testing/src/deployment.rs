@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, ClusterError, Role, ServerWatch, State};
-use agencysh_runtime::run_target::Clusters;
 use agencysh_natives::cluster_error;
 use agencysh_runtime::Permission;
+use agencysh_runtime::run_target::Clusters;
 use agencysh_runtime::script::ScriptError;
 use serde_json::Value;
 

@@ -145,7 +145,9 @@ pub fn check_found_file(path: &Path) -> Result<(), Box<ScriptError>> {
     };
     let message = format!("'{}' {problem}, so it was not executed", path.display());
     let hint = format!("{remedy} if it is a test, or else add it to `exclude` in agencysh.toml");
-    Err(ScriptError::new(kinds::TEST_UNCERTAIN_FILE, message).with_hint(hint).into())
+    Err(ScriptError::new(kinds::TEST_UNCERTAIN_FILE, message)
+        .with_hint(hint)
+        .into())
 }
 
 /// Classifies a file. A search has no host to ask for its language, but every host of the runner has that of `js`.

@@ -10,8 +10,8 @@ use agencysh_control::Stop;
 use agencysh_os::lock;
 use agencysh_runtime::script::ScriptError;
 
-use crate::{Failure, FileResult, Phase, TestResult, Verdict};
 use crate::kinds;
+use crate::{Failure, FileResult, Phase, TestResult, Verdict};
 
 /// The beginnings of the kinds of errors that say nothing about the code under test.
 const MISTAKES: [&str; 13] = [

@@ -16,8 +16,8 @@ use serde_json::Value;
 use crate::cluster_checks::FailurePointsError;
 use crate::deployment::get_json;
 use crate::healing::{ActiveFaults, escape_segment};
-use crate::{Failure, Phase};
 use crate::kinds;
+use crate::{Failure, Phase};
 
 /// Names of the checks, which compare the state before and after a file.
 pub const ISOLATION_CHECKS: [&str; 7] = [
@@ -29,7 +29,6 @@ pub const ISOLATION_CHECKS: [&str; 7] = [
     "processes",
     "servers",
 ];
-
 
 /// Invalid names of checks to skip.
 #[derive(Debug, thiserror::Error)]

@@ -1,7 +1,7 @@
 //! The kinds of errors of this crate, with their exit codes, and those of the crates below it.
 
-pub use agencysh_natives::kinds::*;
 pub use agencysh_js::kinds::*;
+pub use agencysh_natives::kinds::*;
 
 agencysh_os::error_kinds! {
     ASSERT_THROWS = "assert.throws" => Failed,

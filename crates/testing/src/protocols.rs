@@ -16,10 +16,10 @@ use rhai::Dynamic;
 use serde_json::{Map, Value};
 
 use crate::host::{HostResult, TestCode};
+use crate::kinds;
 use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TestSettings, cluster_checks, healing};
-use crate::kinds;
 
 const SERVER_SCRIPT: &str = "arangod itself calls main(argv), before and after a restart";
 
@@ -115,7 +115,9 @@ pub(crate) fn check_entry_point(script: &TestScript) -> HostResult<()> {
 
 fn refusal(protocol: &str, steps: &str) -> Box<ScriptError> {
     let message = format!("agencysh does not support the protocol '{protocol}' of this file: {steps}");
-    Box::new(ScriptError::new(kinds::TEST_PROTOCOL, message).with_hint("run this file with ArangoDB's scripts/unittest"))
+    Box::new(
+        ScriptError::new(kinds::TEST_PROTOCOL, message).with_hint("run this file with ArangoDB's scripts/unittest"),
+    )
 }
 
 /// The options that a file returns when `getOptions` is true.

@@ -18,13 +18,13 @@ use crate::deployment::Features;
 use crate::expected_failures::Expectations;
 use crate::file_run::{FileRun, panicked_file, skipped_file};
 use crate::host::{HostFactory, HostResult, RequestedServers};
+use crate::kinds;
 use crate::script::TestScript;
 use crate::test_host::{TestHost, panic_error};
 use crate::{
     ClusterRequirements, Failure, FileResult, Observer, Selection, StopReason, TestEvent, TestRun, TestSettings,
     check_found_file, file_tags,
 };
-use crate::kinds;
 
 /// A selected file, with the names of its selected test functions. One that does not compile is kept, so that it fails.
 pub(crate) struct TestFile {

@@ -21,9 +21,9 @@ use rhai::AST;
 use crate::cases::{self, TestCase};
 use crate::discovery::classify;
 use crate::host::{HostFactory, HostResult, ScriptHost, TestCode};
+use crate::kinds;
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, isolation, protocols};
-use crate::kinds;
 
 /// Returns the options of the required cluster.
 const CLUSTER_FUNCTION: &str = "cluster";

@@ -9,23 +9,23 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use agencysh_cluster::{Cluster, ServerWatch};
-use agencysh_runtime::run_target::Clusters;
+use agencysh_natives::testing::test::TestSuite;
 use agencysh_natives::testing::test::requests::{self, ExpectedFailure};
 use agencysh_natives::testing::test::sequence::{self, TestStep};
-use agencysh_natives::testing::test::{TestSuite};
 use agencysh_natives::{FailureNotes, ScriptOwner, with_causes};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::random::with_named_stream;
+use agencysh_runtime::run_target::Clusters;
 use agencysh_runtime::script::debugger::Debugger;
 use rhai::{Dynamic, FnPtr};
 
 use crate::expected_failures::{Expectation, can_be_expected};
 use crate::file_run::{FileHost, SuiteId};
 use crate::host::TestCode;
+use crate::kinds;
 use crate::script::TestFunction;
 use crate::timeline::TestStart;
 use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
-use crate::kinds;
 
 impl FileHost<'_> {
     /// Runs a test until it passes or there are no retries left. `inherited` lists the unsupported features that the

@@ -21,11 +21,10 @@ use agencysh_runtime::script::{ScriptError, TimeoutTrace, debugger};
 use rhai::Dynamic;
 
 use crate::host::{Completion, HostResult, ScriptHost, TestCode};
+use crate::kinds;
 use crate::script::TestScript;
 use crate::settings::CallTimeLimit;
 use crate::{Failure, KeptCluster, Phase, TestSettings, crash_analysis};
-use crate::kinds;
-
 
 #[derive(Clone)]
 pub(crate) struct TestHost(pub(crate) Rc<dyn ScriptHost>);
@@ -198,7 +197,9 @@ impl TestHost {
 
     /// The target's cluster, and the clusters that the file has launched.
     pub(crate) fn clusters(&self) -> Vec<Cluster> {
-        self.context().target.clusters
+        self.context()
+            .target
+            .clusters
             .started_clusters()
             .iter()
             .map(detached)

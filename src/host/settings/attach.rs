@@ -5,8 +5,8 @@ use agencysh_cluster::{ClusterError, Role, Server, listed_servers};
 use serde_json::{Map, Value, json};
 
 use super::HostSettings;
-use crate::{HostError, RunningServers};
 use crate::host::kinds;
+use crate::{HostError, RunningServers};
 
 /// The members of [`HostSettings`] that name running servers.
 const SERVER_SETTINGS: [&str; 3] = ["coordinator", "endpoints", "topology"];

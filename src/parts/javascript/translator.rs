@@ -8,8 +8,8 @@ use agencysh_port::{Audience, Finding, SessionNames, Text, TranslateError, Trans
 use agencysh_runtime::script::paths::Search;
 use agencysh_runtime::{Permission, Permissions};
 
-use crate::host::{ErrorName, Host, HostError, ScriptError};
 use crate::host::kinds;
+use crate::host::{ErrorName, Host, HostError, ScriptError};
 
 /// The translation of an input of a session.
 pub(crate) struct PortedEntry {

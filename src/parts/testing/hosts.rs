@@ -8,14 +8,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_runtime::run_target::target_client;
 use agencysh_natives::system::env::TARGET_VARIABLES;
-use agencysh_natives::testing::test::{TestRegistry};
+use agencysh_natives::testing::test::TestRegistry;
 use agencysh_natives::{NativeContext, NativeError, Permission, cluster_error};
 use agencysh_os::lock;
 use agencysh_runtime::OutputSink;
 use agencysh_runtime::library::Catalogue;
 use agencysh_runtime::log::NoticeSink;
+use agencysh_runtime::run_target::target_client;
 use agencysh_runtime::script::paths::is_javascript;
 use agencysh_testing::{
     CapturedOutput, ClusterRequirements, Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode,
@@ -28,9 +28,9 @@ use super::runner::TestRunner;
 use crate::host::call::Callee;
 #[cfg(feature = "cli")]
 use crate::host::debugging::PausedFailures;
+use crate::host::kinds;
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 use crate::parts::CATALOGUE;
-use crate::host::kinds;
 
 impl TestRunner {
     /// Returns a sink that passes each notice to the notes of `builder`, unless another file has given it before.

@@ -12,8 +12,8 @@ use agencysh_os::lock;
 use agencysh_testing::{ClusterRequirements, RequestedServers};
 
 use crate::host::clusters::restrict_launch;
-use crate::host::{Host, Target};
 use crate::host::kinds;
+use crate::host::{Host, Target};
 
 /// Maximum number of idle clusters.
 const MAX_IDLE_CLUSTERS: usize = 8;

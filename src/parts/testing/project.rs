@@ -21,8 +21,8 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 use toml::Spanned;
 
-use crate::host::{HostBuilder, HostError, read_script};
 use crate::host::kinds;
+use crate::host::{HostBuilder, HostError, read_script};
 
 const FILE_NAME: &str = "agencysh.toml";
 
@@ -35,7 +35,6 @@ const PATH_OPTIONS: [&str; 3] = ["jwt_secret_file", "output_directory", "root"];
 
 /// Options of a cluster whose values are paths, or names of programs along `PATH`.
 const PROGRAM_OPTIONS: [&str; 2] = ["arangod", "program"];
-
 
 /// A project file that is invalid, or that names something which scripts may not read.
 #[derive(Debug)]

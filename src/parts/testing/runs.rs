@@ -9,9 +9,9 @@ use agencysh_testing::{DiscoveryError, FileResult, FoundFiles, SearchSettings, S
 
 use super::{Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget};
 use crate::host::RunEnding;
+use crate::host::kinds;
 use crate::parts::testing::project::ProjectSettings;
 use crate::{Host, HostBuilder, HostError, TestOptions};
-use crate::host::kinds;
 
 impl From<DiscoveryError> for HostError {
     fn from(error: DiscoveryError) -> Self {

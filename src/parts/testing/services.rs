@@ -16,8 +16,8 @@ use super::{
     Failure, FileResult, Glob, Observer, Selection, TestEvent, TestResult, TestRun, TestRunner, TestSettings,
     TestTarget, Verdict,
 };
-use crate::host::{HostBuilder, ScriptError, Target};
 use crate::host::kinds;
+use crate::host::{HostBuilder, ScriptError, Target};
 
 #[derive(derive_more::Debug)]
 #[debug("HostTestServices")]

@@ -222,12 +222,28 @@ mod tests {
 
         for (case, server, expected) in [
             ("forwarded", server("port:9", Some("CRDN-1"), &["agent:1"]), [Member; 2]),
-            ("cloned", server("127.0.0.1:2", Some("CRDN-1"), &["other:1"]), [Foreign; 2]),
+            (
+                "cloned",
+                server("127.0.0.1:2", Some("CRDN-1"), &["other:1"]),
+                [Foreign; 2],
+            ),
             ("down", server("localhost:2", None, &[]), [Member; 2]),
             ("silent", server("port:9", None, &[]), [Unknown; 2]),
-            ("agent", server("port:9", Some("AGNT-1"), &["agent:1"]), [Member, Unknown]),
-            ("twin", server("port:9", Some("CRDN-2"), &["agent:1"]), [Foreign, Unknown]),
-            ("replaced", server("127.0.0.1:2", Some("CRDN-2"), &["agent:1"]), [Foreign, Member]),
+            (
+                "agent",
+                server("port:9", Some("AGNT-1"), &["agent:1"]),
+                [Member, Unknown],
+            ),
+            (
+                "twin",
+                server("port:9", Some("CRDN-2"), &["agent:1"]),
+                [Foreign, Unknown],
+            ),
+            (
+                "replaced",
+                server("127.0.0.1:2", Some("CRDN-2"), &["agent:1"]),
+                [Foreign, Member],
+            ),
         ] {
             let found = [&listed, &one_server].map(|cluster| membership(&server, cluster));
             assert_eq!(found, expected, "{case}");

@@ -11,8 +11,8 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
 use crate::http::{ConnectToError, HttpError, ProxyUrlError, Routing, TlsOptions};
-use crate::{ClientAuth, ClientOptions, CredentialFile, JwtSecret, JwtSecretError, ServerAccess};
 use crate::kinds;
+use crate::{ClientAuth, ClientOptions, CredentialFile, JwtSecret, JwtSecretError, ServerAccess};
 
 type Result<T, E = ConnectionSettingsError> = std::result::Result<T, E>;
 

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::arguments::replace_options;
-use crate::{BackendKind, Role};
 use crate::kinds;
+use crate::{BackendKind, Role};
 
 /// The keys of the option `arguments`.
 const ROLES: [&str; 4] = ["agent", "dbserver", "coordinator", "single"];

@@ -4,7 +4,7 @@ pub use agencysh_os::kinds::*;
 
 agencysh_os::error_kinds! {
     DEADLINE_REACHED = "deadline.reached" => Deadline,
-    DEADLINE_SCRIPT = "deadline.script" => Deadline,
+    DEADLINE_SCRIPT = "deadline.script" => Failed,
     LIMIT_MEMORY = "limit.memory" => Failed,
     LIMIT_OPERATIONS = "limit.operations" => Failed,
     LIMIT_OUTPUT = "limit.output" => Failed,

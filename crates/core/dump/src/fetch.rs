@@ -26,7 +26,6 @@ use crate::kinds;
 const MAX_PREFIX_BYTES: usize = 1 << 20;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-
 /// An agent whose data is fetched.
 pub(super) struct AgentToFetch<'a> {
     pub(super) target: &'a DumpTarget,

@@ -95,7 +95,6 @@ pub struct ErrorRecord {
 }
 
 impl ErrorRecord {
-
     /// Returns whether the file is missing because the deadline of the dump had passed.
     pub fn is_timeout(&self) -> bool {
         self.kind == kinds::DUMP_TIMEOUT

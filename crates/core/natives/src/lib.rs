@@ -42,7 +42,6 @@ use system::env::EnvironmentVariables;
 use system::fs::{io_error, with_errno};
 
 pub use advice::{AdvisedOptions, advice_target, dump_advice_target, input_word};
-pub use cluster::dump::note_gaps;
 pub use agency::model::Model;
 pub use agency::model::apply::refusal_error;
 pub use agency::model::source::{TargetOption, is_dump_name, open_source};
@@ -51,8 +50,10 @@ pub use agencysh_runtime::tree::{of_tree, open_tree};
 pub use agencysh_runtime::{
     CallOptions, DataHandle, ErrorCode, ErrorName, FinalSymlink, Invocation, LargeInteger, NativeContext,
     NativeContextBuilder, NativeError, NativeResult, OutputSink, Permission, PermissionError, Permissions, call,
-    causes, check_variable, cluster_error, compact, dump_error, source_error, from_json, into_plain, pretty, to_json, to_plain, with_causes,
+    causes, check_variable, cluster_error, compact, dump_error, from_json, into_plain, pretty, source_error, to_json,
+    to_plain, with_causes,
 };
+pub use cluster::dump::note_gaps;
 pub use data::json::to_yaml;
 pub use data::table::table;
 pub use errors::FailureNotes;

@@ -1,6 +1,5 @@
 //! The process that owns connections, threads, files and servers.
 
-
 /// The process that created an object. A forked child has a copy of the object's memory, but not its threads, and its
 /// connections, files and servers still belong to the parent.
 #[derive(Debug, Clone, Copy)]
@@ -12,9 +11,6 @@ pub struct OwnerProcess(u32);
 pub struct ForkedError {
     /// Process id of the owner.
     pub owner: u32,
-}
-
-impl ForkedError {
 }
 
 impl Default for OwnerProcess {

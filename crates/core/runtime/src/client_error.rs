@@ -5,8 +5,8 @@ use agencysh_client::http::HttpError;
 use agencysh_logging::LogLevelError;
 
 use crate::causes;
-use crate::prelude::*;
 use crate::kinds;
+use crate::prelude::*;
 
 impl From<ClientError> for NativeError {
     fn from(error: ClientError) -> Self {

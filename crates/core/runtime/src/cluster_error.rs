@@ -5,8 +5,8 @@ use agencysh_cluster::ClusterError;
 use agencysh_dump::DumpError;
 use agencysh_dump::source::SourceError;
 
-use crate::{ErrorCode, NativeError, Permission, with_causes};
 use crate::kinds;
+use crate::{ErrorCode, NativeError, Permission, with_causes};
 
 /// Converts an error of a cluster or of one of its servers.
 pub fn cluster_error(error: ClusterError) -> NativeError {

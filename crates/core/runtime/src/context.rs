@@ -15,14 +15,14 @@ use rhai::{Dynamic, NativeCallContext};
 use super::error::NativeError;
 use super::permissions::Permissions;
 use super::random;
+use crate::kinds;
 use crate::library::Catalogue;
 use crate::limits::Limits;
 use crate::link::Linker;
 use crate::lock;
 use crate::log::{LogLevels, log_on_this_thread};
-use crate::script::resolver::Resolver;
 use crate::run_target::RunTarget;
-use crate::kinds;
+use crate::script::resolver::Resolver;
 
 /// Receives the output of `print` and `term::write`, including newlines.
 pub type OutputSink = Arc<dyn Fn(&str) + Send + Sync>;
@@ -108,7 +108,10 @@ impl NativeContext {
 
     /// Returns the error for an engine that does not belong to a host.
     pub fn missing() -> NativeError {
-        NativeError::internal(kinds::HOST_NO_CONTEXT, "this engine has no run attached; build it with Host")
+        NativeError::internal(
+            kinds::HOST_NO_CONTEXT,
+            "this engine has no run attached; build it with Host",
+        )
     }
 
     /// The running script.

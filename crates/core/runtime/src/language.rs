@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 use agencysh_syntax::file_kind::{FileKind, FrameworkUse};
 use rhai::{Engine, Expr, ScriptFuncDef};
 
+use crate::kinds;
 use crate::link::File;
 use crate::objects::Objects;
 use crate::prelude::*;
 use crate::rewrite::SyntaxTree;
 use crate::script::resolver::Resolver;
 use crate::script::{Location, ScriptError};
-use crate::kinds;
 
 /// The rules and the loader of a language. The rules get every text, since Rhai can use the language's library, too.
 pub trait Language: Send + Sync {

@@ -12,9 +12,9 @@ use agencysh_logging::queue::{LogQueue, QueuedLine};
 use agencysh_logging::secrets::mask;
 
 use crate::NativeContext;
+use crate::kinds;
 use crate::prelude::*;
 use crate::printing::{escape_control_characters, masked};
-use crate::kinds;
 
 pub use agencysh_logging::{LogLevel, LogLevelError};
 

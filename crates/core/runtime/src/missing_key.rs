@@ -4,10 +4,9 @@
 //! nothing but the key. This module writes the error that scripts and users see in its place.
 
 use crate::difference::brief;
+use crate::kinds;
 use crate::prelude::*;
 use crate::{nearest, tree};
-use crate::kinds;
-
 
 /// A similar key is only looked for among this many, since a script may catch the error in a loop.
 const MAX_SEARCHED_KEYS: usize = 100;

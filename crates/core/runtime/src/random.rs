@@ -5,8 +5,8 @@ use std::sync::{Mutex, OnceLock};
 use rand::rngs::{StdRng, SysRng};
 use rand::{Rng, SeedableRng};
 
-use crate::prelude::*;
 use crate::kinds;
+use crate::prelude::*;
 
 /// Random generator of a run.
 #[derive(Default)]

@@ -10,10 +10,9 @@ use agencysh_logging::secrets::{MASK, mask, mask_json, mask_source};
 use serde_json::{Map, Value, json};
 
 use crate::failures::{ErrorId, Failures, ForeignError};
+use crate::kinds;
 use crate::library::SOURCE_PREFIX;
 use crate::{ErrorName, NativeContext, NativeError};
-use crate::kinds;
-
 
 /// The kinds of errors about the text of a script. An unknown function or property is not among them, because it may
 /// result from the type of a value.

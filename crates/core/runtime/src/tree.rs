@@ -20,12 +20,12 @@ use rhai::{EvalAltResult, FuncRegistration, Module, Position};
 use crate::call;
 use crate::dispatch::{add_function, changing_method};
 use crate::handle::HandleType;
+use crate::kinds;
 use crate::large_integer::from_unsigned;
 use crate::library::Catalogue;
 use crate::prelude::*;
 use crate::rewrite::is_empty_write_back;
 use crate::tree_pattern::TreePattern;
-use crate::kinds;
 
 /// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
 /// Each is listed with the numbers of arguments that it accepts.

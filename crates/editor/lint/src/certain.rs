@@ -8,10 +8,10 @@ use std::collections::{BTreeSet, HashSet};
 use agencysh_runtime::script::ScriptError;
 
 use crate::diagnostic::{Diagnostic, IndexedSource};
+use crate::kinds;
 use crate::names::KnownNames;
 use crate::semantic::{AnalyzedScript, Node, NodeKind};
 use crate::{Linter, rules};
-use crate::kinds;
 
 /// The kind of the warning about an unknown function that a run may reach.
 pub const UNKNOWN_FUNCTION_KIND: &str = "warning.unknown_function";

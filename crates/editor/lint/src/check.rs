@@ -14,11 +14,11 @@ use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 use rhai::{EvalAltResult, Position, Scope};
 
 use crate::diagnostic::{Diagnostic, IndexedSource};
+use crate::kinds;
 use crate::names::KnownNames;
 use crate::rules::lost_change;
 use crate::semantic::{AnalyzedScript, Node, NodeKind};
 use crate::{Linter, hints, recovery, rules};
-use crate::kinds;
 
 impl Linter<'_> {
     /// Returns all errors and warnings of a script in the order of its text. `name` is its name in errors.

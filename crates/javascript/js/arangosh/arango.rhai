@@ -135,7 +135,8 @@ fn setJwtSecret(secret) {
 ///
 /// `arango::reconnect(endpoint, database?, user?, password?, warn?: boolean, secret?: string) -> boolean`
 ///
-/// Errors: an ArangoError (10) if the server does not respond or rejects the credentials. It is current even then.
+/// Errors: an ArangoError (10) if the server does not respond or rejects the credentials. It is current even then,
+/// unless that leaves a doubt about the cluster; there is no connection in that case.
 fn reconnect(endpoint) { reconnect(endpoint, (), (), (), (), ()) }
 fn reconnect(endpoint, database) { reconnect(endpoint, database, (), (), (), ()) }
 fn reconnect(endpoint, database, user) { reconnect(endpoint, database, user, (), (), ()) }

@@ -35,7 +35,8 @@ const CONFIRMED = js::set();
 fn _name() {
     let name = arango::database();
     if !js::handle(global::CONFIRMED).has(name) {
-        _useDatabase(name);
+        // After a failed reconnect, the next one needs this name.
+        requests::if_connected(|| _useDatabase(name));
     }
     name
 }

@@ -14,10 +14,10 @@ use agencysh_runtime::source::Sources;
 use serde_json::Value;
 
 use crate::isolation::StateSnapshot;
+use crate::kinds;
 use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{Failure, HostFactory, Phase, TestSettings, cluster_checks, crash_analysis, failure_dump};
-use crate::kinds;
 
 /// A host of a file, and the state of its cluster.
 pub(crate) struct FileHost<'a> {

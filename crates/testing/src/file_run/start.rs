@@ -6,19 +6,19 @@
 use std::collections::HashSet;
 
 use agencysh_natives::activity::Activity;
-use agencysh_natives::testing::test::{LoadPhase, };
+use agencysh_natives::testing::test::LoadPhase;
 use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::ScriptError;
 
 use super::file_host::ClusterRecord;
 use super::{FileHost, FileRun};
 use crate::host::RequestedServers;
+use crate::kinds;
 use crate::own_changes::OwnChanges;
 use crate::protocols::{self, FileOptions};
 use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, Failure, Phase, cluster_checks, crash_analysis};
-use crate::kinds;
 
 impl<'a> FileRun<'a> {
     /// Creates a host with its servers. Fails with the kind `test.skipped` if requirements are not met.

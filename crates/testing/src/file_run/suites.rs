@@ -22,9 +22,9 @@ use agencysh_runtime::random::with_named_stream;
 use agencysh_runtime::script::ScriptError;
 
 use super::{FileHost, FileRun, NOT_REQUESTED, SuiteId};
+use crate::kinds;
 use crate::test_execution::skip_reason;
 use crate::{Failure, Phase, TestEvent, TestResult, Verdict};
-use crate::kinds;
 
 impl<'a> FileRun<'a> {
     /// Runs tests, suite by suite, until the host is unusable. Returns the remaining ones.
@@ -66,9 +66,7 @@ impl<'a> FileRun<'a> {
             tests,
             unsupported,
         };
-        with_named_stream(&context, &stream, || {
-            sequence::run_suite(&mut suite, tests.len())
-        })
+        with_named_stream(&context, &stream, || sequence::run_suite(&mut suite, tests.len()))
     }
 
     /// Runs those of `tests` that are in the suite for which the file's statements are waiting, and removes the ones

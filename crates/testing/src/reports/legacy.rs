@@ -12,8 +12,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{RenderError, failure_text, failures_text, fit_xml_node, unsupported_line, valid_xml_chars};
-use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 use crate::kinds;
+use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 
 /// The file that says whether the run has succeeded. It is the last of [`summary_files`].
 pub const VERDICT_FILE: &str = "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json";

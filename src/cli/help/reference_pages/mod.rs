@@ -80,7 +80,10 @@ fn write_pages(folder: &Path) -> io::Result<usize> {
 }
 
 fn errors() -> MarkdownPage {
-    let mut page = MarkdownPage::new("errors.md", "the file kinds.rs of each crate, and crates/core/store/src/error_code.rs");
+    let mut page = MarkdownPage::new(
+        "errors.md",
+        "the file kinds.rs of each crate, and crates/core/store/src/error_code.rs",
+    );
     page.block("# Errors");
     page.block(ERROR_MAP);
 

@@ -120,7 +120,9 @@ impl ServerOptions {
     /// later command needs them, because a variable or a placeholder may have another value by then.
     pub(crate) fn configured_target(&self) -> Vec<String> {
         let mut words = Vec::new();
-        let setting = self.chosen_setting().filter(|chosen| chosen.origin > SettingOrigin::Argument);
+        let setting = self
+            .chosen_setting()
+            .filter(|chosen| chosen.origin > SettingOrigin::Argument);
         match setting.map(|chosen| &chosen.servers) {
             Some(Servers::Endpoints(endpoints)) => {
                 for endpoint in endpoints {
@@ -187,18 +189,18 @@ impl ServerOptions {
 
     /// Says once on stderr what else than the command line and the target's variables decides where requests go.
     pub(super) fn announce_route(&self, choice: &TargetChoice) {
-            if let Some(setting) = &choice.setting
-                && is_from_default_file(setting)
-            {
-                output::announce(&setting.name);
-            }
-            let origin = choice.setting.as_ref().map(|setting| setting.origin);
-            if origin == Some(SettingOrigin::ArangoshFile) && self.has_outranked_variable() {
-                output::announce("server.endpoint of the configuration file, and not the servers in the environment");
-            }
-            for (option, value) in &self.route_variables {
-                output::announce(&format!("AGENCYSH_{}={value}", option.to_uppercase().replace('-', "_")));
-            }
+        if let Some(setting) = &choice.setting
+            && is_from_default_file(setting)
+        {
+            output::announce(&setting.name);
+        }
+        let origin = choice.setting.as_ref().map(|setting| setting.origin);
+        if origin == Some(SettingOrigin::ArangoshFile) && self.has_outranked_variable() {
+            output::announce("server.endpoint of the configuration file, and not the servers in the environment");
+        }
+        for (option, value) in &self.route_variables {
+            output::announce(&format!("AGENCYSH_{}={value}", option.to_uppercase().replace('-', "_")));
+        }
     }
 
     /// The topology file for the `cluster` command, which ignores endpoints. Says on stderr if a variable selected it.
@@ -231,7 +233,11 @@ impl HarnessServers {
     }
 
     fn addresses(&self) -> Vec<Endpoint> {
-        let own = self.endpoint.iter().chain(&self.url).flat_map(|text| Endpoint::parse(text));
+        let own = self
+            .endpoint
+            .iter()
+            .chain(&self.url)
+            .flat_map(|text| Endpoint::parse(text));
         own.chain(self.arangods.iter().flat_map(Self::addresses)).collect()
     }
 }

@@ -89,7 +89,9 @@ impl ServerOptions {
             return Ok(self.jwt_token.clone());
         }
         let token = self.typed.token();
-        token.map(Some).map_err(|error| UsageError::option("--jwt-token", error))
+        token
+            .map(Some)
+            .map_err(|error| UsageError::option("--jwt-token", error))
     }
 
     /// As [`Self::connection_settings`], with the user's password.
@@ -156,9 +158,7 @@ impl ServerOptions {
                 Ok(Some(text.trim_end_matches(['\r', '\n']).to_owned()))
             }
             (None, Some(_)) if self.jwt_token.is_none() => Err(UsageError::Needs("--password-file", "--username")),
-            (Some(name), None) if self.password.is_none() => {
-                Ok(self.typed.password(name))
-            }
+            (Some(name), None) if self.password.is_none() => Ok(self.typed.password(name)),
             _ => Ok(self.password.clone()),
         }
     }

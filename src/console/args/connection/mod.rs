@@ -190,7 +190,11 @@ impl ServerOptions {
         let is_database_configured = rewritten.has_configured("--server.database");
         Self {
             settings,
-            configured_database: if is_database_configured { args.database.clone() } else { None },
+            configured_database: if is_database_configured {
+                args.database.clone()
+            } else {
+                None
+            },
             trusts_target: defaults.trusts_target && !args.names_authority(choice.as_ref().ok()),
             route_variables: args.route_variables(matches),
             script_seed: args.seed.unwrap_or_else(new_seed),
@@ -199,6 +203,15 @@ impl ServerOptions {
             defaults,
             args,
         }
+    }
+
+    /// The members of `env::options()` that change if `url` replaces the target.
+    pub(crate) fn members_for(url: &str) -> serde_json::Map<String, serde_json::Value> {
+        let unset = ["topology", "embedded", "simulated", "processes", "arangod", "database"];
+        let mut members = serde_json::Map::from_iter(unset.map(|name| (name.to_owned(), serde_json::Value::Null)));
+        members.insert("endpoint".to_owned(), vec![mask_endpoint(url)].into());
+        members.insert("has-target".to_owned(), true.into());
+        members
     }
 
     /// Members of `env::options()` that describe the connection; no secrets.

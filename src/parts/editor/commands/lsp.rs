@@ -10,9 +10,9 @@ use agencysh_runtime::library::Catalogue;
 
 use crate::console::{CommandResult, ExitCode, GlobalOptions};
 use crate::host::ScriptError;
+use crate::host::kinds;
 use crate::parts::CATALOGUE;
 use crate::parts::testing::commands::project_hosts::ProjectHosts;
-use crate::host::kinds;
 
 /// Serves an editor until it exits.
 pub(crate) fn run(options: &GlobalOptions) -> CommandResult {

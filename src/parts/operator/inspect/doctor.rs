@@ -12,8 +12,8 @@ use serde_json::json;
 
 use super::layout::DETAIL_INDENT;
 use super::{CommandContext, ExitCode, SourceArgs, usage_error};
-use crate::parts::operator::admin::change::{ChangeOptions, ChangeOutcome};
 use crate::host::kinds;
+use crate::parts::operator::admin::change::{ChangeOptions, ChangeOutcome};
 
 const AFTER_HELP: &str = "Examples:
   agencysh doctor --endpoint http://127.0.0.1:8531

@@ -18,8 +18,8 @@ use serde_json::json;
 
 use super::layout::{date_and_clock, date_and_time};
 use crate::console::{ExitCode, OutputFormat};
-use crate::parts::operator::command_context::{CommandContext, usage_error};
 use crate::host::kinds;
+use crate::parts::operator::command_context::{CommandContext, usage_error};
 
 const AFTER_HELP: &str = "Examples:
   agencysh events dump.zip
@@ -274,7 +274,10 @@ fn last_covered_time(time: SystemTime) -> SystemTime {
 fn position(moment: Moment, source: &Source, history: &LogHistory) -> NativeResult<LogPosition> {
     let now = match (moment, source) {
         (Moment::Index(_), _) if history.last.is_none() => {
-            return Err(usage_error(kinds::USAGE_MOMENT, "without a log there are no indexes; give a time"));
+            return Err(usage_error(
+                kinds::USAGE_MOMENT,
+                "without a log there are no indexes; give a time",
+            ));
         }
         (Moment::Index(_) | Moment::Time(_), _) => None,
         (_, Source::Live(client)) => client.cluster_time()?,
@@ -350,7 +353,10 @@ fn unknown_name_error<'a>(
     let hint = agencysh_runtime::did_you_mean(name, known);
     let hint =
         hint.unwrap_or_else(|| context.text_of(advice!["`", Advice::inspection(command), "` lists the current ones"]));
-    usage_error(kinds::USAGE_NAME, format!("the log mentions no {noun} '{name}'; {hint}"))
+    usage_error(
+        kinds::USAGE_NAME,
+        format!("the log mentions no {noun} '{name}'; {hint}"),
+    )
 }
 
 /// Prints events, with a line for the date whenever that changes.

@@ -72,7 +72,8 @@ impl CommandContext<'_> {
         name: &str,
         role: Option<Role>,
     ) -> NativeResult<Server<'a>> {
-        find_server(snapshot, &self.agency_name(name), role).map_err(|refusal| usage_error(kinds::USAGE_NAME, refusal.to_string()))
+        find_server(snapshot, &self.agency_name(name), role)
+            .map_err(|refusal| usage_error(kinds::USAGE_NAME, refusal.to_string()))
     }
 }
 

@@ -83,7 +83,7 @@ pub struct Request {
     pub method: String,
     /// URL with scheme `http` or `https`; see [`Endpoint::url`](super::Endpoint::url) for Unix sockets.
     pub url: String,
-    /// The server in that URL, if the request was made [for one](Self::to).
+    /// The server in that URL, if the request was made [for one](Self::to). Its URL must then stay as it is.
     pub(super) server: Option<Endpoint>,
     /// Additional headers; `Content-Length` is ignored.
     pub headers: Vec<(String, String)>,

@@ -7,8 +7,8 @@ use std::collections::HashMap;
 use std::sync::Mutex;
 
 use agencysh_client::AgencyClient;
-use agencysh_model::{Collection, Scope, paths};
 use agencysh_client::connection::SYSTEM_DATABASE;
+use agencysh_model::{Collection, Scope, paths};
 use agencysh_runtime::prelude::*;
 
 use super::shard::{shard_handle, unknown_shard};
@@ -68,7 +68,11 @@ pub(super) fn shards_of(
     collection: &str,
     database: Option<&str>,
 ) -> Result<Vec<Shard>> {
-    let current = run.target.connections.database().unwrap_or_else(|| SYSTEM_DATABASE.to_owned());
+    let current = run
+        .target
+        .connections
+        .database()
+        .unwrap_or_else(|| SYSTEM_DATABASE.to_owned());
     // Neither name can have a slash.
     let (database, collection) = match (database, collection.split_once('/')) {
         (None, Some(names)) => names,

@@ -117,7 +117,11 @@ pub mod natives {
         let response = response.map_err(cluster_error)?;
         if response.status != 200 {
             let message = format!("{} refuses its metrics: status {}", server.name(), response.status);
-            return Err(NativeError::arango(kinds::CLUSTER_NO_METRICS, ErrorCode::Internal, message));
+            return Err(NativeError::arango(
+                kinds::CLUSTER_NO_METRICS,
+                ErrorCode::Internal,
+                message,
+            ));
         }
 
         let text = String::from_utf8_lossy(&response.body);

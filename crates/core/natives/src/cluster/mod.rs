@@ -34,8 +34,8 @@ use agencysh_runtime::run_target::{ClusterSource, Clusters, is_listed_by_target,
 use properties::{crashes_json, exit_json, paths_json, port_of, status_json};
 use serde_json::Value;
 
-use crate::connection_settings::to_member;
 use crate::cluster_error;
+use crate::connection_settings::to_member;
 
 pub(crate) use handles::agent_handles;
 pub use handles::{ServerHandle, Shard};

@@ -13,11 +13,11 @@ use nix::sys::signal::Signal;
 
 use super::wait::{CheckResult, Observation, wait_from};
 use super::{Action, Role, ServerHandle, status_json};
-use crate::system::wait::within_timeout;
+use crate::kinds;
 use crate::system::http::response::text_response;
 use crate::system::http::{new_request, set_body};
+use crate::system::wait::within_timeout;
 use crate::system::wait::{Wait, WaitAttempt};
-use crate::kinds;
 
 /// The time that a single server gets to respond during a wait.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);

@@ -7,13 +7,17 @@ use agencysh_runtime::prelude::*;
 use super::collection_lookup::collection_scope;
 use super::wait::{CheckResult, Observation, wait_for};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
-use crate::system::wait::within_timeout;
 use crate::cluster_error;
 use crate::kinds;
+use crate::system::wait::within_timeout;
 
 /// The error for a shard or a collection that is not in the Plan.
 pub(super) fn unknown_shard(message: String) -> NativeError {
-    NativeError::arango(kinds::CLUSTER_UNKNOWN_SHARD, ErrorCode::ArangoDataSourceNotFound, message)
+    NativeError::arango(
+        kinds::CLUSTER_UNKNOWN_SHARD,
+        ErrorCode::ArangoDataSourceNotFound,
+        message,
+    )
 }
 
 /// Creates the `Shard` of a script.
@@ -117,7 +121,11 @@ pub mod natives {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let Some(id) = evaluate(agency, shard, |planned| planned.intended_leader().map(str::to_owned))? else {
                 let message = format!("{shard} has no leader now; wait_for_failover(former) returns the next one");
-                return Err(NativeError::arango(kinds::CLUSTER_NO_LEADER, ErrorCode::Internal, message));
+                return Err(NativeError::arango(
+                    kinds::CLUSTER_NO_LEADER,
+                    ErrorCode::Internal,
+                    message,
+                ));
             };
 
             ServerHandle::find(&shard.cluster, &id)

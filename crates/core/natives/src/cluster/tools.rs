@@ -11,9 +11,9 @@ use agencysh_runtime::prelude::*;
 
 use super::{Cluster, Exit};
 use crate::cluster_error;
+use crate::kinds;
 use crate::system::env::child_environment;
 use crate::system::process::program_arguments::argument_strings;
-use crate::kinds;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Time between SIGINT and SIGKILL.
@@ -66,9 +66,11 @@ impl RunningTool {
         let process = cluster.start_tool(&call).map_err(|error| match error {
             ToolError::Cluster(error) => cluster_error(error),
             ToolError::Unknown { .. } => NativeError::bad_parameter(error.to_string()),
-            ToolError::NotFound { .. } => {
-                NativeError::arango(kinds::CLUSTER_TOOL_NOT_FOUND, ErrorCode::FileNotFound, error.to_string())
-            }
+            ToolError::NotFound { .. } => NativeError::arango(
+                kinds::CLUSTER_TOOL_NOT_FOUND,
+                ErrorCode::FileNotFound,
+                error.to_string(),
+            ),
             _ => NativeError::arango(kinds::CLUSTER_TOOL_START, ErrorCode::Internal, error.to_string()),
         })?;
         Ok(Self {

@@ -4,7 +4,6 @@ use agencysh_runtime::prelude::*;
 
 use crate::kinds;
 
-
 /// Says what is wrong with the result of `subject`, such as `test_x` or `the task`, if that is a function.
 pub fn problem(subject: &str, result: &Dynamic) -> Option<String> {
     if result.is::<FnPtr>() {

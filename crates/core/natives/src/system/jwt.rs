@@ -138,7 +138,10 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
 /// Rejects keys that anybody could sign with. HMAC pads keys with NUL bytes, so a key of only NULs is empty.
 fn check_secret(key: &[u8]) -> Result<()> {
     if key.iter().all(|byte| *byte == 0) {
-        return Err(NativeError::plain(kinds::JWT_EMPTY_KEY, "the key is empty, so anyone could sign with it"));
+        return Err(NativeError::plain(
+            kinds::JWT_EMPTY_KEY,
+            "the key is empty, so anyone could sign with it",
+        ));
     }
     Ok(())
 }
@@ -152,7 +155,10 @@ struct DecodedToken<'a> {
 }
 
 fn malformed() -> NativeError {
-    NativeError::plain(kinds::JWT_MALFORMED, "the token does not have three segments of base64url JSON")
+    NativeError::plain(
+        kinds::JWT_MALFORMED,
+        "the token does not have three segments of base64url JSON",
+    )
 }
 
 fn decode_segment(text: &str) -> Result<Value> {
@@ -206,7 +212,10 @@ fn verified_claims(key: &Dynamic, token: &str, algorithm: Option<&str>) -> Resul
         }
     };
     if !genuine {
-        return Err(NativeError::plain(kinds::JWT_BAD_SIGNATURE, "the token is not signed with this key"));
+        return Err(NativeError::plain(
+            kinds::JWT_BAD_SIGNATURE,
+            "the token is not signed with this key",
+        ));
     }
     Ok(token.claims)
 }

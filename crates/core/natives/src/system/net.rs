@@ -10,9 +10,9 @@ use agencysh_os::detached::run_detached;
 use agencysh_runtime::argument::{as_integer, integer_in_range, seconds, string, wrong_type};
 use agencysh_runtime::prelude::*;
 
-use agencysh_runtime::run_target::TargetAccess;
-use crate::system::random;
 use crate::kinds;
+use crate::system::random;
+use agencysh_runtime::run_target::TargetAccess;
 
 /// Default timeout of `can_connect`.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -16,8 +16,8 @@ use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
 use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
 
-use crate::system::fs::reading::MAX_FILE_BYTES;
 use crate::kinds;
+use crate::system::fs::reading::MAX_FILE_BYTES;
 
 /// In the order of their ANSI codes, from [`FIRST_COLOR_CODE`] on.
 const COLORS: &[&str] = &["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];

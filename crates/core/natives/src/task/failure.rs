@@ -24,7 +24,6 @@ use crate::kinds;
 pub const CAPTURE_HINT: &str = "the variables that a task captures are constants: return the value, or share it in a \
     cell, as in `let count = cell::create(0);` and `count.modify(|| this += 1)`";
 
-
 /// The reports of further tasks are only counted.
 const MAX_REPORTS: usize = 10;
 

@@ -8,9 +8,9 @@ use std::time::Duration;
 use agencysh_client::http::SuspendedRequest;
 use agencysh_control::{Backoff, Task};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::run_target::TaskConnections;
 use agencysh_runtime::script::EngineState;
 use agencysh_runtime::script::debugger::Debugger;
-use agencysh_runtime::run_target::TaskConnections;
 
 use crate::test_registry::{InterruptedWait, TestRegistry};
 

@@ -293,7 +293,12 @@ impl File {
     /// Returns whether it is code that was evaluated from a string, and imports only modules of the standard library.
     pub fn is_self_contained_text(&self) -> bool {
         let is_of_library = |import: &Module| import.id().is_some_and(|id| id.starts_with(SOURCE_PREFIX));
-        self.is_text() && self.visible_names().imports.iter().all(|(_, import)| is_of_library(import))
+        self.is_text()
+            && self
+                .visible_names()
+                .imports
+                .iter()
+                .all(|(_, import)| is_of_library(import))
     }
 
     /// Lets its functions run in another engine, with the modules that this has for its imports.

@@ -15,8 +15,8 @@ use rhai::{FuncRegistration, ImmutableString as Text, Module, Variant};
 use crate::argument::as_float;
 use crate::call;
 use crate::handle::HandleType;
-use crate::prelude::*;
 use crate::kinds;
+use crate::prelude::*;
 
 /// Size limit of one value in runs without limits.
 const MAX_VALUE_BYTES: usize = 1 << 30;

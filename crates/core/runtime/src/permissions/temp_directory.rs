@@ -7,8 +7,8 @@ use std::sync::{Mutex, Once, PoisonError};
 
 use agencysh_os::process_identity::{has_ended, own_identity};
 
-use crate::prelude::*;
 use crate::kinds;
+use crate::prelude::*;
 
 /// The prefix of the directory name. It is followed by the identity of the process and `_`.
 const PREFIX: &str = "agencysh_";

@@ -9,9 +9,9 @@ use super::visit::Part;
 use crate::argument::type_with_article;
 use crate::failures::Failures;
 use crate::handle::HandleType;
+use crate::kinds;
 use crate::prelude::*;
 use crate::{LargeInteger, tree};
-use crate::kinds;
 
 /// The advice for a comparison of a number with a string.
 pub const CONVERSION: &str = "convert one side, for example with parse_int(text) or value.to_string()";

@@ -10,9 +10,9 @@ use rhai::{Engine, Stmt, SwitchCasesCollection};
 use super::node::{self, evaluate};
 use super::visit::Part;
 use crate::handle::HandleType;
+use crate::kinds;
 use crate::prelude::*;
 use crate::tree::expand_trees;
-use crate::kinds;
 
 /// The hash by which Rhai finds the case `()`. Only its parser can compute it.
 static UNIT_CASE: LazyLock<Option<u64>> = LazyLock::new(|| {

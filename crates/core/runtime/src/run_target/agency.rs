@@ -6,8 +6,8 @@ use agencysh_client::AgencyClient;
 use agencysh_control::RunControl;
 
 use super::rules;
-use crate::prelude::*;
 use crate::kinds;
+use crate::prelude::*;
 
 /// Returns the client of the agency that a run was started with, with the permissions of the run; `None` if there is
 /// no such agency.

@@ -9,9 +9,9 @@ use agencysh_cluster::{BackendKind, Cluster, Crash};
 use agencysh_control::RunControl;
 use serde_json::{Map as JsonMap, Value};
 
+use crate::kinds;
 use crate::prelude::*;
 use crate::{NativeContext, Permissions, cluster_error};
-use crate::kinds;
 
 /// Creates clusters for scripts, within the permissions of their run.
 pub trait ClusterLauncher: Send + Sync {

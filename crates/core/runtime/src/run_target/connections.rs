@@ -7,8 +7,8 @@ use agencysh_client::connection::{Connection, ConnectionError, ConnectionOptions
 use agencysh_control::RunControl;
 
 use super::identity::{ClusterId, SeenClusters};
-use crate::prelude::*;
 use crate::kinds;
+use crate::prelude::*;
 
 /// Returns the options of the run's first connection when a script first uses it.
 pub type FirstConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> + Send + Sync>;
@@ -39,8 +39,8 @@ pub(super) struct NoConnection {
 pub(super) struct Doubt {
     /// A reconnect may keep its database and credentials.
     pub(super) last: Option<Arc<Connection>>,
-    /// The cluster in which the following tests have to end.
-    pub(super) home: ClusterId,
+    /// The cluster in which the following tests have to end, unless that is the one of `last`.
+    pub(super) home: Option<ClusterId>,
 }
 
 /// All that a reconnect changes. Each task has its own.
@@ -115,7 +115,9 @@ impl Connections {
         resumed.by_cluster.clear();
         match &mut resumed.current {
             CurrentConnection::Unopened { .. } => resumed.current = self.state(),
-            CurrentConnection::None(NoConnection { doubt: Some(doubt), .. }) => doubt.home = ClusterId::TARGET,
+            CurrentConnection::None(NoConnection { doubt: Some(doubt), .. }) => {
+                doubt.home = doubt.home.and(Some(ClusterId::TARGET))
+            }
             _ => {}
         }
 
@@ -145,7 +147,11 @@ impl Connections {
                 self.current(control)
             }
             CurrentConnection::None(NoConnection { reason, doubt }) => {
-                let error = NativeError::arango(kinds::ARANGO_NO_CONNECTION, ErrorCode::SimpleClientCouldNotConnect, reason);
+                let error = NativeError::arango(
+                    kinds::ARANGO_NO_CONNECTION,
+                    ErrorCode::SimpleClientCouldNotConnect,
+                    reason,
+                );
                 Err(match doubt {
                     Some(_) => error.with_context("in_doubt", true),
                     None => error,

@@ -146,7 +146,9 @@ fn find_cluster(run: &Run, connection: &Connection, server: &ServerIdentity) -> 
 
     // Another task may have come to the same cluster during those requests.
     let mut later = seen().into_iter().skip(of_target.len() + others.len());
-    later.find(|(_, known)| is_in_its_cluster(known)).map(|(cluster, _)| cluster)
+    later
+        .find(|(_, known)| is_in_its_cluster(known))
+        .map(|(cluster, _)| cluster)
 }
 
 /// Returns a test for the servers in the cluster of `server`, which is asked for their list at most once.
@@ -171,7 +173,7 @@ pub(super) fn lists(run: &Run, connection: &Arc<Connection>, address: &Endpoint)
     let server = ServerIdentity::at(address.clone());
     let is_among = |members| membership(&server, &members) == Membership::Member;
     is_among(ClusterMembers::at([connection.endpoint().clone()]))
-        || (cluster_of(run, connection).is_ok_and(|id| id == ClusterId::TARGET) && is_listed_by_target(run, address))
+        || (is_listed_by_target(run, address) && cluster_of(run, connection).is_ok_and(|id| id == ClusterId::TARGET))
         || is_among(members_listed_by(run, connection, BRIEF_TIMEOUT))
 }
 
@@ -183,7 +185,12 @@ pub fn is_listed_by_target(run: &Run, address: &Endpoint) -> bool {
 /// Returns whether a server belongs to the target. If either shows no ids, the addresses that the run knows decide.
 fn in_target(run: &Run, server: &ServerIdentity, timeout: Duration) -> Membership {
     // Asking an unused cluster for its servers would start them.
-    if run.target.clusters.current().is_ok_and(|own| !own.backend().is_started()) {
+    if run
+        .target
+        .clusters
+        .current()
+        .is_ok_and(|own| !own.backend().is_started())
+    {
         return Membership::Foreign;
     }
 

@@ -11,8 +11,8 @@ use agencysh_cluster::processes::INSTANCE_INFO_VARIABLE;
 
 use super::connections::{CurrentConnection, Doubt};
 use super::identity::{self, ClusterId, cluster_of, launched_cluster};
-use crate::prelude::*;
 use crate::kinds;
+use crate::prelude::*;
 
 /// Rule 2: refuses the names of the target while `arango` is in another cluster.
 ///
@@ -33,15 +33,16 @@ pub fn check_target(run: &Run) -> Result<()> {
     Ok(())
 }
 
-/// Rule 3: gives up the connection after a reconnect to `address` has failed, unless there is no doubt which cluster the
-/// following code means.
+/// Rule 3: gives up the connection after a reconnect to `address` has failed, unless there is no doubt which cluster
+/// the following code means.
 pub fn after_failed_reconnect(run: &Run, address: Option<&Endpoint>) {
     let connections = &run.target.connections;
     if is_in_framework(run) {
         return;
     }
     let is_started = match connections.state() {
-        CurrentConnection::None(_) => return,
+        CurrentConnection::None(none) if none.doubt.is_some() => return,
+        CurrentConnection::None(_) => false,
         CurrentConnection::Open(current) => launched_cluster(run, &current).is_some(),
         CurrentConnection::Unopened { .. } => {
             let own = run.target.clusters.current();
@@ -55,9 +56,7 @@ pub fn after_failed_reconnect(run: &Run, address: Option<&Endpoint>) {
     let last = connections.current(&run.control).ok();
     let pair = last.as_ref().zip(address);
     if !pair.is_some_and(|(current, address)| identity::lists(run, current, address)) {
-        let home = last.as_ref().and_then(|last| cluster_of(run, last).ok());
-        let home = home.unwrap_or(ClusterId::TARGET);
-        connections.give_up("the last reconnect failed", Some(Doubt { last, home }));
+        connections.give_up("the last reconnect failed", Some(Doubt { last, home: None }));
     }
 }
 
@@ -65,20 +64,21 @@ pub fn after_failed_reconnect(run: &Run, address: Option<&Endpoint>) {
 /// may mean either. `subject` names it in the error, as `an earlier test` does.
 pub fn within_one_cluster<T>(run: &Run, subject: &str, work: impl FnOnce() -> T) -> T {
     let connections = &run.target.connections;
+    // The work, or that before it, may have used up its time.
+    let find = |connection: &Arc<Connection>| run.control.clean_up(|| cluster_of(run, connection).ok());
     let home = match connections.state() {
         _ if is_in_framework(run) => None,
         CurrentConnection::Unopened { .. } => Some(ClusterId::TARGET),
-        CurrentConnection::Open(current) => run.control.clean_up(|| cluster_of(run, &current).ok()),
-        CurrentConnection::None(none) => none.doubt.map(|doubt| doubt.home),
+        CurrentConnection::Open(current) => find(&current),
+        CurrentConnection::None(none) => none.doubt.and_then(|doubt| doubt.home.or_else(|| find(&doubt.last?))),
     };
 
     let result = work();
 
-    if let Some(home) = home
+    if home.is_some()
         && let Some(last) = connections.existing()
         && launched_cluster(run, &last).is_none()
-        // The work may have used up its time.
-        && run.control.clean_up(|| cluster_of(run, &last).ok()) != Some(home)
+        && find(&last) != home
     {
         let reason = format!("{subject} has ended on another cluster than it began on");
         let last = Some(last);
@@ -91,7 +91,7 @@ pub fn within_one_cluster<T>(run: &Run, subject: &str, work: impl FnOnce() -> T)
 pub fn begin_in_doubt(run: &Run) {
     let doubt = Doubt {
         last: None,
-        home: ClusterId::TARGET,
+        home: Some(ClusterId::TARGET),
     };
     let reason = "an earlier test has ended without a connection";
     run.target.connections.give_up(reason, Some(doubt));

@@ -21,12 +21,12 @@ use super::exit::{ExitReason, ExitRequest};
 use super::parser::Parser;
 use super::paths::{Search, has_extension, is_file_path, normalized, shortest_path, suffixed};
 use super::{breakpoints, script_text};
+use crate::kinds;
 use crate::library::{self, Catalogue};
 use crate::link::{File, Linker, Prepared, SourceRole};
 use crate::prelude::Call;
 use crate::source::Sources;
 use crate::{EngineResult, NativeContext, NativeError, lock, with_causes};
-use crate::kinds;
 
 pub(crate) use lazy::add_library_functions;
 
@@ -629,7 +629,8 @@ impl Resolver {
             }
         };
         file.ok_or_else(|| {
-            NativeError::internal(kinds::IMPORT_CYCLE, "the module has not begun").into_engine_error(call.call_position())
+            NativeError::internal(kinds::IMPORT_CYCLE, "the module has not begun")
+                .into_engine_error(call.call_position())
         })
     }
 

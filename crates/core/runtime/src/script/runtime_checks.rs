@@ -17,8 +17,8 @@ use nix::time::{ClockId, clock_gettime};
 use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 
 use super::{ExitRequest, TimeoutTrace};
-use crate::{MAX_CALL_DEPTH, NativeContext, NativeError};
 use crate::kinds;
+use crate::{MAX_CALL_DEPTH, NativeContext, NativeError};
 
 /// The CPU time that a script gets after its deadline to notice it and clean up. It starts again after each error. Time
 /// spent waiting or not scheduled does not count.

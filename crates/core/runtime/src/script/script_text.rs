@@ -33,7 +33,6 @@ pub enum ScriptFileError {
 }
 
 impl ScriptFileError {
-
     /// Stable dotted kind.
     pub fn kind(&self) -> &'static str {
         match self {

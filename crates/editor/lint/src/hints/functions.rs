@@ -19,8 +19,8 @@ use agencysh_syntax::index::ScriptIndex;
 
 use super::{handles, javascript, values};
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::names::KnownNames;
 use crate::kinds;
+use crate::names::KnownNames;
 
 /// A hint lists the functions of a module only up to this number.
 const MAX_LISTED_FUNCTIONS: usize = 50;
@@ -71,7 +71,9 @@ pub(super) fn explain(signature: &str, offset: usize, names: &KnownNames<'_>) ->
     };
 
     let message = format!("no function matches this call: {} ({list})", call.name);
-    source.diagnostic(kinds::SCRIPT_UNKNOWN_FUNCTION, offset, message).with_hint(hint(&call, names))
+    source
+        .diagnostic(kinds::SCRIPT_UNKNOWN_FUNCTION, offset, message)
+        .with_hint(hint(&call, names))
 }
 
 /// Returns the first hint that applies, from the most specific one to a guess at a misspelled name.
@@ -449,9 +451,11 @@ fn similar_name_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hi
 
 /// Explains a closure call with the wrong number of arguments. The engine counts captured variables as arguments.
 fn explain_closure_call(name: &str, values: usize, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
-    let diagnostic = names
-        .source
-        .diagnostic(kinds::SCRIPT_UNKNOWN_FUNCTION, offset, "a closure is called with a wrong number of arguments");
+    let diagnostic = names.source.diagnostic(
+        kinds::SCRIPT_UNKNOWN_FUNCTION,
+        offset,
+        "a closure is called with a wrong number of arguments",
+    );
     let Some((text, parameters)) = names.linter.interpreter.sources.closure(name) else {
         return diagnostic;
     };

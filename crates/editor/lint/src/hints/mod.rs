@@ -15,8 +15,8 @@ use agencysh_natives::handle::type_named;
 use rhai::{EvalAltResult, ParseErrorType};
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::names::KnownNames;
 use crate::kinds;
+use crate::names::KnownNames;
 
 /// Explains an error at an offset of a script. `error` must be the innermost one, not a call or import wrapper.
 pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>) -> Diagnostic {

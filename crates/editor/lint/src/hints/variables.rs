@@ -5,8 +5,8 @@ use agencysh_syntax::index::DeclarationKind;
 
 use super::{handles, javascript};
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::names::KnownNames;
 use crate::kinds;
+use crate::names::KnownNames;
 
 /// Reports an unknown variable, whose `name` may have a `module::` prefix.
 pub(crate) fn unknown(name: &str, offset: usize, names: &KnownNames<'_>) -> Diagnostic {

@@ -5,14 +5,13 @@
 use agencysh_natives::handle;
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
 use crate::kinds;
+use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
 
 pub(super) const CELL_HINT: &str =
     "change `this` itself, as in modify(|| this.push(x)) or modify(|| this[i].n = 1), or store the copy with set";
 
 pub(crate) const WARNING_KIND: &str = "warning.lost_change";
-
 
 pub(crate) fn check(node: Node<'_>) -> Option<Diagnostic> {
     changed_copy(node).or_else(|| stored_removal(node))

@@ -6,9 +6,9 @@ use agencysh_natives::handle::HandleType;
 
 use crate::diagnostic::Diagnostic;
 use crate::hints::functions::{self, FailedCall};
+use crate::kinds;
 use crate::names::KnownNames;
 use crate::semantic::{Node, NodeKind};
-use crate::kinds;
 
 /// Checks the name and the number of arguments of a call. The types of the arguments are left to the run.
 pub(crate) fn check(call: Node<'_>, names: &KnownNames<'_>) -> Option<Diagnostic> {

@@ -3,9 +3,9 @@
 use agencysh_runtime::nearest;
 
 use crate::diagnostic::{Diagnostic, Hint};
+use crate::kinds;
 use crate::names::KnownNames;
 use crate::semantic::{Node, NodeKind};
-use crate::kinds;
 
 /// Checks a map literal that is passed directly to a documented function, in a position where that takes options.
 pub(super) fn check(map: Node<'_>, names: &KnownNames<'_>) -> Vec<Diagnostic> {

@@ -4,9 +4,8 @@ use agencysh_natives::handle::unknown_property;
 
 use crate::diagnostic::{Diagnostic, Fix};
 use crate::hints::handles::assignment_hint;
-use crate::semantic::{Node, NodeKind};
 use crate::kinds;
-
+use crate::semantic::{Node, NodeKind};
 
 pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
     let NodeKind::Member(name) = member.kind() else {
@@ -16,18 +15,21 @@ pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
 
     if member.is_first_child() && matches!(member.parent()?.kind(), NodeKind::Assignment { .. }) {
         let message = format!("'{name}' of {} cannot be assigned", handle.noun);
-        return Some(member.diagnostic(kinds::SCRIPT_UNKNOWN_PROPERTY, message).with_hint(assignment_hint(
-            member.script.catalogue,
-            handle,
-            name,
-        )));
+        return Some(
+            member
+                .diagnostic(kinds::SCRIPT_UNKNOWN_PROPERTY, message)
+                .with_hint(assignment_hint(member.script.catalogue, handle, name)),
+        );
     }
     if handle.properties.contains(&name.as_str()) {
         return None;
     }
 
     let catalogue = member.script.catalogue;
-    let mut diagnostic = member.diagnostic(kinds::SCRIPT_UNKNOWN_PROPERTY, unknown_property(catalogue, handle, name));
+    let mut diagnostic = member.diagnostic(
+        kinds::SCRIPT_UNKNOWN_PROPERTY,
+        unknown_property(catalogue, handle, name),
+    );
     if catalogue.has_method(handle, name, 0) {
         diagnostic.fix = Some(Fix::replace(member.range(), format!("{name}()")));
     }
@@ -36,12 +38,16 @@ pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
 
 #[cfg(test)]
 mod tests {
-    use super::KIND;
+    use crate::kinds;
     use crate::testing::{assert_fixed, assert_reported, assert_silent};
 
     #[test]
     fn a_method_without_parentheses_is_fixed() {
-        assert_fixed(kinds::SCRIPT_UNKNOWN_PROPERTY, "jobs::get(1).state", "jobs::get(1).state()");
+        assert_fixed(
+            kinds::SCRIPT_UNKNOWN_PROPERTY,
+            "jobs::get(1).state",
+            "jobs::get(1).state()",
+        );
     }
 
     #[test]

@@ -16,6 +16,7 @@ use crate::collections::entries::live_pairs;
 use crate::collections::iteration::{Iteration, Loop, is_lazy};
 use crate::functions::function::get_property;
 use crate::functions::function_object;
+use crate::kinds;
 use crate::objects::object::{JsObject, ObjectKind, Properties, array_index, new_array, new_object};
 use crate::objects::properties;
 use crate::text::characters::{Characters, char_count};
@@ -23,7 +24,6 @@ use crate::values::coercion::{primitive_to_string, to_string, type_of};
 use crate::values::convert::{from_len, to_js, to_object};
 use crate::values::null::is_null;
 use crate::{Call, Result, error};
-use crate::kinds;
 
 /// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
 pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {

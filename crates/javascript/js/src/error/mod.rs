@@ -18,20 +18,19 @@ use rhai::{Dynamic, EvalAltResult, ImmutableString, Map};
 use crate::collections::collection;
 use crate::error::stack::{StackFrame, frames_of};
 use crate::functions::function_object;
+use crate::kinds;
 use crate::objects::class::constructor_of;
 use crate::objects::object::{Accessor, JsObject, ObjectKind};
 use crate::objects::prototypes::{BuiltinMethod, lacks_method};
 use crate::values::coercion::{self, primitive_to_string};
 use crate::values::convert::{from_data, to_js};
 use crate::{Call, Optional, Result, run_of};
-use crate::kinds;
 
 /// Maximum number of frames in the `stack` of an error.
 const MAX_STACK_FRAMES: usize = 32;
 
 /// The property by which scripts recognize an `ArangoError`.
 const IS_ARANGO_ERROR: &str = "isArangoError";
-
 
 /// Creates an error with a name such as `TypeError`.
 pub(crate) fn create(ctx: &Call, name: &str, message: &str) -> JsObject {

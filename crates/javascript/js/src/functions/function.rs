@@ -11,6 +11,7 @@ use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Map, Module};
 use crate::collections::array_like;
 use crate::functions::function_object::{self, ClosureIdentity};
 use crate::functions::native::Native;
+use crate::kinds;
 use crate::loader::arangosh_module::{self, ArangoshModule};
 use crate::loader::translation::function_origin;
 use crate::objects::class::{Class, call_built_in_class, class_of};
@@ -24,7 +25,6 @@ use crate::values::coercion::{to_integer, to_string, type_of};
 use crate::values::convert::{elements_of, from_result, is_function, to_js};
 use crate::values::null::is_nil;
 use crate::{Call, MethodResult, Rest, Result, error};
-use crate::kinds;
 
 /// A function that is not a function pointer of the script.
 pub(crate) enum Function {

@@ -14,6 +14,7 @@ use rhai::{Dynamic, EvalAltResult};
 use crate::builtins::replacement::ObjectOwner;
 use crate::builtins::{self, builtin};
 use crate::functions::function::get_property;
+use crate::kinds;
 use crate::loader::arangosh_module::ArangoshModule;
 use crate::loader::lookup::ShellModule;
 use crate::loader::modules::{self, FileObjects};
@@ -24,7 +25,6 @@ use crate::objects::object::{JsObject, ObjectKind};
 use crate::values::coercion::to_string;
 use crate::values::convert::{elements_of, to_js};
 use crate::{Call, Optional, Result, error, run_of};
-use crate::kinds;
 
 /// The module whose exports are the initial values of global variables.
 pub const MODULE: &str = "arangosh/globals";
@@ -159,7 +159,9 @@ pub fn assigned(run: &NativeContext) -> BTreeMap<String, Dynamic> {
 /// Returns all members that the global object of a run stores.
 pub(crate) fn all(run: &NativeContext) -> Vec<(String, Dynamic)> {
     let content = run.extension::<Globals>().0.get().map(JsObject::content);
-    let members = content.into_iter().flat_map(|content| content.properties.into_entries());
+    let members = content
+        .into_iter()
+        .flat_map(|content| content.properties.into_entries());
     members.map(|(name, value)| (name.into(), value)).collect()
 }
 

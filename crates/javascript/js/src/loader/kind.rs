@@ -24,7 +24,6 @@ use super::timing::{Timing, timings};
 use super::tokens::{after_closing_bracket, required_name, string_value, tokens};
 use crate::kinds;
 
-
 /// The file name prefix of a module that exports its suite, which ArangoDB's runner calls for each configuration.
 const TEST_MODULE_PREFIX: &str = "test-module-";
 

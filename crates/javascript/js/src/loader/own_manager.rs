@@ -11,11 +11,11 @@ use agencysh_runtime::script::paths::shortest_path;
 use rhai::Dynamic;
 
 use crate::functions::function::call;
+use crate::kinds;
 use crate::loader::{caller_of, modules};
 use crate::objects::members;
 use crate::objects::object::JsObject;
 use crate::{Call, Result, run_of};
-use crate::kinds;
 
 /// The name by which the file is required.
 const MODULE: &str = "@arangodb/testutils/agency";

@@ -9,7 +9,7 @@ use agencysh_runtime::script::abort;
 use agencysh_runtime::script::paths::{has_extension, is_file_path};
 use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 
-use super::kind::{check_forwarder};
+use super::kind::check_forwarder;
 use super::lookup::{
     Inclusion, MANAGER_MODULES, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice,
 };
@@ -54,7 +54,11 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
     let (resolver, caller) = caller_of(call)?;
     let location = locate(&resolver, caller, path);
     // In arangosh this `require` would succeed, so a `catch` must not hide that agencysh lacks the module.
-    if location.as_ref().is_err_and(|error| error.kind() == kinds::IMPORT_NOT_FOUND) && comes_with_arangosh(path) {
+    if location
+        .as_ref()
+        .is_err_and(|error| error.kind() == kinds::IMPORT_NOT_FOUND)
+        && comes_with_arangosh(path)
+    {
         let advice = installation_advice(path, resolver.context.has_startup_directory);
         return Err(abort(
             call,
@@ -181,7 +185,8 @@ fn not_found(resolver: &Resolver, path: &str) -> NativeError {
         "add its directory to the module path"
     };
     let message = format!("module '{path}' not found: {reason}");
-    NativeError::arango(kinds::IMPORT_NOT_FOUND, ErrorCode::ModuleNotFound, message).with_context("module", path.to_owned())
+    NativeError::arango(kinds::IMPORT_NOT_FOUND, ErrorCode::ModuleNotFound, message)
+        .with_context("module", path.to_owned())
 }
 
 /// Returns whether [`require`] can find ArangoDB's file for a module that agencysh also provides.

@@ -66,7 +66,9 @@ impl Class {
         let mut parts = vec![self.parent.clone(), lock(&self.prototype).clone().into()];
         parts.extend(self.constructor.clone());
         for (_, field) in self.fields.iter() {
-            let initializer = field.read_lock::<Initializer>().map(|initializer| initializer.0.clone());
+            let initializer = field
+                .read_lock::<Initializer>()
+                .map(|initializer| initializer.0.clone());
             parts.push(initializer.unwrap_or_else(|| field.clone()));
         }
         parts

@@ -41,7 +41,13 @@ pub(crate) fn of(value: &Dynamic) -> Option<Vec<Dynamic>> {
     };
     parts.extend(content.prototype.into_iter().chain(content.class).map(Into::into));
     let private = content.private.into_iter().flat_map(|members| members.into_entries());
-    parts.extend(content.properties.into_entries().chain(private).map(|(_, member)| member));
+    parts.extend(
+        content
+            .properties
+            .into_entries()
+            .chain(private)
+            .map(|(_, member)| member),
+    );
     Some(parts)
 }
 

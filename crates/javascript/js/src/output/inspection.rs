@@ -41,7 +41,9 @@ impl Objects for Inspector {
     }
 
     fn kept_by_file(&self, file: &File) -> Vec<Dynamic> {
-        file.extension::<FileObjects>().map(FileObjects::all).unwrap_or_default()
+        file.extension::<FileObjects>()
+            .map(FileObjects::all)
+            .unwrap_or_default()
     }
 
     fn identity(&self, value: &Dynamic) -> Option<usize> {

@@ -457,9 +457,9 @@ pub(super) fn is_known(option: &str) -> bool {
 mod tests {
     use super::super::Arangosh;
     use super::*;
+    use crate::console::args::connection::{ConnectionArgs, ServerOptions};
     use crate::console::args::front_end::FrontEnd;
     use crate::console::args::tokens::{long_names, tokenize, words};
-    use crate::console::args::connection::{ConnectionArgs, ServerOptions};
     use crate::host::target_choice::{Servers, TargetChoice};
 
     #[test]

@@ -47,6 +47,11 @@ impl Steps {
         let steps = &self.actions;
         let arguments = &self.arguments;
 
+        if steps.iter().any(|step| matches!(step, ScriptAction::RunTests(_)))
+            && let Err(refusal) = options.connection.refuse_variable_for_tests()
+        {
+            return code_or_report(options, Err(refusal));
+        }
         pin_scripts(options, steps);
 
         let is_javascript = |step: &ScriptAction| match step {
@@ -59,7 +64,11 @@ impl Steps {
 
         let mut hosts = ScriptHosts {
             earlier: Vec::new(),
-            remaining: steps.iter().filter(|step| !matches!(step, ScriptAction::CheckFile(_))).count(),
+            remaining: steps
+                .iter()
+                .filter(|step| !matches!(step, ScriptAction::CheckFile(_)))
+                .count(),
+            has_run: false,
         };
         let mut test_files = Vec::new();
         for step in steps {
@@ -75,7 +84,7 @@ impl Steps {
                     continue;
                 }
             };
-            let code = code_or_report(options, result);
+            let code = hosts.code_or_report(options, result);
             if code != ExitCode::OK {
                 return code;
             }
@@ -84,7 +93,7 @@ impl Steps {
         // All test files are one script.
         hosts.remaining = 1;
         let result = run_unit_tests(options, &mut hosts, &test_files, &self.test_filters, arguments);
-        code_or_report(options, result)
+        hosts.code_or_report(options, result)
     }
 
     /// Runs the file of `--javascript.execute`.
@@ -99,8 +108,13 @@ impl Steps {
         }
 
         let run = |host: &Host| run::run_file_in(options, host, file, &self.arguments);
+        let is_first = !hosts.has_run;
         let result = hosts.run(file_builder(options, file)?, run)?;
-        Ok(run::report_file_result(options, file, &result))
+        Ok(if is_first {
+            run::report_file_result(options, file, &result)
+        } else {
+            report_result(options, &result, |_| ExitCode::OK)
+        })
     }
 
     /// Runs the code of `--javascript.execute-string`, whose value is the exit code.
@@ -160,22 +174,33 @@ struct ScriptHosts {
     earlier: Vec<Host>,
     /// The number of scripts that have not run yet.
     remaining: usize,
+    has_run: bool,
 }
 
 impl ScriptHosts {
+    /// As [`code_or_report`]. The code for an invalid command line would say that nothing has run.
+    fn code_or_report(&self, options: &GlobalOptions, result: CommandResult) -> ExitCode {
+        let is_too_late = self.has_run && result.is_err();
+        let code = code_or_report(options, result);
+        if is_too_late { ExitCode::FAILED } else { code }
+    }
+
     fn run(&mut self, mut builder: HostBuilder, run: impl FnOnce(&Host) -> RunResult) -> CommandResult<RunResult> {
-        let previous = self.earlier.last().map(|host| &host.context.target);
-        if let Some(cluster) = previous.and_then(|target| target.clusters.current().ok())
-            && cluster.backend().kind() != BackendKind::Attached
-        {
-            builder = builder.target(Target::Shared(cluster.clone()));
+        let previous = self.earlier.last();
+        if let Some(previous) = previous {
+            // A topology file may name another cluster by now.
+            builder.target = match previous.context.target.clusters.current() {
+                Ok(own) if own.backend().kind() != BackendKind::Attached => Target::Shared(own.clone()),
+                _ => previous.builder.target.clone(),
+            };
         }
         let host = options::build(builder.leak_data())?;
-        if let Some(previous) = previous {
+        if let Some(previous) = previous.map(|host| &host.context.target) {
             host.context.target.connections.resume(&previous.connections);
             host.context.target.clusters.inherit(&previous.clusters);
         }
 
+        self.has_run = true;
         let result = run(&host);
         self.earlier.push(host);
         self.remaining -= 1;
@@ -188,7 +213,8 @@ impl ScriptHosts {
 
     fn run_code(&mut self, options: &GlobalOptions, code: &str, arguments: &[String]) -> CommandResult<RunResult> {
         self.run(options.script_builder()?, |host| {
-            let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
+            let run =
+                |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
             read_and_run(options, host, || Ok(code.to_owned()), run)
         })
     }
@@ -237,12 +263,16 @@ fn without_exit_command(text: &str) -> &str {
 }
 
 /// Runs the files of `--javascript.unit-tests`, if there are any.
-fn run_unit_tests(options: &GlobalOptions, hosts: &mut ScriptHosts, files: &[&str], filters: &[String], arguments: &[String]) -> CommandResult {
+fn run_unit_tests(
+    options: &GlobalOptions,
+    hosts: &mut ScriptHosts,
+    files: &[&str],
+    filters: &[String],
+    arguments: &[String],
+) -> CommandResult {
     if files.is_empty() {
         return Ok(ExitCode::OK);
     }
-
-    options.connection.refuse_variable_for_tests()?;
 
     let files = serde_json::json!(files);
     let filters = serde_json::json!(filters);

@@ -285,7 +285,10 @@ fn print_errors(options: &GlobalOptions, messages: &[String]) {
 /// The exit code of a run that failed only because running servers were unreachable or rejected the credentials.
 fn connection_exit_code(options: &GlobalOptions, run: &TestRun) -> Option<ExitCode> {
     // If the test started its own servers, a lost connection is an ordinary test failure.
-    if !matches!(options.connection.named_servers(), Servers::Endpoints(_) | Servers::Topology(_)) {
+    if !matches!(
+        options.connection.named_servers(),
+        Servers::Endpoints(_) | Servers::Topology(_)
+    ) {
         return None;
     }
 

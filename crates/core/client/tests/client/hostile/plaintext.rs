@@ -41,10 +41,8 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
         assert_eq!(error.kind(), "http.plaintext_auth", "{request:?}: {error}");
 
         // The same holds after a redirect within TLS.
-        let request = Request {
-            url: redirecting_to(&url),
-            ..request
-        };
+        let mut request = request;
+        request.url = redirecting_to(&url);
         let error = http().send(request, &RunControl::default()).unwrap_err();
         assert_eq!(error.kind(), "http.plaintext_auth", "{error}");
     }

@@ -10,8 +10,8 @@ use serde::Deserialize;
 
 use crate::advice_target;
 use crate::agency::{During, to_int};
-use crate::system::wait::{Attempts, Wait, WaitAttempt};
 use crate::kinds;
+use crate::system::wait::{Attempts, Wait, WaitAttempt};
 
 /// Converts the refusal of a change, for commands and scripts alike.
 pub fn refusal_error(refusal: &Refusal, target: &AdviceTarget) -> NativeError {
@@ -185,7 +185,10 @@ fn conflict(paths: &[String]) -> NativeError {
     } else {
         paths.join(", ")
     };
-    NativeError::plain(kinds::AGENCY_CONFLICT, format!("conflict with another client at {paths}"))
+    NativeError::plain(
+        kinds::AGENCY_CONFLICT,
+        format!("conflict with another client at {paths}"),
+    )
 }
 
 #[natives("model")]

@@ -11,8 +11,8 @@ use agencysh_runtime::prelude::*;
 
 use super::progress::Progress;
 use super::{Model, rows};
-use crate::cluster::dump::{note_gaps, read_part};
 use crate::agency::{strings, within_timeout};
+use crate::cluster::dump::{note_gaps, read_part};
 use crate::cluster::wait::{heartbeat_wait, liveness_of, observe_until};
 use crate::system::wait::{Wait, WaitAttempt, condition};
 use crate::{cluster_error, source_error};

@@ -10,11 +10,11 @@ use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
 use agencysh_store::Value;
 
-use crate::cluster::dump::open_dump;
 use crate::agency::within_timeout;
-use agencysh_runtime::run_target::current_client;
-use crate::source_error;
+use crate::cluster::dump::open_dump;
 use crate::kinds;
+use crate::source_error;
+use agencysh_runtime::run_target::current_client;
 
 /// Returns whether a command argument looks like the name of a dump, whether or not the file exists.
 pub fn is_dump_name(argument: &str) -> bool {
@@ -51,7 +51,10 @@ pub struct TargetOption(pub OnceLock<&'static str>);
 pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Result<Source> {
     let Some(path) = dump else {
         if at.is_some() {
-            return Err(NativeError::plain(kinds::USAGE_AT, "reading an earlier state needs a dump"));
+            return Err(NativeError::plain(
+                kinds::USAGE_AT,
+                "reading an earlier state needs a dump",
+            ));
         }
         return Ok(Source::Live(current_client(run)?));
     };

@@ -131,6 +131,8 @@ struct NewConnection {
     connection: Arc<Connection>,
     /// Whether it becomes current even if the server does not accept it.
     is_forced: bool,
+    /// Whether that is only arangosh's habit, and not what the script has asked for.
+    is_for_arangosh: bool,
     warns: bool,
 }
 
@@ -153,6 +155,7 @@ impl NewConnection {
         Ok(Self {
             connection: Arc::new(connection),
             is_forced: options.is_set("force")?,
+            is_for_arangosh: options.is_set("arangosh_defaults")?,
             warns: options.is_set("warn")?,
         })
     }
@@ -191,12 +194,16 @@ fn connect(run: &Run, endpoint: &Dynamic, options: Result<CallOptions>) -> Resul
         Err(error) => (error, None),
     };
 
-    let address = endpoint.read_lock::<ImmutableString>().map(|text| text.clone());
-    let address = address.and_then(|text| Endpoint::parse(text.trim()).ok());
-    rules::after_failed_reconnect(run, address.as_ref());
-    if let Some(new) = new.filter(|new| new.is_forced)
-        && !run.target.connections.is_in_doubt()
-    {
+    let forced = new.filter(|new| new.is_forced);
+    if forced.as_ref().is_none_or(|new| new.is_for_arangosh) {
+        let address = endpoint.read_lock::<ImmutableString>().map(|text| text.clone());
+        let address = address.and_then(|text| Endpoint::parse(text.trim()).ok());
+        rules::after_failed_reconnect(run, address.as_ref());
+        if run.target.connections.is_in_doubt() {
+            return Err(error);
+        }
+    }
+    if let Some(new) = forced {
         rules::force_move_to(run, new.connection);
     }
     Err(error)
@@ -277,7 +284,10 @@ pub mod natives {
     /// assert(arango::has_credentials());
     /// ```
     fn has_credentials(run: &Run) -> Result<bool> {
-        Ok(!matches!(run.target.connections.last(&run.control)?.auth(), ClientAuth::None))
+        Ok(!matches!(
+            run.target.connections.last(&run.control)?.auth(),
+            ClientAuth::None
+        ))
     }
 
     /// Checks whether the current server responds within 5 seconds and accepts the credentials.
@@ -408,7 +418,8 @@ pub mod natives {
         } else {
             argument::duration(seconds)
         };
-        run.target.connections
+        run.target
+            .connections
             .change_settings(|settings| settings.timeout = timeout);
         Ok(())
     }
@@ -426,7 +437,8 @@ pub mod natives {
     /// ```
     fn set_force_json(run: &Run, on: bool) -> Result<()> {
         run.control.check()?;
-        run.target.connections
+        run.target
+            .connections
             .change_settings(|settings| settings.force_json = on);
         Ok(())
     }
@@ -457,7 +469,8 @@ pub mod natives {
     /// assert::equal(arango::get("/_api/version").server, "arango");
     /// ```
     fn set_compress(run: &Run, on: bool) -> Result<()> {
-        run.target.connections
+        run.target
+            .connections
             .change_settings(|settings| settings.compress = Some(on));
         Ok(())
     }
@@ -482,13 +495,13 @@ pub mod natives {
     /// Options of `agency::connect` only `jwt_secret_file`, `ca_file`, `insecure`, `client_cert` and `client_key`.
     /// Option `arangosh_defaults: boolean = false`: `keep_credentials` applies only to the same host and to servers of
     ///   the target, and passes on no client certificate.
-    /// Option `force: boolean = false`: if the call fails and the previous connection would stay, the server becomes the
-    ///   current one instead.
+    /// Option `force: boolean = false`: the server becomes the current one even if the call fails. With
+    ///   `arangosh_defaults`, that is so only where the previous connection would stay.
     /// Option `warn: boolean = true`: logs a failure.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
     /// `arango.refused` with the server's message and its status as `code`; `argument.invalid`. Also
-    /// `permission.network` (11); `deadline.script` (36). After a failure there is no connection, unless the previous
-    /// one leads to servers that the run has started, or to a cluster that lists `endpoint`.
+    /// `permission.network` (11); `deadline.script` (36). After a failure without `force` there is no connection,
+    /// unless the previous one leads to servers that the run has started, or to a cluster that lists `endpoint`.
     /// arangosh equivalent: `arango.reconnect(endpoint, database, username, password, warn, jwtSecret)`.
     ///
     /// ```rhai

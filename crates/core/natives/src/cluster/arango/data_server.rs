@@ -93,7 +93,11 @@ fn connect_to_coordinator(run: &Run, connection: &Arc<Connection>) -> Result<Con
     let url = agent.endpoint.url();
     let refuse = |problem: &str| {
         let message = format!("db does not work on the agent {url}, and {problem}; connect to a coordinator");
-        NativeError::arango(kinds::ARANGO_NO_COORDINATOR, ErrorCode::SimpleClientCouldNotConnect, message)
+        NativeError::arango(
+            kinds::ARANGO_NO_COORDINATOR,
+            ErrorCode::SimpleClientCouldNotConnect,
+            message,
+        )
     };
 
     if cluster_of(run, connection)? != ClusterId::TARGET {
@@ -113,8 +117,7 @@ fn connect_to_coordinator(run: &Run, connection: &Arc<Connection>) -> Result<Con
     };
 
     // The servers that the user has given or the run has started need no permission.
-    let own_urls = run.target.clusters.current()
-        .map(|own| own.backend().known_urls());
+    let own_urls = run.target.clusters.current().map(|own| own.backend().known_urls());
     let is_own = agent.access.known.is_given(&endpoint) || own_urls.is_ok_and(|urls| urls.contains(&endpoint.url()));
 
     let coordinator = ConnectionOptions {
@@ -128,7 +131,9 @@ fn connect_to_coordinator(run: &Run, connection: &Arc<Connection>) -> Result<Con
 
 /// Fails if the run's agency is a copy. The advice to connect to a coordinator would lead to the original.
 fn reject_copy(run: &Run) -> Result<()> {
-    let Some(client) = target_client(run)? else { return Ok(()) };
+    let Some(client) = target_client(run)? else {
+        return Ok(());
+    };
     let members = client.servers().map(|list| list.members);
     let mut endpoints = members.into_iter().flatten().filter_map(|member| member.endpoint);
     match endpoints.rfind(|endpoint| copy::is_moved(endpoint)) {
@@ -145,7 +150,9 @@ fn given_coordinator(run: &Run, agent: &ConnectionOptions) -> Result<Option<Endp
         return Ok(None);
     }
 
-    let Some(client) = target_client(run)? else { return Ok(None) };
+    let Some(client) = target_client(run)? else {
+        return Ok(None);
+    };
     let mut given = client.known_servers().given();
     given.retain(|endpoint| *endpoint != agent.endpoint);
     given.sort_by_key(Endpoint::url);

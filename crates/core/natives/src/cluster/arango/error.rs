@@ -5,8 +5,8 @@ use agencysh_client::http::HttpError;
 use agencysh_control::Stop;
 use agencysh_runtime::prelude::*;
 
-use crate::system::http::transport::TransportError;
 use crate::kinds;
+use crate::system::http::transport::TransportError;
 
 /// Returns the error kind for the number of a transport error.
 fn transport_kind(error_num: i64) -> Option<&'static str> {
@@ -43,7 +43,9 @@ pub(super) fn to_transport_error(error: HttpError, path: &str, code: Option<Erro
     let TransportError { error_num, message, .. } = TransportError::from_http(error, path)?;
 
     let error_num = INT::from(error_num);
-    let kind = specific.or(transport_kind(error_num)).unwrap_or(kinds::ARANGO_TRANSPORT);
+    let kind = specific
+        .or(transport_kind(error_num))
+        .unwrap_or(kinds::ARANGO_TRANSPORT);
     Ok(NativeError::arango(kind, code.map_or(error_num, INT::from), message).with_context("transport", cause))
 }
 
@@ -78,7 +80,11 @@ pub(super) fn to_write_error(error: ConnectionError, path: &str) -> NativeError 
     let Some(transport) = lost else { return cause };
 
     let message = format!("unknown outcome of a write: {}", cause.message());
-    NativeError::arango(kinds::ARANGO_UNKNOWN_OUTCOME, ErrorCode::SimpleClientCouldNotRead, message)
-        .with_context("transport", transport)
-        .with_context("outcome", "unknown")
+    NativeError::arango(
+        kinds::ARANGO_UNKNOWN_OUTCOME,
+        ErrorCode::SimpleClientCouldNotRead,
+        message,
+    )
+    .with_context("transport", transport)
+    .with_context("outcome", "unknown")
 }

@@ -13,7 +13,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::run_target::{self, ClusterId, Clusters, RunTarget, restricted, rules};
 
 use super::data_server;
-use crate::cluster_error;
+use crate::{cluster_error, kinds};
 
 /// Where a handle came from.
 #[derive(Clone)]
@@ -62,8 +62,13 @@ impl Origin {
             return Ok(own);
         }
 
-        let latest = rules::connection_to(run, self.cluster)?;
-        data_server::choose(run, latest.unwrap_or_else(|| Arc::clone(&self.connection)))
+        let own = || data_server::choose(run, Arc::clone(&self.connection));
+        match rules::connection_to(run, self.cluster)?.map(|latest| data_server::choose(run, latest)) {
+            // A visit to an agent is no place for `db` to follow to.
+            Some(Err(error)) if error.kind() == kinds::ARANGO_NO_COORDINATOR => own(),
+            Some(chosen) => chosen,
+            None => own(),
+        }
     }
 
     /// The agents that the server of a request has to work with; none if that needs no check.

@@ -5,11 +5,11 @@ use agencysh_runtime::prelude::*;
 use serde_json::json;
 
 use super::require_control;
-use crate::system::wait::within_timeout;
 use crate::cluster::collection_lookup::shards_of;
 use crate::cluster::shard::{keep_diverged, shard_handle, unknown_shard};
 use crate::cluster::{Action, Cluster, ServerHandle, Shard, identifier, snapshot};
 use crate::cluster_error;
+use crate::system::wait::within_timeout;
 
 /// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 #[natives("cluster")]

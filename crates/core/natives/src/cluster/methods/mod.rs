@@ -49,7 +49,14 @@ pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option
             .request(server.name(), method, path, body, REQUEST_TIMEOUT)
     };
     let response = match attempt() {
-        Err(error) if matches!(error.kind(), kinds::HTTP_BROKEN | kinds::HTTP_CLOSED | kinds::HTTP_TRUNCATED) => attempt(),
+        Err(error)
+            if matches!(
+                error.kind(),
+                kinds::HTTP_BROKEN | kinds::HTTP_CLOSED | kinds::HTTP_TRUNCATED
+            ) =>
+        {
+            attempt()
+        }
         response => response,
     };
     let response = response.map_err(cluster_error)?;
@@ -59,7 +66,9 @@ pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option
         let status = response.status;
         let body = String::from_utf8_lossy(&response.body);
         let message = format!("{name} responded with status {status}: {}", body.trim());
-        return Err(NativeError::arango(kinds::CLUSTER_REFUSED, ErrorCode::Forbidden, message).with_code(status.into()));
+        return Err(
+            NativeError::arango(kinds::CLUSTER_REFUSED, ErrorCode::Forbidden, message).with_code(status.into()),
+        );
     }
 
     if has_too_many_values(&response.body) {

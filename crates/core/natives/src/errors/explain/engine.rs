@@ -31,7 +31,9 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
             ScriptError::new(kinds::SCRIPT_UNKNOWN_MODULE, message)
         }
         EvalAltResult::ErrorParsing(ParseErrorType::VariableUndefined(_), _)
-        | EvalAltResult::ErrorVariableNotFound(..) => ScriptError::new(kinds::SCRIPT_UNKNOWN_VARIABLE, message_of(error)),
+        | EvalAltResult::ErrorVariableNotFound(..) => {
+            ScriptError::new(kinds::SCRIPT_UNKNOWN_VARIABLE, message_of(error))
+        }
         EvalAltResult::ErrorParsing(..) => ScriptError::new(kinds::SCRIPT_SYNTAX, message_of(error)),
         EvalAltResult::ErrorFunctionNotFound(..) => ScriptError::new(kinds::SCRIPT_UNKNOWN_FUNCTION, message_of(error)),
         EvalAltResult::ErrorPropertyNotFound(key, _) => agencysh_runtime::missing_key::error(key).into(),
@@ -44,7 +46,11 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
             let limits = &interpreter.context.limits;
             let levels = limits.call_depth.min(agencysh_runtime::MAX_CALL_DEPTH);
             let message = format!("function calls are nested more than {levels} levels deep");
-            simple(kinds::SCRIPT_STACK_OVERFLOW, &message, "is there an infinite recursion?")
+            simple(
+                kinds::SCRIPT_STACK_OVERFLOW,
+                &message,
+                "is there an infinite recursion?",
+            )
         }
         EvalAltResult::ErrorDataTooLarge(part, _) => simple(
             kinds::LIMIT_SIZE,

@@ -23,7 +23,6 @@ use rhai::{EvalAltResult, Position};
 
 use crate::kinds;
 
-
 pub use engine::{DATA_RACE_HINT, describe, stop_error};
 pub use thrown::hint_for;
 

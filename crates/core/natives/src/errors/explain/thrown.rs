@@ -7,8 +7,8 @@ use agencysh_runtime::{DataHandle, masked};
 use rhai::{Dynamic, Map as RhaiMap};
 use serde_json::{Map, Value};
 
-use crate::{ErrorName, to_json};
 use crate::kinds;
+use crate::{ErrorName, to_json};
 
 /// Converts a thrown value to a script error.
 pub(super) fn explain(interpreter: &Interpreter, value: &Dynamic) -> ScriptError {
@@ -90,7 +90,9 @@ pub fn hint_for(kind: &str) -> Option<&'static str> {
         kinds::AGENCY_OPERATION_FAILED => {
             "does the operation match the type of the value at the path? keys must not contain '/'"
         }
-        kinds::AGENCY_CAS_EXHAUSTED | kinds::AGENCY_CONFLICT => "other clients write the same path; retry, or write less often",
+        kinds::AGENCY_CAS_EXHAUSTED | kinds::AGENCY_CONFLICT => {
+            "other clients write the same path; retry, or write less often"
+        }
         kinds::FS_OUTSIDE_TEMP => "remove it anyway with a second argument: remove_dir_all(path, true)",
         kinds::AGENCY_OTHER_AGENCY => "check where the endpoint leads, and that a topology file is the current one",
         kinds::HTTP_WRONG_SERVER => "the cluster or its topology has named this address, but it leads elsewhere",
@@ -102,7 +104,9 @@ pub fn hint_for(kind: &str) -> Option<&'static str> {
             "the server must redirect to https:// and announce ssl:// endpoints; \
              to trust an agent without TLS, name it among the endpoints, too"
         }
-        kinds::HTTP_TOO_LARGE => "read a smaller part: agency.get of a path further down; agencysh dump takes up to 1 GiB",
+        kinds::HTTP_TOO_LARGE => {
+            "read a smaller part: agency.get of a path further down; agencysh dump takes up to 1 GiB"
+        }
         kinds::LIMIT_MEMORY => "the run's limits can be raised",
         kinds::SCRIPT_STACK_OVERFLOW => "is there an infinite recursion?",
         kinds::DEADLINE_SCRIPT => "the script's own deadline: time::clear_deadline() removes it",

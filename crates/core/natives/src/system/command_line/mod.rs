@@ -158,7 +158,11 @@ pub(crate) mod natives {
             Err(error) => {
                 let text = error.render().to_string();
                 let message = text.strip_prefix("error: ").unwrap_or(&text).trim_end();
-                Err(NativeError::arango(kinds::USAGE_ARGUMENTS, ErrorCode::BadParameter, message))
+                Err(NativeError::arango(
+                    kinds::USAGE_ARGUMENTS,
+                    ErrorCode::BadParameter,
+                    message,
+                ))
             }
         }
     }

@@ -11,8 +11,8 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE, URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, EncodingKey};
 use subtle::ConstantTimeEq;
 
-use crate::system::crypto::digest::HashAlgorithm;
 use crate::kinds;
+use crate::system::crypto::digest::HashAlgorithm;
 
 const MAX_PBKDF2_ITERATIONS: INT = 100_000_000;
 /// Bytes encoded between two deadline checks.

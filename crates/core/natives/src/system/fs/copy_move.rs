@@ -29,7 +29,13 @@ fn target_exists(action: &str, path: &Path, message: &str) -> NativeError {
 fn copy_error(from: &Path) -> impl Fn(io::Error) -> NativeError {
     move |error| match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(stop) => Stop::clone(stop).into(),
-        None => fs_error(kinds::FS_FAILED, ErrorCode::BadParameter, "copying", from, &error.to_string()),
+        None => fs_error(
+            kinds::FS_FAILED,
+            ErrorCode::BadParameter,
+            "copying",
+            from,
+            &error.to_string(),
+        ),
     }
 }
 
@@ -383,8 +389,10 @@ pub(crate) mod natives {
             && within.as_os_str().len() < MIN_TEMP_PATH_BYTES
         {
             let message = "the path of the temporary directory is too short to remove trees in it";
-            return Err(NativeError::arango(kinds::FS_OUTSIDE_TEMP, ErrorCode::BadParameter, message)
-                .with_context("path", path.to_owned()));
+            return Err(
+                NativeError::arango(kinds::FS_OUTSIDE_TEMP, ErrorCode::BadParameter, message)
+                    .with_context("path", path.to_owned()),
+            );
         }
 
         super::remove_dir_all(&target, within.as_deref(), run)

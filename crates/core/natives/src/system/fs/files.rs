@@ -202,7 +202,13 @@ impl StagedFile {
 
 /// The error for a file that would be overwritten.
 pub(crate) fn exists(action: &str, path: &Path) -> NativeError {
-    fs_error(kinds::FS_EXISTS, ErrorCode::CannotOverwriteFile, action, path, "already exists")
+    fs_error(
+        kinds::FS_EXISTS,
+        ErrorCode::CannotOverwriteFile,
+        action,
+        path,
+        "already exists",
+    )
 }
 
 /// Converts errors of writing a file.
@@ -212,7 +218,13 @@ pub(crate) fn cannot_write(action: &str, path: &Path) -> impl Fn(io::Error) -> N
             io_error(action, path)(error)
         } else {
             let message = error.to_string();
-            fs_error(kinds::FS_CANNOT_WRITE, ErrorCode::CannotWriteFile, action, path, &message)
+            fs_error(
+                kinds::FS_CANNOT_WRITE,
+                ErrorCode::CannotWriteFile,
+                action,
+                path,
+                &message,
+            )
         }
     }
 }

@@ -44,8 +44,7 @@ const ELEMENT_BYTES: usize = 48;
 /// The error of an action on a path; `action` is a gerund such as "reading".
 fn fs_error(kind: &str, code: ErrorCode, action: &str, path: &Path, message: &str) -> NativeError {
     let path = path.to_string_lossy();
-    NativeError::arango(kind, code, format!("{message}: while {action} {path}"))
-        .with_context("path", path.into_owned())
+    NativeError::arango(kind, code, format!("{message}: while {action} {path}")).with_context("path", path.into_owned())
 }
 
 /// The error of a function that has the option `lossy`.
@@ -57,7 +56,13 @@ fn invalid_text(path: &str, problem: TextError) -> NativeError {
 }
 
 fn not_a_file(action: &str, path: &Path) -> NativeError {
-    fs_error(kinds::FS_NOT_FILE, ErrorCode::BadParameter, action, path, "not a regular file")
+    fs_error(
+        kinds::FS_NOT_FILE,
+        ErrorCode::BadParameter,
+        action,
+        path,
+        "not a regular file",
+    )
 }
 
 fn not_a_directory(action: &str, path: &Path) -> NativeError {

@@ -132,8 +132,10 @@ pub(crate) mod natives {
         let inside = normalize(relative.trim_start_matches('/'));
         if inside == ".." || inside.starts_with("../") || inside.contains('\0') {
             let message = format!("'{relative}' is not below '{base}'");
-            return Err(NativeError::arango(kinds::FS_OUTSIDE_BASE, ErrorCode::BadParameter, message)
-                .with_context("path", relative.to_owned()));
+            return Err(
+                NativeError::arango(kinds::FS_OUTSIDE_BASE, ErrorCode::BadParameter, message)
+                    .with_context("path", relative.to_owned()),
+            );
         }
 
         let joined = if base.is_empty() {

@@ -20,10 +20,10 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 
 use super::velocypack;
 use crate::connection_settings::{self, settings_error};
-use agencysh_runtime::run_target::TargetAccess;
+use crate::kinds;
 use crate::system::http::response::{lossy_string, response_map};
 use crate::system::http::transport::TransportError;
-use crate::kinds;
+use agencysh_runtime::run_target::TargetAccess;
 
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];

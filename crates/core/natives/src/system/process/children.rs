@@ -18,11 +18,11 @@ use nix::unistd::Pid;
 use rustix::io::Errno;
 use rustix::process::{WaitOptions, WaitStatus, waitpid};
 
-use crate::system::env::EnvironmentVariables;
 use super::pipes::{MAX_PIPE_CAPACITY, OutputPipe, read_available};
 use super::script::StartedScript;
 use super::{child_status_map, send_signal};
 use crate::kinds;
+use crate::system::env::EnvironmentVariables;
 
 /// The reason given when a monitored child's exit expires the script's deadline. ` - ` and the pid are appended.
 const MONITOR_REASON: &str = "a monitored process has ended";

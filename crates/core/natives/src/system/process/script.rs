@@ -20,8 +20,8 @@ use serde::{Deserialize, Serialize};
 use super::spawn::SpawnRequest;
 use super::{Child, ChildState, Children, Communication, unknown_process};
 use crate::cluster_error;
-use crate::test_registry::TestRegistry;
 use crate::kinds;
+use crate::test_registry::TestRegistry;
 
 /// A longer error of a child is cut off.
 const MAX_ERROR_BYTES: usize = 4096;

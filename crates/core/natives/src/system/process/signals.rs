@@ -14,8 +14,8 @@ use nix::unistd::Pid;
 
 use super::{Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid};
 use crate::activity::{Activity, ClusterChange};
-use crate::with_errno;
 use crate::kinds;
+use crate::with_errno;
 
 const SIGNAL_NUMBERS: std::ops::RangeInclusive<INT> = 1..=64;
 /// The first real-time signal; these have no names of their own.
@@ -82,7 +82,11 @@ pub(super) fn send_signal(pid: Pid, signal: Option<Signal>) -> Result<bool> {
 }
 
 pub(super) fn forbidden_error(pid: INT, message: &str, error: io::Error) -> NativeError {
-    let native = NativeError::arango(kinds::PROCESS_FORBIDDEN, ErrorCode::Forbidden, format!("{message}: {error}"));
+    let native = NativeError::arango(
+        kinds::PROCESS_FORBIDDEN,
+        ErrorCode::Forbidden,
+        format!("{message}: {error}"),
+    );
     with_errno(native.with_context("pid", pid), &error)
 }
 

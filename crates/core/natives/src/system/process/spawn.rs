@@ -20,8 +20,8 @@ use nix::spawn::{PosixSpawnAttr, PosixSpawnFileActions, PosixSpawnFlags, posix_s
 use nix::sys::signal::SigSet;
 use nix::unistd::Pid;
 
-use crate::with_errno;
 use crate::kinds;
+use crate::with_errno;
 
 /// Maximum number of retries while the executable is still open for writing.
 const MAX_BUSY_RETRIES: u32 = 20;

@@ -15,11 +15,11 @@ use agencysh_runtime::prelude::*;
 use super::spawn::SpawnRequest;
 use super::{Child, Children, Communication, OutputPipe, script, status_map, with_pid};
 use crate::io_error;
+use crate::kinds;
 use crate::system::env::child_environment;
 use crate::system::fs::resolve;
 use crate::system::process::program_arguments::{argument_strings, scalar_to_string};
 use crate::test_registry::TestRegistry;
-use crate::kinds;
 
 /// The time that `arangod --version` may take.
 const VERSION_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);

@@ -18,8 +18,8 @@ use agencysh_runtime::{masked, missing_key};
 
 use crate::errors::caught::CaughtError;
 use crate::errors::comparison::describe;
-use crate::test_registry::{InterruptedWait, TestRegistry};
 use crate::kinds;
+use crate::test_registry::{InterruptedWait, TestRegistry};
 
 /// How many levels of a captured array or map are searched for a key, and how many elements on each. Keys come from
 /// settings, and large data must not slow down every attempt.
@@ -31,7 +31,6 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// If the timeout cuts an attempt off sooner than this, the attempt's error says nothing about the servers.
 const MIN_CONCLUSIVE_ATTEMPT_TIME: Duration = Duration::from_secs(1);
-
 
 /// The result of an attempt that has not failed.
 pub(crate) enum WaitAttempt<T> {

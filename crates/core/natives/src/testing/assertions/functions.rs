@@ -5,8 +5,8 @@ use agencysh_runtime::prelude::*;
 
 use super::{FailedClaim, Message, claims, conclude, is_called_by_user};
 use crate::errors::attempt::attempt;
-use crate::testing::test::record_failure;
 use crate::errors::unused_function;
+use crate::testing::test::record_failure;
 
 #[natives("assert")]
 pub(crate) mod natives {

@@ -32,7 +32,6 @@ use crate::kinds;
 
 pub use crate::test_registry::{InterruptedWait, LoadPhase, SuiteCounts, TestRegistry, TestServices, TestSuite};
 
-
 /// Records an error as a failure of the running test; outside tests it is raised.
 pub(super) fn record_failure(ctx: &Call, error: Dynamic) -> EngineResult<()> {
     let position = ctx.call_position();

@@ -326,7 +326,9 @@ impl Suite for ScriptSuite<'_, '_> {
 /// Returns the reason if the function called `test::skip`. In `tear_down` it is too late to skip, so that fails.
 fn skip_reason(thrown: &PhaseFailure) -> Option<Dynamic> {
     let mut error = error_map(thrown.error.clone());
-    let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == kinds::TEST_SKIPPED);
+    let is_skip = error
+        .get("kind")
+        .is_some_and(|kind| kind.to_string() == kinds::TEST_SKIPPED);
     if !is_skip || thrown.phase == "tear_down" {
         return None;
     }

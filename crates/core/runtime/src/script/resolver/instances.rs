@@ -9,10 +9,10 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 use super::{ModuleSource, Resolver};
+use crate::kinds;
 use crate::language::{Language, Original};
 use crate::script::paths::has_extension;
 use crate::{NativeError, lock};
-use crate::kinds;
 
 /// The files that have been asked for since the last script began.
 #[derive(Default)]

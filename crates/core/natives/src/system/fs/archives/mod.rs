@@ -6,8 +6,8 @@ use std::path::Path;
 use agencysh_runtime::prelude::*;
 use zip::result::ZipError;
 
-use crate::system::fs::{fs_error, io_error, is_stop};
 use crate::kinds;
+use crate::system::fs::{fs_error, io_error, is_stop};
 
 pub(crate) mod pack;
 pub(crate) mod unpack;

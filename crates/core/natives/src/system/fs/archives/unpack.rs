@@ -11,9 +11,9 @@ use nix::sys::statvfs::statvfs;
 use zip::ZipArchive;
 
 use super::{bad_archive, bad_content, wrong_password, zip_error};
+use crate::kinds;
 use crate::system::fs::files::{DeadlineReader, StagedFile, open_non_blocking};
 use crate::system::fs::{BUFFER_BYTES, cannot_write, exists, fs_error, io_error, not_a_file, paths, resolve};
-use crate::kinds;
 
 const UNPACKING: &str = "unpacking";
 
@@ -87,8 +87,14 @@ fn members(run: &Run, archive: &mut ArchiveReader<'_>, source: &Path, flatten: b
 /// The error for a member that could lead out of the target directory.
 fn rejected(source: &Path, name: &str, reason: &str) -> NativeError {
     let message = format!("'{name}' in it {reason}");
-    fs_error(kinds::FS_OUTSIDE_BASE, ErrorCode::BadParameter, UNPACKING, source, &message)
-        .with_context("member", name.to_owned())
+    fs_error(
+        kinds::FS_OUTSIDE_BASE,
+        ErrorCode::BadParameter,
+        UNPACKING,
+        source,
+        &message,
+    )
+    .with_context("member", name.to_owned())
 }
 
 /// Fails if a member would replace an existing file, or another member.
@@ -154,7 +160,13 @@ fn create_directories(run: &Run, target: &Path, member: &ArchiveMember) -> Resul
 
 fn symlink_error(path: &Path) -> NativeError {
     let message = "the path contains a symbolic link, which may point outside of the directory";
-    fs_error(kinds::FS_OUTSIDE_BASE, ErrorCode::BadParameter, UNPACKING, path, message)
+    fs_error(
+        kinds::FS_OUTSIDE_BASE,
+        ErrorCode::BadParameter,
+        UNPACKING,
+        path,
+        message,
+    )
 }
 
 /// Writes one member to `path`. The file appears only once it is complete and has the size that the archive states.
