@@ -4,9 +4,9 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
+use agencysh::unstable::kinds;
 use agencysh::unstable::{NativeError, RunControl, WitnessSlot, lock};
 use agencysh::{HostError, InterruptHandle, Stop};
-use agencysh::unstable::kinds;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
 use rhai::NativeCallContext;

@@ -1,8 +1,8 @@
 //! Conversion of errors to Python exceptions; the classes are in `_errors.py`.
 
 use agencysh::HostError;
-use agencysh::unstable::{ClientError, ErrorName, NativeError, OwnerProcess, ScriptError};
 use agencysh::unstable::kinds;
+use agencysh::unstable::{ClientError, ErrorName, NativeError, OwnerProcess, ScriptError};
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use agencysh::unstable::kinds;
 use agencysh::unstable::{Glob, OwnerProcess, Selection, TestSettings, call_function, list_tests, lock, run_tests};
 use agencysh::{AgencyClient, Host, HostError, Script};
-use agencysh::unstable::kinds;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -570,7 +570,6 @@ fn script_arguments(arguments: &Bound<'_, PyTuple>, open: &OpenShell) -> PyResul
     });
     converted.collect()
 }
-
 
 /// Client for a Python function that a script calls.
 ///

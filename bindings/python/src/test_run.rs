@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use agencysh::unstable::kinds;
 use agencysh::unstable::{Observer, TestEvent, TestRun as Run, TestSettings};
 use agencysh::{Host, Permissions, Verdict};
-use agencysh::unstable::kinds;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::PyBool;

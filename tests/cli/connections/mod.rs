@@ -1,6 +1,7 @@
 //! How the program reaches servers, and which ones it trusts.
 
 mod access;
+mod five_rules;
 mod networks;
 mod requests;
 mod rules;

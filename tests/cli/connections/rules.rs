@@ -1,4 +1,4 @@
-//! What a script may do although it runs on one cluster: it owns its arguments, its environment and its modules.
+//! A script's arguments, environment, modules and exit code. `five_rules` has the table of where its requests go.
 
 use crate::support::{Folder, agencysh_in, assert_exit, assert_prints, embedded, output_of, program};
 

@@ -20,37 +20,6 @@ fn an_option_that_chooses_the_cluster_cannot_be_unit() {
 }
 
 #[test]
-fn the_managers_notice_an_edited_list_of_addresses() {
-    let cluster = embedded(1, 1, 1);
-    let target = cluster.find("coordinator1").unwrap().url;
-    let folder = Folder::new();
-    let run = |code: &str| {
-        let code = format!("const {{ agencyMgr }} = instanceManager; {code}; agencyMgr.set('Mark', 1);");
-        folder.file("a.js", code);
-        agencysh_in(&folder, &["--endpoint", &target, "a.js"])
-    };
-
-    for edit in [
-        "agencyMgr.urls[0] = 'http://127.0.0.1:1'",
-        "const all = agencyMgr.endpoints; agencyMgr.endpoints; all.unshift('tcp://127.0.0.1:1')",
-        "const all = agencyMgr.urls; all.pop(); agencyMgr.urls; all.push('http://127.0.0.1:1')",
-        "agencyMgr.agencyInstances[0] = { url: 'http://127.0.0.1:1' }",
-        "instanceManager.arangods[0] = { url: 'http://127.0.0.1:1' }",
-        "instanceManager.urls.fill('http://127.0.0.1:1')",
-    ] {
-        assert_contains(&run(edit).stderr, "names a server outside");
-    }
-    for structure in ["'{}'", "{ agencySize: 1, url: '' }", "undefined"] {
-        let result = run(&format!("agencyMgr.setFromStructure({structure})"));
-        assert_contains(&result.stderr, "needs a result of getStructure");
-    }
-    assert_eq!(cluster.agency().unwrap().get("Mark").unwrap(), None);
-
-    let repaired = "const all = agencyMgr.urls; all.push('http://127.0.0.1:1'); all.pop(); all.reverse()";
-    assert_exit(&run(repaired), 0, "");
-}
-
-#[test]
 fn a_repeat_command_has_the_route_of_a_variable() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "throw random::int32();");
@@ -108,25 +77,6 @@ fn a_collection_does_not_follow_a_forwarded_port_to_another_cluster() {
         db::collection(`orders`).count()"
     );
     assert_eq!(host.eval_as::<i64>(&code).unwrap(), 0);
-}
-
-#[test]
-fn a_failover_is_no_move_to_another_cluster() {
-    let cluster = embedded(1, 1, 2);
-    let [first, second] = ["coordinator1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
-    cluster.kill("coordinator1").unwrap();
-    let folder = Folder::new();
-    let reconnect = format!("arango::reconnect(`{second}`);");
-
-    let suite = "const jsunity = require('jsunity');
-        jsunity.run(() => ({ testUse() { db._collections(); } }));
-        return jsunity.done();";
-    folder.file("a.js", format!("arango.reconnect('{second}', '_system'); {suite}"));
-    assert_exit(&agencysh_in(&folder, &["--endpoint", &first, "run", "a.js"]), 0, "");
-
-    let code = format!("{reconnect} process::run(`sh`, [`-c`, `echo $AGENCYSH_ENDPOINT`])");
-    let result = output_of(program().env("AGENCYSH_ENDPOINT", &first).args(["eval", &code]));
-    assert_contains(&result.stdout, &first);
 }
 
 #[test]
@@ -232,47 +182,9 @@ fn a_map_in_place_of_an_endpoint_is_not_quoted() {
 
     let result = output_of(program().current_dir(folder.path()).env("WORD", "s3same").args(args));
     assert!(
-        result.stdout.contains("has turned to") && !result.stdout.contains("s3same"),
+        result.stdout.contains("the last reconnect failed") && !result.stdout.contains("s3same"),
         "{result:?}"
     );
-}
-
-#[test]
-fn code_after_a_failed_reconnect_does_not_change_the_target() {
-    let cluster = embedded(1, 1, 1);
-    let target = cluster.find("coordinator1").unwrap().url;
-    let folder = Folder::new();
-    let run = |name: &str, code: &str| {
-        folder.file(name, code);
-        agencysh_in(&folder, &["--endpoint", &target, name])
-    };
-
-    for endpoint in [
-        "`tcp://127.0.0.1:1`",
-        "`tpc://ann:hunter22@127.0.0.1:1`",
-        "env::get(`NOT_SET`)",
-    ] {
-        for write in ["db::create(`orders`)", "agency::set(`Mark`, 1)"] {
-            let code = format!("try {{ arango::reconnect({endpoint}, #{{ warn: false }}); }} catch {{}}\n{write}");
-            let result = run("a.rhai", &code);
-            assert_contains(&result.stderr, "has turned to");
-            assert!(!result.stderr.contains("hunter22"), "{result:?}");
-        }
-    }
-    let as_in_arangosh = "try { arango::reconnect(`tcp://127.0.0.1:1`, `_system`); } catch {}\ndb::create(`orders`)";
-    assert_contains(&run("a.rhai", as_in_arangosh).stderr, "has turned to");
-    let cleanup = "try { arango.reconnect(process.env.NOT_SET, '_system'); } finally { db._create('orders'); }";
-    assert_contains(&run("a.js", cleanup).stderr, "has turned to");
-    assert_eq!(cluster.agency().unwrap().get("Mark").unwrap(), None);
-
-    // A failure within the cluster, or a return to it, leaves no doubt.
-    let within = "let own = arango::endpoint();
-        try { arango::reconnect(cluster::find(`dbserver1`).endpoint, #{ user: 1 }); } catch {}
-        agency::set(`Mark`, 1);
-        try { arango::reconnect(`tcp://127.0.0.1:1`); } catch { arango::reconnect(own); }
-        print(db::collection(`orders`))";
-    assert_contains(&run("a.rhai", within).stderr, "orders");
-    assert_eq!(cluster.agency().unwrap().get("Mark").unwrap(), Some(1.into()));
 }
 
 #[test]
@@ -336,4 +248,54 @@ fn the_manager_does_not_take_the_login_for_a_visit_to_the_target() {
     );
     folder.file("a.js", code);
     assert_prints(&agencysh_in(&folder, &["--endpoint", &target, "a.js"]), "root\n");
+}
+
+#[test]
+fn an_edit_that_the_managers_cannot_honour_is_refused_where_it_is_made() {
+    let cluster = embedded(1, 1, 1);
+    let target = cluster.find("coordinator1").unwrap().url;
+    let folder = Folder::new();
+    let run = |code: &str| {
+        let code = format!("const {{ agencyMgr }} = instanceManager; {code}; print('edited');");
+        folder.file("a.js", code);
+        agencysh_in(&folder, &["--endpoint", &target, "a.js"])
+    };
+
+    for (edit, problem) in [
+        ("agencyMgr.urls[0] = 'http://127.0.0.1:1'", "frozen"),
+        ("instanceManager.arangods.push({ url: 'http://127.0.0.1:1' })", "frozen"),
+        ("agencyMgr.endpoints = ['tcp://127.0.0.1:1']", "names a server outside"),
+        ("instanceManager.url = 'http://127.0.0.1:1'", "names a server outside"),
+        (
+            "agencyMgr.agencyInstances[0].url = 'http://127.0.0.1:1'",
+            "names a server outside",
+        ),
+        (
+            "agencyMgr.setFromStructure({ urls: ['http://127.0.0.1:1'] })",
+            "names a server outside",
+        ),
+        (
+            "agencyMgr.setFromStructure({ agencySize: 1 })",
+            "needs a result of getStructure",
+        ),
+    ] {
+        let result = run(edit);
+        assert_exit(&result, 1, problem);
+        assert_eq!(result.stdout, "", "{edit}");
+    }
+
+    let alias = target.replace("127.0.0.1", "localhost");
+    for edit in [
+        &format!("instanceManager.url = '{alias}/_db/_system'"),
+        "agencyMgr.urls = agencyMgr.urls.slice().reverse()",
+        "agencyMgr.setFromStructure(agencyMgr.getStructure())",
+    ] {
+        assert_prints(&run(edit), "edited\n");
+    }
+}
+
+#[test]
+fn an_endpoint_without_its_port_is_refused() {
+    let result = output_of(program().args(["--endpoint", "tcp://127.0.0.1:", "eval", "1"]));
+    assert_exit(&result, 2, "has no valid host and port");
 }

@@ -144,39 +144,6 @@ fn a_repeat_command_names_the_target_of_a_configuration_file() {
 }
 
 #[test]
-fn no_script_falls_back_to_the_first_connection_or_database() {
-    let folder = Folder::new();
-    let clusters = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let [first, second] = clusters
-        .each_ref()
-        .map(|cluster| cluster.find("coordinator1").unwrap().url);
-    folder.file("next.js", "print('has run')");
-    let run = |code: &str, option: &str| {
-        let args = [
-            "--server.endpoint",
-            &first,
-            "--javascript.execute-string",
-            code,
-            option,
-            "next.js",
-        ];
-        agencysh_in(&folder, &args)
-    };
-
-    let reconnect = |url: &str| format!("arango.reconnect('{url}', '_system', 'root', '');");
-    for code in [reconnect(&second).as_str(), "arango.setDatabaseName('shop');"] {
-        for option in ["--javascript.execute", "--javascript.unit-tests"] {
-            let result = run(code, option);
-            assert_exit(&result, 2, "another connection or database");
-            assert_eq!(result.stdout, "");
-        }
-    }
-
-    let there_and_back = format!("db._version(); {} {} 0", reconnect(&second), reconnect(&first));
-    assert_prints(&run(&there_and_back, "--javascript.execute"), "has run\n");
-}
-
-#[test]
 fn a_suite_does_not_run_on_the_servers_of_a_variable() {
     let folder = Folder::new();
     let suite = "const jsunity = require('jsunity');
@@ -332,33 +299,6 @@ fn no_request_follows_a_copied_tree_to_the_original_cluster() {
 }
 
 #[test]
-fn a_script_that_has_reconnected_elsewhere_needs_a_handle_for_its_target() {
-    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
-    let folder = Folder::new();
-    let run = |name: &str, code: &str| {
-        folder.file(name, code.replace("URL", &format!("`{elsewhere}`")));
-        agencysh_in(&folder, &["--endpoint", &target, name])
-    };
-
-    for (name, code) in [
-        ("a.rhai", "arango::reconnect(URL); agency::set(`Mark`, 1);"),
-        ("b.rhai", "arango::reconnect(URL); cluster::agency().set(`Mark`, 1);"),
-        (
-            "c.js",
-            "arango.reconnect(URL, '_system'); instanceManager.agencyMgr.set('Mark', 1);",
-        ),
-    ] {
-        assert_exit(&run(name, code), 1, "is not known to belong to the target");
-    }
-    assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
-
-    let code = "let own = cluster::agency(); let home = arango::handle(); arango::reconnect(URL); own.set(`Mark`, 1);
-                arango::use_handle(home); print(agency::get(`Mark`));";
-    assert_prints(&run("d.rhai", code), "1\n");
-}
-
-#[test]
 fn a_server_of_the_target_that_is_down_blocks_nothing() {
     let cluster = embedded(1, 1, 2);
     let [target, stopped] = ["agent1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
@@ -397,137 +337,6 @@ fn a_second_client_cannot_be_given_another_target() {
 }
 
 #[test]
-fn a_test_that_ends_on_another_cluster_leaves_neither_to_its_successors() {
-    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
-    let folder = Folder::new();
-    let in_rhai = format!(
-        "fn test_look() {{ arango::reconnect(`{elsewhere}`); }}
-        fn test_look_again() {{ arango::reconnect(`{elsewhere}`); }}
-        fn test_write() {{ db::create(`orders`); }}
-        fn test_return() {{ arango::use_handle(arango::handle()); db::create(`orders`); }}
-        fn test_path() {{ http::post(`/_api/collection`, #{{ json: #{{ name: `orders` }} }}); }}
-        fn tear_down(name) {{ db::create(`after_${{name}}`); }}"
-    );
-    let in_javascript = format!(
-        "require('jsunity').run(() => ({{
-            testLook() {{ arango.reconnect('{elsewhere}', '_system'); }},
-            testWrite() {{ db._create('items'); }},
-        }}));
-        return require('jsunity').done();"
-    );
-
-    let with_suite = format!(
-        "fn set_up_all() {{ arango::reconnect(`{elsewhere}`); }}
-        fn test_look() {{}}
-        if test::is_loading() {{ test::add_suite(`more`, [[`test_write`, || db::create(`orders`)]], #{{}}); }}"
-    );
-
-    let with_failed_hook = format!(
-        "fn set_up_all() {{ arango::reconnect(`{elsewhere}`); throw `no fixtures`; }}
-        fn test_look() {{}}
-        fn tear_down_all() {{ db::create(`orders`); }}"
-    );
-
-    let with_failed_tear_down = format!(
-        "fn set_up() {{ arango::reconnect(`{elsewhere}`); }}
-        fn test_look() {{}}
-        fn tear_down() {{ throw `no way back`; }}
-        fn tear_down_all() {{ db::create(`orders`); }}"
-    );
-
-    // A filter or a failure would let such tests run on the target.
-    let with_choosing_hook = format!(
-        "fn set_up() {{ arango::reconnect(`{elsewhere}`); }}
-        fn test_write() {{ db::create(`orders`); }}"
-    );
-    let with_failed_reconnect = "fn set_up() { arango::reconnect(`srv://unsupported`); }
-        fn test_look() {}
-        fn tear_down() { db::create(`orders`); }";
-    let caught_reconnect = "{ try { arango::reconnect(`srv://unsupported`); } catch {} }";
-    let in_mocha = format!(
-        "describe('login', () => {{
-            before(() => arango.reconnect('{elsewhere}', '_system'));
-            it('works', () => {{}});
-        }});
-        describe('items', () => {{ it('creates', () => db._create('items')); }});"
-    );
-
-    for (command, name, code) in [
-        ("test", "e_test.rhai", with_choosing_hook),
-        ("test", "f_test.rhai", with_failed_reconnect.to_owned()),
-        (
-            "test",
-            "g_test.rhai",
-            with_failed_reconnect.replace("set_up", "test_visit"),
-        ),
-        (
-            "test",
-            "h_test.rhai",
-            with_failed_reconnect.replace("{ arango::reconnect(`srv://unsupported`); }", caught_reconnect),
-        ),
-        (
-            "test",
-            "i_test.rhai",
-            with_failed_reconnect.replace("db::create(`orders`)", "cluster::agency().set(`Mark`, 1)"),
-        ),
-        (
-            "test",
-            "j_test.rhai",
-            format!("arango::reconnect(`{elsewhere}`); fn test_write() {{ db::create(`orders`); }}"),
-        ),
-        (
-            "test",
-            "k_test.rhai",
-            with_failed_reconnect.replace("`srv://unsupported`", "env::get(`NOT_SET`)"),
-        ),
-        (
-            "test",
-            "l_test.rhai",
-            with_failed_reconnect.replace("`srv://unsupported`", &format!("`{elsewhere}`, #{{ user: 1 }}")),
-        ),
-        ("test", "a-spec.js", in_mocha),
-        ("test", "d_test.rhai", with_failed_tear_down),
-        ("test", "c_test.rhai", with_failed_hook),
-        ("test", "a_test.rhai", in_rhai),
-        ("test", "b_test.rhai", with_suite),
-        ("run", "a.js", in_javascript),
-    ] {
-        folder.file(name, code);
-        let result = agencysh_in(&folder, &["--endpoint", &target, command, name]);
-        assert_contains(
-            &[result.stdout, result.stderr].concat(),
-            "an earlier test, hook or statement has turned to",
-        );
-    }
-    let count = |url: &str| {
-        output_of(program().args([
-            "--endpoint",
-            url,
-            "eval",
-            "db::collections().filter(|name| !`${name}`.starts_with(`_`)).len()",
-        ]))
-        .stdout
-    };
-    assert_eq!([count(&target), count(&elsewhere)], ["0\n", "0\n"]);
-    assert_eq!(first.agency().unwrap().get("Mark").unwrap(), None);
-
-    let code = format!(
-        "fn set_up() {{ arango::reconnect(`{target}`); }}
-        fn test_stay() {{ arango::reconnect(`{}`); }}
-        fn test_look() {{ arango::reconnect(`{elsewhere}`); }}
-        fn tear_down(name) {{ if name == `test_stay` {{ db::collections(); }} }}",
-        target.replace("127.0.0.1", "localhost")
-    );
-    folder.file("a_test.rhai", code);
-    assert_exit(
-        &agencysh_in(&folder, &["--endpoint", &target, "test", "a_test.rhai"]),
-        0,
-        "",
-    );
-}
-
-#[test]
 fn the_copy_of_a_running_cluster_does_not_start() {
     let code = "let launch = |root| cluster::launch(#{ agents: 1, dbservers: 1, root: root });
         let original = launch.call(`original`);
@@ -549,13 +358,14 @@ fn the_command_that_repeats_a_run_has_the_target_of_a_variable() {
 }
 
 #[test]
-fn a_failover_and_the_return_from_a_launched_cluster_outlast_their_tests() {
+fn a_failover_and_a_move_to_a_launched_cluster_outlast_their_tests() {
     let cluster = embedded(1, 1, 2);
     let [first, second] = ["coordinator1", "coordinator2"].map(|name| cluster.find(name).unwrap().url);
     let folder = Folder::new();
     let in_rhai = format!(
         "fn test_leave() {{ arango::reconnect(cluster::launch(#{{ backend: `embedded`, agents: 1 }}).leader().url); }}
-        fn test_return() {{ arango::reconnect(`{first}`); }}
+        fn test_stay() {{ assert::equal(arango::role(), `AGENT`); }}
+        fn tear_down(name) {{ if name == `test_stay` {{ arango::reconnect(`{first}`); }} }}
         fn test_use() {{ db::collections(); }}"
     );
     folder.file("a_test.rhai", in_rhai);
@@ -666,18 +476,6 @@ fn a_query_refuses_the_collection_of_another_cluster() {
 }
 
 #[test]
-fn a_hook_chooses_the_cluster_unless_it_leaves_running_servers() {
-    let cluster = embedded(1, 1, 1);
-    let url = cluster.find("coordinator1").unwrap().url;
-    let folder = Folder::new();
-    let code = format!("fn set_up_all() {{ arango::reconnect(`{url}`); }} fn test_look() {{ db::collections(); }}");
-    folder.file("a_test.rhai", code);
-    for target in ["--endpoint=none", "--embedded"] {
-        assert_exit(&agencysh_in(&folder, &[target, "test", "a_test.rhai"]), 0, "");
-    }
-}
-
-#[test]
 fn a_name_of_another_cluster_is_not_passed_over() {
     let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
     let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
@@ -686,28 +484,6 @@ fn a_name_of_another_cluster_is_not_passed_over() {
 
     let code = format!("let former = db::create(`orders`); arango::reconnect(`{elsewhere}`); db::collection(former)");
     assert_exit(&run(&["eval", &code]), 1, "belongs to another cluster");
-
-    folder.file(
-        "a.js",
-        format!("instanceManager.url = '{elsewhere}'; instanceManager.reconnect();"),
-    );
-    assert_contains(&run(&["a.js"]).stderr, "instanceManager.url names a server outside");
-
-    let own = target.replace("127.0.0.1", "localhost");
-    folder.file(
-        "a.js",
-        format!("instanceManager.url = '{own}/_db/_system'; print(instanceManager.arangods.length);"),
-    );
-    assert_prints(&run(&["a.js"]), "3\n");
-
-    let assignment = format!("instanceManager.endpoints = ['{elsewhere}'];");
-    for action in ["reconnect()", "arangods[1].suspend()"] {
-        folder.file("a.js", format!("{assignment} instanceManager.{action};"));
-        assert_contains(
-            &run(&["a.js"]).stderr,
-            "instanceManager.endpoints names a server outside",
-        );
-    }
 
     assert_exit(
         &run(&["eval", "1", "word", "--dump", "d.zip"]),
@@ -772,16 +548,72 @@ fn a_reconnect_is_not_lost_with_its_host() {
     };
 
     let shown = run(format!("fn test_hang() {{ {reconnect} sleep(600); }}"));
-    assert_contains(&shown, "an earlier test, hook or statement has turned to");
+    assert_contains(&shown, "not connected: an earlier test has ended without a connection");
     let own = target.replace("127.0.0.1", "localhost");
     let shown = run(format!("fn test_hang() {{ arango::reconnect(`{own}`); sleep(600); }}"));
     assert_contains(&shown, "1 passed, 1 failed");
-    let shown = run(format!("fn cluster() {{ {reconnect} #{{}} }}"));
-    assert_contains(&shown, "does not apply to the tests");
 }
 
 #[test]
 fn a_missing_definition_does_not_swallow_the_target() {
     let result = output_of(program().args(["--define", "--endpoint=none", "eval", "1"]));
     assert_exit(&result, 2, "expected NAME=VALUE");
+}
+
+#[test]
+fn the_scripts_of_one_command_line_share_their_connection() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let [target, elsewhere] = [&first, &second].map(|cluster| cluster.find("coordinator1").unwrap().url);
+    let folder = Folder::new();
+    let switch = "db._createDatabase('shop'); db._useDatabase('shop'); db._create('orders');";
+    folder.file(
+        "move.js",
+        format!("arango.reconnect('{elsewhere}', '_system'); {switch}"),
+    );
+    folder.file("stay.js", switch);
+    folder.file(
+        "look.rhai",
+        "print(arango::database(), db::collection(`orders`).count());",
+    );
+    folder.file("mark.rhai", "cluster::agency().set(`Mark`, 1);");
+    let run = |target: &str, files: &[&str]| {
+        let scripts = files.iter().flat_map(|file| ["--javascript.execute", file]);
+        agencysh_in(&folder, &Vec::from_iter([target].into_iter().chain(scripts)))
+    };
+
+    assert_prints(&run("--simulated=1,1,1", &["stay.js", "look.rhai"]), "shop 0\n");
+
+    let result = run(&format!("--endpoint={target}"), &["move.js", "look.rhai", "mark.rhai"]);
+    assert_eq!(result.stdout, "shop 0\n");
+    assert_exit(&result, 1, "is not known to belong to the target");
+}
+
+#[test]
+fn a_later_script_has_the_target_of_the_first_and_not_exit_code_2() {
+    let clusters = [embedded(1, 0, 0), embedded(1, 0, 0)];
+    let folder = Folder::new();
+    for (name, cluster) in ["t.json", "other.json"].into_iter().zip(&clusters) {
+        let url = cluster.find("agent1").unwrap().url;
+        folder.file(name, format!(r#"{{ "agents": [{{ "endpoint": "{url}" }}] }}"#));
+    }
+    folder.file("replace.rhai", "fs::write(`t.json`, fs::read(`other.json`));");
+    folder.file("mark.rhai", "agency::set(`Mark`, 1);");
+    folder.file("a_test.rhai", "fn test_a() {}");
+
+    let scripts = ["replace.rhai", "mark.rhai", "a_test.rhai"].map(|file| ["--javascript.execute", file]);
+    let result = agencysh_in(&folder, &[&["--topology=t.json"][..], &scripts.concat()].concat());
+    assert_exit(&result, 1, "a_test.rhai");
+    let marks = clusters.map(|cluster| cluster.agency().unwrap().get("Mark").unwrap().is_some());
+    assert_eq!(marks, [true, false]);
+}
+
+#[test]
+fn a_collection_does_not_follow_to_an_agent_of_its_cluster() {
+    let cluster = embedded(1, 1, 1);
+    let [coordinator, agent] = ["coordinator1", "agent1"].map(|name| cluster.find(name).unwrap().url);
+    let code = format!(
+        "arango::reconnect(`{coordinator}`); let orders = db::create(`orders`); arango::reconnect(`{agent}`);
+        orders.count()"
+    );
+    assert_prints(&output_of(program().args(["--endpoint=none", "eval", &code])), "0\n");
 }

@@ -53,35 +53,6 @@ fn a_coordinator_as_the_target_is_not_reported_as_unresponsive() {
 }
 
 #[test]
-fn names_follow_the_target_and_variables_keep_their_client() {
-    let other = embedded(1, 0, 0);
-    let url = &other.agent_urls().unwrap()[0];
-    let mut repl = Repl::start();
-    repl.run("let old = agency::current(); let nested = #{ all: cluster::servers() }; let read = || old.get(`Probe`);");
-    repl.run("let kept = cell::create(old);");
-    repl.run(&format!(
-        "let count = 1; let ahead = agency::connect(#{{ endpoints: `{url}` }});"
-    ));
-    repl.run(":language javascript");
-    repl.run("var set = new Set([old]), method = old.get; agencyMgr.set('Probe', 1000)");
-
-    let shown = repl.run(&format!(":target {url}"));
-    assert_contains(
-        &shown,
-        "still use the former cluster: kept, method, nested, old, read, set\r\n",
-    );
-    repl.run("agencyMgr.set('Probe', 20)");
-    assert_contains(&repl.run("arango.getEndpoint()"), url.trim_start_matches("http://"));
-
-    repl.run(":language rhai");
-    let shown = repl.run("old.get(`Probe`) + agency::get(`Probe`) + cluster::agency().get(`Probe`)");
-    assert_contains(&shown, "1040");
-    assert_contains(&repl.run("type_of(old)"), "Agency");
-    assert_contains(&repl.run("agencyMgr"), "unknown variable 'agencyMgr'");
-    repl.leave();
-}
-
-#[test]
 fn the_rhai_prompt_has_no_variables_of_its_own() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     for (entry, advice) in [

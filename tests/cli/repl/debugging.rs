@@ -365,7 +365,7 @@ fn a_look_at_another_cluster_does_not_take_the_paused_code_there() {
         repl.expect(READY);
         repl.run(&format!("arango::reconnect(`{elsewhere}`);"));
         repl.enter(":continue");
-        repl.expect("which may be another cluster");
+        repl.expect("a pause has ended on another cluster");
         repl.expect(READY);
         repl.enter("exit");
         assert_ne!(repl.ended().0, 0);

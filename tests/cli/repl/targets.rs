@@ -83,139 +83,13 @@ fn a_collection_does_not_follow_to_a_cluster_that_merely_lists_its_address() {
 
     // Behind a tunnel, a cluster lists addresses that mean something else here.
     let endpoint = first.find("coordinator1").unwrap().endpoint;
-    repl.run(&format!(":target {}", url(&second, "agent1")));
-    repl.run(&format!(
-        "agency::set(`Current/ServersRegistered/CRDN-far`, #{{ endpoint: `{endpoint}` }});"
-    ));
-    repl.run("agency::set(`Plan/Coordinators/CRDN-far`, `none`); cluster::servers();");
+    let agency = second.agency().unwrap();
+    let registration = serde_json::json!({ "endpoint": endpoint });
+    agency.set("Current/ServersRegistered/CRDN-far", registration).unwrap();
+    agency.set("Plan/Coordinators/CRDN-far", "none".into()).unwrap();
     repl.run(&format!("arango::reconnect(`{}`)", url(&second, "coordinator1")));
 
     assert_contains(&repl.run("orders.count() + 1000 + 1"), "1001");
-    repl.leave();
-}
-
-#[test]
-fn collections_and_servers_stay_with_the_former_target() {
-    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
-    repl.run("let orders = db::create(`orders`); orders.insert(#{});");
-
-    let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
-    assert_contains(&shown, "still use the former cluster: orders\r\n");
-    repl.run("let others = db::create(`orders`); others.insert(#{}); orders.truncate();");
-    assert_contains(&repl.run("`counts ${orders.count()} ${others.count()}`"), "counts 0 1");
-    assert_contains(&repl.run("orders.shards()[0].leader().url"), &url(&first, "dbserver1"));
-
-    repl.run(":language javascript");
-    repl.run("var server = instanceManager.arangods[1], following = [db, arango, agencyMgr]");
-    repl.run("server");
-    let shown = repl.run(&format!(":target {}", url(&first, "agent1")));
-    assert_contains(&shown, "former cluster: _last, others, server\r\n");
-    assert_contains(
-        &repl.run("server"),
-        url(&second, "dbserver1").trim_start_matches("http://"),
-    );
-    repl.leave();
-}
-
-#[test]
-fn objects_of_arangosh_do_not_follow_to_a_new_target() {
-    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "coordinator1")]);
-    repl.run(":language javascript");
-    repl.run("var former = db._create('orders'), index = former.ensureIndex({ type: 'persistent', fields: ['a'] });");
-
-    repl.run("var statement = db._createStatement('FOR order IN orders REMOVE order IN orders');");
-    repl.run("arango.reconnect(arango.getEndpoint(), '_system');");
-    assert_contains(&repl.run("former.count() + 3000 + 1"), "3001");
-
-    repl.run(&format!(":target {}", url(&second, "coordinator1")));
-    repl.run("db._create('orders').insert({});");
-    for entry in [
-        "former.truncate()",
-        "former.drop()",
-        "former.dropIndex(index)",
-        "statement.execute()",
-        "db._query(aql`FOR d IN ${former} REMOVE d IN ${former}`)",
-    ] {
-        assert_contains(&repl.run(entry), "belongs to a former target");
-    }
-    assert_contains(&repl.run("db.orders.count() + 1000"), "1001");
-
-    repl.run(&format!(":target {}", url(&first, "coordinator1")));
-    assert_contains(&repl.run("db.orders.count() + 2000 + 1"), "2001");
-    assert_contains(
-        &repl.run(&format!(
-            ":target {}",
-            concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")
-        )),
-        "needs a URL",
-    );
-    repl.leave();
-}
-
-#[test]
-fn only_a_new_target_names_the_variables_that_stay_behind() {
-    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
-    let reconnect = |cluster| format!("arango::reconnect(`{}`);", url(cluster, "coordinator1"));
-    repl.run("let a = agency::current(); let old = db::create(`orders`); let w = old.start_writer();");
-
-    let shown = repl.run(&format!("{} let fresh = db::create(`orders`);", reconnect(&second)));
-    assert!(!shown.contains("former cluster"), "{shown}");
-    repl.run(&reconnect(&first));
-
-    repl.run("old");
-    let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
-    assert_contains(&shown, "former cluster: _last, a, old, w\r\n");
-    repl.leave();
-}
-
-#[test]
-fn a_new_target_unloads_the_modules() {
-    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
-    let folder = Folder::new();
-    folder.file(
-        "kept.rhai",
-        "const A = agency::current(); fn mark() { global::A.set(`Mark`, 1) }",
-    );
-    folder.file("outer.rhai", r#"import "./kept" as kept; fn mark() { kept::mark() }"#);
-    folder.file(
-        "plain.rhai",
-        "export const COUNT = cell::create(0); fn orders() { db::create(`orders`) }",
-    );
-    folder.file(
-        "shop.js",
-        "module.exports = { orders: require('./plain.rhai').orders() };",
-    );
-    folder.file(
-        "wipe.js",
-        "var all = require('./shop').orders; exports.wipe = () => all.truncate();",
-    );
-    let mut repl = Repl::at_home(Folder::new(), |command| {
-        command.current_dir(folder.path());
-        command.args(["--endpoint", &url(&first, "agent1")]);
-    });
-    repl.run(r#"import "./outer" as outer; import "./plain" as plain; plain::COUNT.set(1000);"#);
-    repl.run(r#"let wiper = js::require("./wipe");"#);
-
-    let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
-    assert_contains(&shown, "former cluster: wiper\r\n");
-    assert_contains(
-        &shown,
-        "`require`: kept.rhai, outer.rhai, plain.rhai, shop.js, wipe.js\r\n",
-    );
-    assert_contains(&repl.run("outer::mark()"), "error");
-
-    repl.run(r#"import "./outer" as outer; outer::mark();"#);
-    assert_eq!([has_mark(&first), has_mark(&second)], [false, true]);
-    repl.run(r#"wiper = js::require("./wipe");"#);
-    assert_contains(&repl.run("db::collection(`orders`).count() + 1000 + 1"), "1001");
-
-    // A reconnect leaves them alone.
-    repl.run(&format!("arango::reconnect(`{}`)", url(&first, "coordinator1")));
-    assert_contains(&repl.run("outer::mark(); 1000 + 2"), "1002");
-    assert!(!has_mark(&first));
     repl.leave();
 }
 
@@ -256,85 +130,94 @@ fn a_failed_target_ends_a_piped_session() {
 }
 
 #[test]
-fn a_shadowed_constant_that_stays_behind_is_named() {
-    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
-    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
-    repl.run("const A = agency::current(); const B = agency::current();");
-    repl.run("let A = 1;");
+fn functions_and_plain_data_come_along_to_a_new_target_and_no_code_runs() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let folder = Folder::new();
+    folder.file("mark.rhai", "agency::set(`Mark`, 1); fn count() { 1 }");
+    let mut repl = Repl::at_home(Folder::new(), |command| {
+        command.current_dir(folder.path());
+        command.args(["--endpoint", &url(&first, "agent1")]);
+    });
+    for entry in [
+        r#"import "./mark" as mark; let of_module = || mark::count(); let home = arango::handle();"#,
+        "const BASE = 1000; fn total() { global::BASE + db::collections().filter(|name| name == `orders`).len() }",
+        "let tree = agency::read_tree(`Plan`); let list = [1, #{ a: 2.5 }]; let length = || list.len();",
+        "let orders = db::create(`orders`); let nested = #{ all: [orders] }; let counter = || orders.count();",
+        "const HIDDEN = agency::current(); let shadowed = 1;",
+        "let HIDDEN = 1; let shadowed = cell::create(1);",
+        "let child = process::start(`sleep`, [`600`]).pid; env::set(`SHOP`, `north`);",
+    ] {
+        assert!(!repl.run(entry).contains("error"), "{entry}");
+    }
 
     let shown = repl.run(&format!(":target {}", url(&second, "agent1")));
-    assert_contains(&shown, "former cluster: B, global::A\r\n");
-    repl.leave();
-}
-
-#[test]
-fn what_javascript_keeps_is_named_at_the_rhai_prompt() {
-    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
-    let folder = Folder::new();
-    let script = folder.file("keep.js", "global.kept = instanceManager.arangods[0]; 0");
-    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
-    repl.run(&format!(":load {script}"));
-
-    assert_contains(&repl.run(&format!(":target {}", url(&second, "agent1"))), " kept\r\n");
-    repl.leave();
-}
-
-#[test]
-fn a_manager_that_may_remember_its_leader_keeps_the_target() {
-    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
-    let folder = Folder::new();
-    folder.file("@arangodb/testutils/agency.js", "exports.agencyMgr = {};");
-    let mut repl = Repl::start_with(&[
-        "--module-path",
-        &folder.path_of(""),
-        "--endpoint",
-        &url(&first, "agent1"),
-    ]);
-    repl.run(":language javascript");
-    repl.run("agencyMgr.leader = agencyMgr.urls[0]");
-
-    assert_contains(
-        &repl.run(&format!(":target {}", url(&second, "agent1"))),
-        "start another session",
-    );
-    repl.leave();
-}
-
-#[test]
-fn handles_of_connections_do_not_lead_back_unnoticed() {
-    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
-    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
-    repl.run("let home = arango::handle();");
-
-    let elsewhere = url(&second, "agent1");
-    repl.run(&format!(
-        "arango::reconnect(`{elsewhere}`); arango::drop_handle(arango::handle())"
-    ));
-    assert_contains(&repl.run(":set Mark 1"), REFUSAL);
-
-    repl.run(&format!(":target {elsewhere}"));
-    assert_contains(&repl.run("arango::use_handle(home)"), "arango.unknown_handle");
-    assert!(!has_mark(&first));
-    repl.leave();
-}
-
-#[test]
-fn an_edited_module_does_not_run_again_on_another_cluster() {
-    let [first, second] = [embedded(1, 0, 0), embedded(1, 0, 0)];
-    let folder = Folder::new();
-    let module = folder.file("mark.rhai", "agency::set(`Mark`, 1);");
-    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "agent1")]);
-    repl.run(&format!("import {module:?} as mark;"));
-    repl.run(&format!(":target {}", url(&second, "agent1")));
-
-    folder.file("mark.rhai", "agency::set(`Mark`, 1); // edited");
-    assert_contains(&repl.run("1 + 1"), "the next `require` or `import` reloads");
+    assert_contains(&shown, "plain data: HIDDEN, counter, nested, orders, shadowed\r\n");
+    assert_contains(&shown, "imports are dropped: mark\r\n");
     assert_eq!([has_mark(&first), has_mark(&second)], [true, false]);
 
-    // What is imported for the new cluster is reloaded as usual.
-    repl.run(&format!("import {module:?} as mark;"));
-    repl.run("arango::reconnect(arango::endpoint())");
-    folder.file("mark.rhai", "agency::set(`Mark`, 1); // edited again");
-    assert_contains(&repl.run("1 + 1"), "note: reloaded");
+    for (entry, expected) in [
+        ("total() + 5000", "6000"),
+        ("list.push(3); length.call() + 1000", "1003"),
+        ("tree.arango.Plan.Version > 0", "true"),
+        ("process::status(child).status", "RUNNING"),
+        ("env::get(`SHOP`)", "north"),
+        ("shadowed", "unknown variable"),
+        ("of_module.call()", "script.unknown_module"),
+        ("arango::use_handle(home)", "arango.unknown_handle"),
+    ] {
+        assert_contains(&repl.run(entry), expected);
+    }
+
+    // Ctrl-C reaches the new host.
+    repl.enter("print(`be` + `gun`); sleep(600)");
+    repl.expect("begun");
+    repl.press_control('c');
+    repl.expect("interrupted");
+    repl.leave();
+}
+
+#[test]
+fn functions_and_objects_of_javascript_come_along_unless_they_hold_more() {
+    let [first, second] = [embedded(1, 1, 1), embedded(1, 1, 1)];
+    let mut repl = Repl::start_with(&["--endpoint", &url(&first, "coordinator1")]);
+    repl.run(":language javascript");
+    for entry in [
+        "var base = 1000, data = { list: [null, new Map([[1, 2]])], size() { return this.list.length + base; } };",
+        "data.self = data; const add = (step => number => number + step)(5); var fs = require('fs');",
+        "function count() { return db.orders.count() + base; }",
+        "class Point { constructor() { this.x = 1; } get next() { return this.x + base; } }; var point = new Point();",
+        "var orders = db._create('orders'), server = instanceManager.arangods[0], set = new Set([orders]);",
+        "var counter = (own => () => own.count())(orders), bound = orders.count.bind(orders);",
+        "function cached() {} cached.value = orders; orders.insert({}); agencyMgr.getAt('Plan/Version');",
+    ] {
+        assert!(!repl.run(entry).contains("error"), "{entry}");
+    }
+
+    let shown = repl.run(&format!(":target {}", url(&second, "coordinator1")));
+    assert_contains(&shown, "plain data: bound, cached, counter, orders, server, set\r\n");
+    repl.run("db._create('orders'); agencyMgr.set('Mark', 1);");
+    assert_eq!([has_mark(&first), has_mark(&second)], [false, true]);
+
+    let entry = "[count(), data.self.size(), add(1), point.next, point instanceof Point, typeof orders].join('-')";
+    assert_contains(&repl.run(entry), "1000-1002-6-1001-true-undefined");
+
+    repl.run(&format!(":target {}", url(&first, "coordinator1")));
+    assert_contains(&repl.run("count() + 2000"), "3001");
+    repl.leave();
+}
+
+#[test]
+fn the_servers_of_a_session_outlast_its_first_target() {
+    let other = embedded(1, 0, 0);
+    let mut repl = Repl::start_with(&["--embedded=1"]);
+    repl.run("agency::set(`Mark`, 1000); let own = cluster::leader().url;");
+    repl.run(&format!(":target {}", url(&other, "agent1")));
+
+    assert_contains(
+        &repl.run("agency::connect(#{ endpoints: own }).get(`Mark`) + 1"),
+        "1001",
+    );
+    assert_contains(&repl.run("env::options().endpoint"), &url(&other, "agent1"));
+    assert!(!has_mark(&other));
     repl.leave();
 }

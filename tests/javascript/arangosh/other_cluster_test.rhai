@@ -2,7 +2,6 @@
 
 import "arangosh/agency_mgr" as agencyMgr;
 import "arangosh/instance_manager" as instanceManager;
-import "arangosh/internal" as internal;
 
 fn cluster() {
     #{ agents: 1, dbservers: 1, coordinators: 1 }
@@ -34,7 +33,7 @@ fn test_a_server_leads_to_its_cluster_or_is_refused() {
     assert::equal(other.find("dbserver1").state(), "running");
 }
 
-fn test_nothing_is_written_while_a_member_names_another_agency() {
+fn test_a_member_cannot_name_another_agency() {
     let other = launch_other();
     let url = other.find("agent1").url;
     let manager = js::require("arangosh/agency_mgr");
@@ -44,17 +43,10 @@ fn test_nothing_is_written_while_a_member_names_another_agency() {
         [manager.agencyInstances[0], "url", url],
     ];
     for change in changes {
-        let former = js::get(change[0], change[1]);
-        js::set_member(change[0], change[1], change[2]);
-        refused(|| agencyMgr::set("Mark", 1), "outside the run's cluster");
-        js::set_member(change[0], change[1], former);
+        refused(|| js::set_member(change[0], change[1], change[2]), "outside the run's cluster");
     }
-
-    let structure = agencyMgr::getStructure();
-    agencyMgr::setFromStructure(js::value(other.snapshot().agencyConfig));
-    refused(|| agencyMgr::set("Mark", 1), "outside the run's cluster");
-    agencyMgr::setFromStructure(structure);
-    assert::equal(agencyMgr::getAt("Mark"), ());
+    refused(|| agencyMgr::setFromStructure(js::value(other.snapshot().agencyConfig)), "outside the run's cluster");
+    assert::equal(js::plain(manager.urls), [cluster::find("agent1").url]);
 }
 
 fn test_reconnect_uses_the_assigned_endpoint() {
@@ -68,15 +60,4 @@ fn test_reconnect_uses_the_assigned_endpoint() {
     manager.endpoint = former;
     instanceManager::reconnect();
     assert::equal(reached, coordinator.url);
-}
-
-fn test_faults_without_a_server_are_refused_after_a_reconnect_to_another_cluster() {
-    let former = arango::endpoint();
-    arango::reconnect(launch_other().find("coordinator1").endpoint);
-    refused(|| internal::debugSetFailAt("LogicalCollection::insert"), "connected to another one");
-    refused(|| internal::debugTerminate(), "connected to another one");
-
-    arango::reconnect(former);
-    internal::debugSetFailAt("LogicalCollection::insert");
-    internal::debugClearFailAt();
 }

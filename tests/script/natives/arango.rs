@@ -321,7 +321,10 @@ fn a_reconnect_to_an_unreachable_endpoint_raises_10_and_keeps_the_former_connect
         assert_eq!(engine.error_num(script), 10, "{script}");
     }
 
-    assert_eq!(engine.error("arango::get(`/x`)")["kind"].to_string(), "usage.target");
+    assert_eq!(
+        engine.error("arango::get(`/x`)")["kind"].to_string(),
+        "arango.no_connection"
+    );
     engine.assert_true(&format!(
         "arango::database() == `_system` && arango::use_handle(`{handle}`)"
     ));

@@ -501,7 +501,8 @@ fn a_transaction_in_rhai_stays_with_its_server() {
     };
     let expected = ["transaction/begin", "document/orders", "transaction/71"];
     assert_eq!(writes(&own), expected.map(|path| format!("/_db/shop/_api/{path}")));
-    assert!(writes(&other).is_empty());
+    // This mock passes for an agent, which is asked for its servers.
+    assert!(writes(&other).iter().all(|path| path == "/_api/agency/read"));
 }
 
 #[test]

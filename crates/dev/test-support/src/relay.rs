@@ -45,14 +45,25 @@ fn listen(serve: impl Fn(TcpStream) -> io::Result<()> + Send + Sync + 'static) -
 
 /// Copies in both directions until one side closes.
 fn join(client: &TcpStream, server: &TcpStream) {
-    let copy = |mut from: &TcpStream, mut to: &TcpStream| {
+    join_recording(client, server, |_| ());
+}
+
+/// As [`join`]. `record` gets the client's bytes before the server does.
+fn join_recording(client: &TcpStream, server: &TcpStream, record: impl Fn(&[u8]) + Sync) {
+    let copy = |mut from: &TcpStream, mut to: &TcpStream, record: &dyn Fn(&[u8])| {
         to.set_nodelay(true).ok();
-        io::copy(&mut from, &mut to).ok();
+        let mut buffer = [0; 8192];
+        while let Ok(count @ 1..) = from.read(&mut buffer) {
+            record(&buffer[..count]);
+            if to.write_all(&buffer[..count]).is_err() {
+                break;
+            }
+        }
         to.shutdown(Shutdown::Both).ok();
     };
     std::thread::scope(|scope| {
-        let upstream = scope.spawn(|| copy(client, server));
-        copy(server, client);
+        let upstream = scope.spawn(|| copy(client, server, &record));
+        copy(server, client, &|_| ());
         upstream.join().unwrap();
     });
 }
@@ -62,6 +73,7 @@ pub struct Relay {
     pub address: String,
     destination: Arc<Mutex<String>>,
     clients: Arc<Mutex<Vec<TcpStream>>>,
+    requests: Arc<Mutex<Vec<u8>>>,
 }
 
 impl Relay {
@@ -70,17 +82,25 @@ impl Relay {
         let clients = Arc::new(Mutex::new(Vec::new()));
         let current = Arc::clone(&destination);
         let open = Arc::clone(&clients);
+        let requests = Arc::new(Mutex::new(Vec::new()));
+        let recorded = Arc::clone(&requests);
         let address = listen(move |client| {
             let server = TcpStream::connect(&*current.lock().unwrap())?;
             open.lock().unwrap().push(client.try_clone()?);
-            join(&client, &server);
+            join_recording(&client, &server, |bytes| recorded.lock().unwrap().extend(bytes));
             Ok(())
         });
         Self {
             address,
             destination,
             clients,
+            requests,
         }
+    }
+
+    /// Returns what clients have sent since the last call.
+    pub fn take_requests(&self) -> String {
+        String::from_utf8_lossy(&std::mem::take(&mut *self.requests.lock().unwrap())).into_owned()
     }
 
     /// Closes all connections, and forwards new ones to another server.
