@@ -54,6 +54,7 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     for (folder, table) in [
         ("tests/embedding", "verdicts.json"),
         ("tests/embedding/testing", "three_runners.json"),
+        ("tests/cli/connections", "five_rules.json"),
         ("tests/cli/connections", "targets.json"),
     ] {
         sh.copy_file(Path::new(folder).join(table), sh.create_dir(work.join(folder))?)?;
