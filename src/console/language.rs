@@ -68,6 +68,12 @@ pub(crate) trait PromptLanguage: Sync {
     /// Takes all that concerns Rhai out of the error of a translated entry, which has run as the source `name`.
     fn adapt_error(&self, _error: &mut HostError, _name: &str) {}
 
+    /// Returns whether an entry has at most one statement, and no block or function in that.
+    fn is_simple_statement(&self, entry: &str) -> bool;
+
+    /// Returns a statement that throws a message.
+    fn throw_statement(&self, message: &str) -> String;
+
     /// Returns the script that `:save` writes to `file`, if it is not the Rhai that has run. `entries` are those that
     /// this language has translated, and `other` is the label of the first one that it has not.
     ///

@@ -9,6 +9,7 @@ use agencysh_natives as natives;
 use agencysh_runtime::nearest;
 use rhai::Dynamic;
 
+use super::failed_entries::Checkpoint;
 use super::languages::{self, LANGUAGES};
 use super::rhai_language::Rhai;
 use super::runner::EntryRunner;
@@ -500,6 +501,7 @@ impl EntryRunner<'_> {
             return ExitCode::USAGE;
         };
 
+        let before = Checkpoint::of(self.session.borrow().host());
         let is_report = arguments::is_report(name, &words);
         let outcome = if is_report {
             let (outcome, held) = output::hold(|| self.run_words(name, words.clone()));
@@ -534,6 +536,8 @@ impl EntryRunner<'_> {
             text: format!(":{name} {arguments}"),
             code: saved_code::of_command(name, &words),
             only_reads: is_report || words.iter().any(is_trial) || arguments::only_follows(name, &words),
+            // Only the commands for keys send their requests through the host of the session.
+            may_have_effects: keys::source(name).is_none() || !before.is_current(session.host()),
             hand_over,
         };
         self.transcript.add_command(command, &outcome);

@@ -21,6 +21,7 @@
 mod arguments;
 mod command;
 mod completion;
+mod failed_entries;
 mod helper;
 mod history;
 mod indentation;

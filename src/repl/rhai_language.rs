@@ -5,6 +5,7 @@ use std::path::Path;
 
 use agencysh_runtime::reference::methods_by_type;
 use agencysh_syntax::cursor::CursorContext;
+use agencysh_syntax::tokens::string_literal;
 use rhai::Dynamic;
 
 use super::completion::infer;
@@ -33,6 +34,19 @@ pub(super) struct Rhai;
 impl PromptLanguage for Rhai {
     fn vocabulary(&self) -> &'static Vocabulary {
         &VOCABULARY
+    }
+
+    fn is_simple_statement(&self, entry: &str) -> bool {
+        let tokens = tokenize(entry).into_iter().filter(|token| !token.is_trivia());
+        let mut texts = tokens
+            .rev()
+            .map(|token| token.text(entry))
+            .skip_while(|text| *text == ";");
+        !texts.any(|text| text == ";" || text == "{")
+    }
+
+    fn throw_statement(&self, message: &str) -> String {
+        format!("throw {};\n", string_literal(message))
     }
 
     fn is_incomplete(&self, session: &PromptSession, text: &str) -> bool {

@@ -14,7 +14,9 @@ use agencysh_natives as natives;
 use rhai::Dynamic;
 
 use super::command::{self, ReplCommand};
+use super::failed_entries::{Checkpoint, is_from_called_code};
 use super::languages::{self, LANGUAGES};
+use super::rhai_language::Rhai;
 use super::transcript::Transcript;
 use super::{completion, pasted, tokens};
 use crate::console::args::connection::TargetSummary;
@@ -233,10 +235,11 @@ impl<'o> EntryRunner<'o> {
         self.transcript.note_modules(&text, Some(file));
         let mut session = self.session.borrow_mut();
         let compiles = session.parse_error(&text).is_none();
+        let before = Checkpoint::of(session.host());
         let result = session.run_file(file, &text);
         drop(session);
         if result.is_ok() || compiles {
-            self.transcript.add_entry(&text, None, &result);
+            self.record(&text, None, &before, &result);
         }
         self.finish(result, show)
     }
@@ -334,7 +337,7 @@ impl<'o> EntryRunner<'o> {
             };
             outcome.value = Dynamic::UNIT;
             self.transcript
-                .add_entry(declaration.code, Some(declaration.source), &result);
+                .add_entry(declaration.code, Some(declaration.source), outcome);
         }
         self.run_entry(&entry.code, Some(source), show)
     }
@@ -361,12 +364,13 @@ impl<'o> EntryRunner<'o> {
         self.shown_rows = None;
         let name = self.session.borrow().next_input_name();
         let compiles = self.session.borrow().parse_error(code).is_none();
+        let before = Checkpoint::of(self.session.borrow().host());
         let mut result = match source {
             Some(_) => self.session.borrow_mut().eval_translation(code),
             None => self.session.borrow_mut().eval(code),
         };
         if result.is_ok() || compiles {
-            self.transcript.add_entry(code, source, &result);
+            self.record(code, source.zip(Some(name.as_str())), &before, &result);
         }
 
         if let Err(error) = &result
@@ -382,6 +386,24 @@ impl<'o> EntryRunner<'o> {
             suggest_missing_colon(error, source.unwrap_or(code));
         }
         self.finish(result, show)
+    }
+
+    /// Records an entry for `:save`. A `translation` has the entry as it was typed, and the name of its Rhai.
+    fn record(&mut self, code: &str, translation: Option<(&str, &str)>, before: &Checkpoint, result: &RunResult) {
+        let (source, wrapper) = translation.unzip();
+        let error = match result {
+            Ok(outcome) => return self.transcript.add_entry(code, source, outcome),
+            Err(failure) => &failure.error,
+        };
+
+        let session = self.session.borrow();
+        let is_simple = match source {
+            Some(source) => session.language.is_simple_statement(source),
+            None => Rhai.is_simple_statement(code),
+        };
+        let has_done_nothing = error.prevented_start
+            || (is_simple && !is_from_called_code(error, wrapper) && before.is_current(session.host()));
+        self.transcript.add_failed_entry(code, source, !has_done_nothing);
     }
 
     /// Reloads the modules that have been edited, and names them. Returns false if one has failed.

@@ -1,7 +1,7 @@
 //! Records a session, and turns it into a script for `:save`.
 //!
 //! The script has the functions, followed by a *step* for each entry. A step prints the value that the prompt has
-//! shown. At an *obstacle*, which no script can repeat, it throws instead of going astray.
+//! shown. At an entry that no script can repeat, it throws instead of going astray.
 
 use std::path::{Path, PathBuf};
 
@@ -16,18 +16,22 @@ use rhai::Dynamic;
 
 use super::command::expand_path;
 use super::rhai_entries;
+use super::rhai_language::Rhai;
 use super::runner::EntryRunner;
 use super::saved_code;
 use super::saved_functions::{Definition, SavedFunctions, take_functions};
 use crate::console::ExitCode;
-use crate::console::language::SavedEntry;
+use crate::console::language::{PromptLanguage, SavedEntry};
 use crate::console::output::{self, option_hints};
 use crate::console::prompt_commands::CommandOutcome;
-use crate::host::RunResult;
+use crate::host::ScriptOutcome;
 use crate::parts::commands::TRANSLATED_LANGUAGE;
 
 /// The length at which a message cuts off an entry.
 const MAX_LABEL_CHARS: usize = 60;
+
+/// Why a failed entry stops the script: later ones may rely on what it has done.
+const PARTLY_RUN: &str = "it has failed halfway";
 
 /// A command of the program that has run at the prompt.
 pub(super) struct SavedCommand {
@@ -35,6 +39,8 @@ pub(super) struct SavedCommand {
     /// Statements that do the same.
     pub(super) code: Option<String>,
     pub(super) only_reads: bool,
+    /// Whether it may have changed something, even if it has failed.
+    pub(super) may_have_effects: bool,
     /// The statement that has passed its value on to the language of the session.
     pub(super) hand_over: Option<String>,
 }
@@ -73,7 +79,7 @@ pub(super) struct Transcript {
     functions: SavedFunctions,
     steps: Vec<Step>,
     last_value: Option<LastValue>,
-    /// The labels of the entries that have failed while they ran.
+    /// The labels of the entries that have failed without an effect, and are left out.
     failed: Vec<String>,
     /// The labels of the entries that use a file by a relative path, each with the directory where that begins.
     importers: Vec<(String, PathBuf)>,
@@ -82,15 +88,10 @@ pub(super) struct Transcript {
 }
 
 impl Transcript {
-    /// Records code that has run, which may be the translation of a `source`. Its functions remain even if it failed.
-    pub(super) fn add_entry(&mut self, code: &str, source: Option<&str>, result: &RunResult) {
+    /// Records code that has run, which may be the translation of a `source`.
+    pub(super) fn add_entry(&mut self, code: &str, source: Option<&str>, outcome: &ScriptOutcome) {
         let label = label_of(source.unwrap_or(code));
-        let (functions, statements) = take_functions(&strip_bom_and_shebang(code.to_owned()));
-        self.add_functions(functions, &label);
-        let Ok(outcome) = result else {
-            return self.failed.push(label);
-        };
-
+        let statements = self.add_functions_of(code, &label);
         if !statements.is_empty() {
             self.functions.note_statements();
         }
@@ -99,7 +100,7 @@ impl Transcript {
             self.use_last_value(source.is_some());
         }
         if rhai_entries::may_return(&statements) {
-            self.push_obstacle(label.clone(), "its `return` would end the whole script");
+            self.push_stop(label.clone(), "its `return` would end the whole script");
         }
 
         let has_value = !outcome.value.is_unit();
@@ -113,6 +114,27 @@ impl Transcript {
             has_value,
             ..Step::default()
         });
+    }
+
+    /// Records code that has failed. Its functions remain, and the script stops there if it `may_have_effects`.
+    pub(super) fn add_failed_entry(&mut self, code: &str, source: Option<&str>, may_have_effects: bool) {
+        let label = label_of(source.unwrap_or(code));
+        self.add_functions_of(code, &label);
+        if !may_have_effects {
+            return self.failed.push(label);
+        }
+
+        let problem = self.push_stop(label, PARTLY_RUN);
+        if let (Some(_), Some(step)) = (source, self.steps.last_mut()) {
+            step.source = Some(TRANSLATED_LANGUAGE.throw_statement(&problem));
+        }
+    }
+
+    /// Records the functions of some code, and returns its statements.
+    fn add_functions_of(&mut self, code: &str, label: &str) -> String {
+        let (functions, statements) = take_functions(&strip_bom_and_shebang(code.to_owned()));
+        self.add_functions(functions, label);
+        statements
     }
 
     /// Notes that the prompt has shown more of the value of the last entry than `print` does.
@@ -178,8 +200,9 @@ impl Transcript {
         let label = label_of(&command.text);
         if code.is_none() && !command.only_reads {
             match outcome.code {
-                ExitCode::OK => self.push_obstacle(label.clone(), "scripts cannot run this command"),
+                ExitCode::OK => drop(self.push_stop(label.clone(), "scripts cannot run this command")),
                 ExitCode::USAGE => {}
+                _ if command.may_have_effects => drop(self.push_stop(label.clone(), PARTLY_RUN)),
                 _ => self.failed.push(label.clone()),
             }
         }
@@ -212,23 +235,25 @@ impl Transcript {
         if self.steps.is_empty() {
             self.warnings = vec![format!("{label} is not saved, so run the script with that --endpoint")];
         } else {
-            self.push_obstacle(label, "a script has only one target");
+            self.push_stop(label, "a script has only one target");
         }
     }
 
-    fn push_obstacle(&mut self, label: String, reason: &str) {
+    /// Adds a step that throws, and returns its message.
+    fn push_stop(&mut self, label: String, reason: &str) -> String {
         let problem = format!("{label} cannot be saved: {reason}");
         self.warnings.push(format!("{problem}, so the script throws"));
         self.steps.push(Step {
             label,
-            statements: format!("throw {};\n", string_literal(&problem)),
+            statements: Rhai.throw_statement(&problem),
             ..Step::default()
         });
+        problem
     }
 
     /// A definition applies to the whole script, and so to the steps before it.
-    fn prepend_obstacle(&mut self, label: &str, reason: &str) {
-        self.push_obstacle(label.to_owned(), reason);
+    fn prepend_stop(&mut self, label: &str, reason: &str) {
+        self.push_stop(label.to_owned(), reason);
         self.steps.rotate_right(1);
         self.last_value.iter_mut().for_each(|last| last.step += 1);
     }
@@ -276,7 +301,7 @@ impl Transcript {
 
     fn add_functions(&mut self, definitions: Vec<Definition>, label: &str) {
         if self.functions.hides_callee(&definitions, self.statements()) {
-            self.prepend_obstacle(label, "it hides a function that has been called");
+            self.prepend_stop(label, "it hides a function that has been called");
         }
         if let Some(count) = self.functions.add(definitions) {
             self.steps.push(Step {
@@ -377,10 +402,7 @@ impl EntryRunner<'_> {
             "the script uses `print` for these handles, which does not look up their rows or their state:",
             &transcript.labels_of(|step| step.has_shown_state),
         );
-        note_entries(
-            "entries that failed are not saved, so the script lacks any effects that they had:",
-            &transcript.failed,
-        );
+        note_entries("these entries have failed, and are left out:", &transcript.failed);
         if session.host().is_paused() {
             output::note("the variables, functions and imports of the paused script are not saved");
         }

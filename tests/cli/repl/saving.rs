@@ -40,7 +40,7 @@ fn a_saved_script_prints_what_its_session_did() {
     for (session, expected) in [
         ("fn f() { 1 }\nfn f(a) { a }\nfn f() { 2 }\nprint(f() + f(1))", "3"),
         (
-            "let a = 1; f(0); fn f(x) { 6 / x }\nlet b = 3 // three\nprint(f(b))",
+            "fn f(x) { 6 / x }\n[].pop().nothing()\nlet b = 3 // three\nprint(f(b))",
             "2",
         ),
         (":load one.rhai\n:load two.rhai\nprint(n() + initial)", "9"),
@@ -145,6 +145,55 @@ fn save_names_the_entry_that_a_script_cannot_repeat() {
 }
 
 #[test]
+fn a_failed_entry_is_left_out_only_if_it_has_done_nothing() {
+    const SET_UP: &str = "db::create(`orders`).insert(#{ _key: `a` }); db::create_database(`staging`); 0";
+
+    // The language, the entries of which the last one fails, and whether the script stops there.
+    for (language, entries, stops) in [
+        ("rhai", "db::collection(`ordres`).count()", false),
+        ("rhai", "db::collection(`orders`).insert(#{ _key: `a` })", false),
+        ("rhai", "agency::get(`Plan/Version`).nothing();", false),
+        ("rhai", "let a = 1; no_such_variable", false),
+        ("rhai", ":cas a 1 2", false),
+        ("rhai", "db::use_database(`staging`); throw 1", true),
+        ("rhai", "[db::use_database(`staging`), 1 / [].len()]", true),
+        ("rhai", "[agency::set(`a`, 1), 1 / [].len()]", true),
+        ("rhai", "let a = 1;\nif true { a = 2; throw 1 }", true),
+        ("rhai", "fn f() { db::collection(`ordres`).count() }\nf()", true),
+        ("js", "db.ordres.count()", false),
+        ("js", "var n = db._query('NO AQL')", false),
+        ("js", "db._useDatabase('staging'); db.ordres.count()", true),
+        ("js", "db._useDatabase('staging') && db.ordres.count()", true),
+        ("js", "db.orders.insert({}).no.member", true),
+        ("js", "var a = 1\n[1].forEach(x => { a = 2; throw 1 })", true),
+        ("js", "function f() { db.ordres.count() }\nf()", true),
+    ] {
+        let folder = Folder::new();
+        let file = if language == "js" { "a.js" } else { "a.rhai" };
+        let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+        let set_up = match language {
+            "js" => "db._create('orders').insert({ _key: 'a' }); db._createDatabase('staging'); 0",
+            _ => SET_UP,
+        };
+        repl.run(&format!(":language {language}"));
+        repl.run(set_up);
+        entries.lines().for_each(|entry| drop(repl.run(entry)));
+        repl.run("print(4000 + 711)");
+        let messages = repl.run(&format!(":save {}", folder.path_of(file)));
+        repl.leave();
+
+        let script = agencysh_in(&folder, &["--simulated=1,1,1", file]);
+        assert_eq!(
+            messages.contains("so the script throws"),
+            stops,
+            "{entries}\n{messages}"
+        );
+        assert_eq!(script.stdout.contains("4711"), !stops, "{entries}\n{}", script.stderr);
+        assert_eq!(script.stderr.contains("cannot be saved"), stops, "{entries}");
+    }
+}
+
+#[test]
 fn save_names_the_entries_whose_results_the_script_lacks() {
     let (messages, _) = save_and_run(&["1", ":status", "cluster::leader()"]);
     assert_contains(&messages, "their reports:\r\n  `:status`");
@@ -210,7 +259,7 @@ fn save_warns_about_a_failed_statement_and_a_secret_from_the_command_line() {
     let mut repl = Repl::start_with(&["--jwt-secret-file", &folder.path_of("key")]);
     for (entry, warning) in [
         ("let a = `hunter22`;", "contains a secret"),
-        ("if true { a = 2; throw 1 }", "entries that failed"),
+        ("throw 1", "have failed, and are left out"),
     ] {
         let scripts = Folder::new();
         assert!(

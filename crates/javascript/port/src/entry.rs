@@ -16,7 +16,10 @@ use crate::paths::Path;
 use crate::rhai::{self, js};
 use crate::scopes::Scopes;
 use crate::source::{JsSource, SourceEdit};
-use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child, has_return};
+use crate::syntax::{
+    Class, ExprKind, Function, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child, has_return,
+};
+use crate::walk::{self, Visitor};
 use crate::{Finding, SessionNames, TranslateError, parser, wrapper};
 
 /// The variable for the value of a statement such as a loop.
@@ -194,6 +197,33 @@ pub fn global_entry(name: &str, text: &str) -> String {
 /// Returns whether `text` is JavaScript without a syntax error.
 pub fn is_valid(text: &str) -> bool {
     crate::parser::parse(text).is_ok()
+}
+
+/// Returns whether `text` is one expression, declaration of variables or `throw`, and has no function or class in it.
+pub fn is_simple_statement(text: &str) -> bool {
+    struct HasBody(bool);
+    impl Visitor for HasBody {
+        fn function(&mut self, _: &Function) {
+            self.0 = true;
+        }
+
+        fn class(&mut self, _: &Class) {
+            self.0 = true;
+        }
+    }
+
+    let program = as_written(text);
+    let mut statements = program.body.iter().filter(|stmt| !stmt.is_empty());
+    let (Some(stmt), None) = (statements.next(), statements.next()) else {
+        return false;
+    };
+
+    let mut has_body = HasBody(false);
+    walk::stmt(stmt, &mut has_body);
+    matches!(
+        stmt.kind,
+        StmtKind::Expr(_) | StmtKind::Declare(..) | StmtKind::Throw(_)
+    ) && !has_body.0
 }
 
 /// Splits text after each line that ends a statement, as a shell reads it. Functions stay with the statement that

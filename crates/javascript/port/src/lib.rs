@@ -54,7 +54,7 @@ use agencysh_js::loader::lookup::{Lookup, SourceFiles};
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use agencysh_runtime::script::paths::Search;
 pub use emit::Audience;
-pub use entry::{global_entry, is_valid, split_entries, with_printed_value};
+pub use entry::{global_entry, is_simple_statement, is_valid, split_entries, with_printed_value};
 pub use joined_entries::join_entries;
 pub use parser::has_open_end;
 use serde::{Deserialize, Serialize};

@@ -9,7 +9,8 @@ use std::path::Path;
 use agencysh_js::member_name;
 use agencysh_js::output::inspection::built_in_methods;
 use agencysh_port::{
-    SessionNames, global_entry, has_open_end, is_valid, join_entries, split_entries, with_printed_value,
+    SessionNames, global_entry, has_open_end, is_simple_statement, is_valid, join_entries, split_entries,
+    with_printed_value,
 };
 use agencysh_runtime::library::{Library, rhai_modules};
 use agencysh_runtime::reference::NativeDoc;
@@ -201,6 +202,14 @@ impl PromptLanguage for JavaScript {
         if let Some(class) = error.class.as_deref().filter(|class| NAMED_CLASSES.contains(class)) {
             error.message = format!("{class}: {}", error.message);
         }
+    }
+
+    fn is_simple_statement(&self, entry: &str) -> bool {
+        is_simple_statement(entry)
+    }
+
+    fn throw_statement(&self, message: &str) -> String {
+        format!("throw new Error({});", serde_json::Value::from(message))
     }
 
     /// A file `*.js` gets the entries as they were typed, and any other their port.

@@ -62,6 +62,11 @@ impl Request {
     pub fn decoded_body(&self) -> Option<Value> {
         decode(&self.body)
     }
+
+    /// Returns whether it is known to change nothing.
+    pub fn is_read(&self) -> bool {
+        Endpoint::split_url(&self.url).is_ok_and(|(_, target)| is_read(self, &recorded_path(target)))
+    }
 }
 
 /// A request that has ended.
