@@ -111,3 +111,37 @@ fn test_a_value_that_a_path_has_taken_from_below_a_secret_name_is_not_shown() {
     agency::get(hidden);
     assert::contains(assert::throws(|| assert::equal(read("Vault/owner"), ""), "assert.equal").message, "ada");
 }
+
+fn compare(seen) { assert::equal(seen, "another"); }
+
+fn test_a_secret_that_has_been_read_is_masked_by_its_value() {
+    let serial = cell::create(0);
+    let store = || {
+        serial.set(serial.get() + 1);
+        let secret = `pear${serial.get()}`;
+        agency::set("Shop", #{ rootPassword: secret, token: #{ parts: [secret] } });
+        secret
+    };
+
+    for read in [
+        |text| agency::get("Shop").rootPassword,
+        |text| agency::get("Shop").token.parts[0],
+        |text| agency::get("Shop/rootPassword"),
+        |text| agency::tree("Shop").rootPassword,
+        |text| agency::tree("Shop/token").parts[0],
+        |text| agency::select("Shop/*/parts")[0].value[0],
+        |text| agency::wait_until("Shop/token/parts", |now| true)[0],
+        |text| json::parse(`{"client_secret": "${text}"}`).client_secret,
+        |text| vpack::decode(vpack::encode(#{ passwd: text })).passwd,
+        |text| js::execute_script(`JSON.parse('{"a": {"jwt": ["${text}"]}}').a.jwt[0]`),
+    ] {
+        let seen = read.call(store.call());
+        for use_it in [|| compare(seen), || compare([seen])] {
+            let failure = errors::attempt(use_it).error;
+            assert::contains(failure.message, "SECRET");
+            assert("pear" !in failure.message, failure.message);
+        }
+    }
+
+    assert::contains(errors::attempt(|| compare("pe" + "ar")).error.message, "pear");
+}

@@ -1,13 +1,14 @@
-//! The values that were given to one host as credentials.
+//! The values that were given to one host as credentials, and those that it has read under a secret's name.
 //!
 //! Text is masked where it is rendered, before it is shortened or escaped, and most of those places know no host. So a
 //! thread [enters](Credentials::enter) the credentials of a host for as long as it works for that host.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::fmt;
+use std::hash::{BuildHasher, RandomState};
 use std::marker::PhantomData;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 
 use agencysh_os::lock;
 
@@ -19,9 +20,20 @@ thread_local! {
 /// The set of the whole process, once `share_in_process` has been called. It takes precedence over `ENTERED`.
 static OF_PROGRAM: OnceLock<Credentials> = OnceLock::new();
 
+/// One for the process, so that sets can be merged.
+static HASHER: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+
+#[derive(Clone, Default)]
+struct KnownSecrets {
+    /// These are searched for in any text.
+    given: BTreeSet<String>,
+    /// The hashes of the strings that have been read under a secret's name. Only an equal string is masked.
+    read: HashSet<u64>,
+}
+
 /// The credentials of a host. Clones are the same set, which is freed with the last of them.
 #[derive(Clone, Default)]
-pub struct Credentials(Arc<Mutex<BTreeSet<String>>>);
+pub struct Credentials(Arc<Mutex<KnownSecrets>>);
 
 impl fmt::Debug for Credentials {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -64,17 +76,28 @@ impl Credentials {
     /// Adds the credentials that another set has now.
     pub fn add_all(&self, other: &Self) {
         let added = lock(&other.0).clone();
-        lock(&self.0).extend(added);
+        let mut known = lock(&self.0);
+        known.given.extend(added.given);
+        known.read.extend(added.read);
     }
 
     pub(crate) fn insert(&self, credential: &str) {
-        lock(&self.0).insert(credential.to_owned());
+        lock(&self.0).given.insert(credential.to_owned());
+    }
+
+    pub(crate) fn remember(&self, secret: &str) {
+        lock(&self.0).read.insert(HASHER.hash_one(secret));
+    }
+
+    pub(crate) fn remembers(&self, text: &str) -> bool {
+        let known = lock(&self.0);
+        !known.read.is_empty() && known.read.contains(&HASHER.hash_one(text))
     }
 
     /// Credentials may overlap or contain each other, so all of them are found before any is replaced.
     pub(crate) fn replace_in(&self, text: String, replacement: &str) -> String {
         let mut found = Vec::new();
-        for credential in lock(&self.0).iter() {
+        for credential in &lock(&self.0).given {
             found.extend(
                 text.match_indices(credential)
                     .map(|(start, _)| (start, start + credential.len())),

@@ -6,8 +6,9 @@
 //! 2. a value with the form of a JWT, of a private key, or of the credentials in a URL;
 //! 3. the value of a member, header or option for which [`is_secret_name`] is true.
 //!
-//! The third kind is masked during formatting, because only then is the name known. Finished text is searched for
-//! the first two kinds alone, by [`mask`].
+//! The third kind is masked during formatting, because only then is the name known. A string that a script has read
+//! under such a name is [remembered](remember), and is masked without it, too. Finished text is searched for the first
+//! two kinds alone, by [`mask`].
 
 use std::sync::LazyLock;
 
@@ -41,6 +42,9 @@ pub const SECRET_NAMES: [&str; 16] = [
     "token",
     "xapikey",
 ];
+
+/// A name that ends with one of these is a secret's, too, as `rootPassword` is.
+const SECRET_SUFFIXES: [&str; 3] = ["passphrase", "password", "secret"];
 
 /// Shorter credentials are not searched for, because that would damage ordinary words and so give them away.
 pub const MIN_CREDENTIAL_CHARACTERS: usize = 8;
@@ -133,14 +137,40 @@ pub fn register(credential: &str) {
     }
 }
 
-/// Returns whether a member, header or option has one of the [`SECRET_NAMES`].
+/// Records a string that has been read under a secret's name. The current host masks each value that equals it.
+pub fn remember(secret: &str) {
+    if !secret.is_empty() && secret != DATA_MASK {
+        Credentials::current().remember(secret);
+    }
+}
+
+/// Returns whether a member, header or option has one of the [`SECRET_NAMES`], or ends with `password` or the like.
 ///
 /// Case, `-` and `_` do not matter, and neither does the section of an option such as `server.jwt-secret`. The key
 /// of a transaction, such as `/app/password`, has the name of its last segment.
 pub fn is_secret_name(name: &str) -> bool {
+    if !may_end_like_secret_name(name) {
+        return false;
+    }
+
     let letters = unqualified_name(name).bytes().filter(|byte| !b"-_".contains(byte));
     let letters = letters.map(|byte| byte.to_ascii_lowercase());
-    SECRET_NAMES.iter().any(|secret| letters.clone().eq(secret.bytes()))
+    let ends_with = |suffix: &&str| letters.clone().rev().take(suffix.len()).eq(suffix.bytes().rev());
+    SECRET_SUFFIXES.iter().any(ends_with) || SECRET_NAMES.iter().any(|secret| letters.clone().eq(secret.bytes()))
+}
+
+/// A quick test of the last two bytes, since each key of a large value is checked when it is read.
+fn may_end_like_secret_name(name: &str) -> bool {
+    const LOWER_CASE: u8 = 0x20;
+
+    match *name.as_bytes() {
+        [.., b'-' | b'_' | b'/'] | [.., b'-' | b'_', _] => true,
+        [.., before, last] => matches!(
+            &[before | LOWER_CASE, last | LOWER_CASE],
+            b"en" | b"et" | b"ey" | b"ie" | b"on" | b"rd" | b"se" | b"wd" | b"wt"
+        ),
+        _ => false,
+    }
 }
 
 /// Returns whether a path leads to a secret, or to a part of one.
@@ -168,8 +198,14 @@ pub fn mask(text: &str) -> String {
 
 /// Like [`mask`], with another replacement.
 pub fn mask_with(text: &str, replacement: &str) -> String {
+    let credentials = Credentials::current();
+    // In data that is read again, the name of a database stays even if it equals a password.
+    if replacement != DATA_MASK && credentials.remembers(text) {
+        return replacement.to_owned();
+    }
+
     let masked = replace_forms(text, &|_secret| replacement.to_owned());
-    Credentials::current().replace_in(masked, replacement)
+    credentials.replace_in(masked, replacement)
 }
 
 /// Replaces only the values with the form of a secret, each with the result of `replace` for it.
@@ -338,6 +374,14 @@ mod tests {
     }
 
     #[test]
+    fn a_remembered_string_is_masked_only_as_a_whole_value() {
+        let _secrets = Credentials::default().enter();
+        ["test", ""].into_iter().for_each(remember);
+        assert_eq!(["test", "the test", ""].map(mask), [MASK, "the test", ""]);
+        assert_eq!(mask_with("test", DATA_MASK), "test");
+    }
+
+    #[test]
     fn source_code_hides_the_literals_of_credentials() {
         let lines = [
             r#"m["password"] = "HIDE"; let secretary = "Ada"; password == """#,
@@ -389,8 +433,12 @@ mod tests {
 
     /// Spec: M13
     #[test]
-    fn only_whole_names_are_secret() {
+    fn whole_names_and_some_endings_are_secret() {
+        assert!(SECRET_NAMES.into_iter().all(is_secret_name));
         for name in [
+            "rootPassword",
+            "client_secret",
+            "SSH_KEY_PASSPHRASE",
             "JWT",
             "Authorization",
             "--server.jwt-secret",

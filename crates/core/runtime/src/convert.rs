@@ -12,6 +12,7 @@ use super::large_integer::LargeInteger;
 use super::tree::{of_tree, to_tree};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
+use crate::read_secrets::remember_member;
 
 /// Maximum nesting depth of converted values.
 const MAX_DEPTH: usize = 256;
@@ -45,6 +46,7 @@ pub fn headers_map(headers: Vec<(String, String)>) -> Dynamic {
     headers
         .into_iter()
         .map(|(name, value)| (name.into(), value.into()))
+        .inspect(|(name, value): &(rhai::Identifier, Dynamic)| remember_member(name, value))
         .collect::<Map>()
         .into()
 }
@@ -68,7 +70,11 @@ pub fn from_json(value: Value) -> Dynamic {
     match value {
         Value::Array(elements) => elements.into_iter().map(from_json).collect::<Array>().into(),
         Value::Object(members) => {
-            let members = members.into_iter().map(|(key, value)| (key.into(), from_json(value)));
+            let members = members.into_iter().map(|(key, value)| {
+                let value = from_json(value);
+                remember_member(&key, &value);
+                (key.into(), value)
+            });
             members.collect::<Map>().into()
         }
         Value::String(text) => text.into(),
@@ -88,7 +94,9 @@ pub fn from_vpack(document: Document, scalar: fn(Value) -> Dynamic) -> Dynamic {
         Document::Object(members) => {
             let mut map = Map::new();
             for (key, value) in members {
-                map.insert((&*key).into(), from_vpack(value, scalar));
+                let value = from_vpack(value, scalar);
+                remember_member(&key, &value);
+                map.insert((&*key).into(), value);
             }
             map.into()
         }

@@ -4,12 +4,14 @@ use std::cell::{Cell, RefCell};
 use std::fmt;
 
 use agencysh_control::RunControl;
+use agencysh_logging::secrets::is_secret_name;
 use agencysh_store::allocation::MemoryGuard;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::large_integer::from_unsigned;
 use crate::map_shapes::{KEY_END, MapShapes, split_keys};
 use crate::prelude::*;
+use crate::read_secrets::remember_strings;
 
 /// Arrays and objects between two deadline checks.
 const CONTAINERS_BETWEEN_CHECKS: u32 = 256;
@@ -97,29 +99,29 @@ impl<'de> DeserializeSeed<'de> for &JsonParser<'_> {
     }
 }
 
-/// Appends a key to a list of keys.
+/// Appends a key to a list of keys, and tells whether it is a secret's name.
 struct KeyVisitor<'k>(&'k mut Vec<u8>);
 
 impl<'de> DeserializeSeed<'de> for KeyVisitor<'_> {
-    type Value = ();
+    type Value = bool;
 
-    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
+    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<bool, D::Error> {
         from.deserialize_str(self)
     }
 }
 
 impl Visitor<'_> for KeyVisitor<'_> {
-    type Value = ();
+    type Value = bool;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("a key")
     }
 
-    fn visit_str<E: Error>(self, key: &str) -> Result<(), E> {
+    fn visit_str<E: Error>(self, key: &str) -> Result<bool, E> {
         self.0.try_reserve(key.len() + 1).map_err(E::custom)?;
         self.0.extend_from_slice(key.as_bytes());
         self.0.push(KEY_END);
-        Ok(())
+        Ok(is_secret_name(key))
     }
 }
 
@@ -236,11 +238,14 @@ impl<'de> Visitor<'de> for DynamicVisitor<'_> {
         } = self.parser;
         let first_key = open_keys.borrow().len();
         let first_value = open_values.borrow().len();
-        while members
-            .next_key_seed(KeyVisitor(&mut open_keys.borrow_mut()))?
-            .is_some()
-        {
+        loop {
+            let key = members.next_key_seed(KeyVisitor(&mut open_keys.borrow_mut()))?;
+            let Some(is_secret) = key else { break };
+
             let value = members.next_value_seed(nested)?;
+            if is_secret {
+                remember_strings(&value);
+            }
             self.push::<_, A::Error>(&mut open_values.borrow_mut(), value)?;
         }
 

@@ -80,6 +80,7 @@ pub mod prelude;
 mod print;
 pub mod printing;
 pub mod random;
+pub mod read_secrets;
 pub mod reference;
 pub mod rewrite;
 pub mod run_target;

@@ -24,6 +24,7 @@ use crate::kinds;
 use crate::large_integer::from_unsigned;
 use crate::library::Catalogue;
 use crate::prelude::*;
+use crate::read_secrets::remember_member;
 use crate::rewrite::is_empty_write_back;
 use crate::tree_pattern::TreePattern;
 
@@ -135,7 +136,14 @@ pub struct MapTree(Object);
 impl MapTree {
     /// Returns a member, or `()` if there is none.
     fn member(&self, key: &str) -> Dynamic {
-        self.0.get(key).map(to_tree).unwrap_or_default()
+        self.find(key).unwrap_or_default()
+    }
+
+    fn find(&self, key: &str) -> Option<Dynamic> {
+        self.0
+            .get(key)
+            .map(to_tree)
+            .inspect(|value| remember_member(key, value))
     }
 
     fn keys(&self) -> Array {
@@ -187,7 +195,7 @@ pub fn of_tree(value: &Dynamic) -> Option<Value> {
 /// Returns a member or an element of a tree; `None` if it has none, or is no tree.
 pub(crate) fn child(value: &Dynamic, key: &Dynamic) -> Option<Dynamic> {
     if let Some(tree) = value.read_lock::<MapTree>() {
-        return tree.0.get(key.as_immutable_string_ref().ok()?.as_str()).map(to_tree);
+        return tree.find(key.as_immutable_string_ref().ok()?.as_str());
     }
     value.read_lock::<ArrayTree>()?.element(key.as_int().ok()?)
 }
@@ -197,9 +205,11 @@ fn convert_level<E>(value: &Value, mut convert: impl FnMut(&Value) -> Result<Dyn
     Ok(match value {
         Value::Array(elements) => elements.iter().map(convert).collect::<Result<Array, E>>()?.into(),
         Value::Object(members) => {
-            let members = members
-                .iter()
-                .map(|(key, value)| Ok(((&**key).into(), convert(value)?)));
+            let members = members.iter().map(|(key, value)| {
+                let value = convert(value)?;
+                remember_member(key, &value);
+                Ok(((&**key).into(), value))
+            });
             members.collect::<Result<Map, E>>()?.into()
         }
         scalar => to_tree(scalar),

@@ -7,6 +7,7 @@ use agencysh_store::{Value, segments};
 
 use crate::check_room;
 use crate::prelude::*;
+use crate::read_secrets::remember_json;
 use crate::rewrite::SecretReads;
 use crate::tree::to_tree;
 
@@ -137,6 +138,7 @@ impl<'a> TreePattern<'a> {
         self.search(run, start, |path, value| {
             if (self.is_secret)(path) {
                 SecretReads::note_value(run);
+                remember_json(value);
             }
             matches.push(map_of([("path", path.into()), ("value", to_tree(value))]).into());
             if matches.len().is_multiple_of(NODES_BETWEEN_CHECKS) {

@@ -6,6 +6,7 @@ use agencysh_client::AgencyClient;
 use agencysh_dump::is_secret_path;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::read_secrets::remember_strings;
 use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::tree_pattern::TreePattern;
@@ -52,6 +53,13 @@ fn take_child(parent: Dynamic, key: &str) -> Option<Dynamic> {
     match parent.try_cast_result::<Map>() {
         Ok(mut map) => map.remove(key),
         Err(other) => other.try_cast::<Array>()?.into_iter().nth(index_of(key)?),
+    }
+}
+
+/// Remembers the strings of a value that has been taken out of the tree, if its path leads to a secret.
+pub(super) fn remember_if_secret(path: &str, value: &Dynamic) {
+    if is_secret_path(&absolute_path(path)) {
+        remember_strings(value);
     }
 }
 
@@ -111,7 +119,9 @@ pub mod natives {
         within_timeout(agency, &options, |agency| {
             let tree = read_maps(run, agency, &[path]).during("get", path)?;
             let value = segments(&absolute_path(path)).try_fold(tree, take_child);
-            Ok(value.unwrap_or_default())
+            Ok(value
+                .inspect(|value| remember_if_secret(path, value))
+                .unwrap_or_default())
         })
     }
 
@@ -130,7 +140,9 @@ pub mod natives {
         note_if_secret(run, path);
         within_timeout(agency, &options, |agency| {
             let tree = agency.find_value(&[path]).during("tree", path)?;
-            Ok(tree.at(&absolute_path(path)).map(to_tree).unwrap_or_default())
+            let value = tree.at(&absolute_path(path)).map(to_tree).unwrap_or_default();
+            remember_if_secret(path, &value);
+            Ok(value)
         })
     }
 

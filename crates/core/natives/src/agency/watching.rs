@@ -8,7 +8,7 @@ use agencysh_client::{AgencyClient, Mirror, PollResult, ValueReader};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::{script_value, to_tree};
 
-use super::reading::note_if_secret;
+use super::reading::{note_if_secret, remember_if_secret};
 use super::{During, call_with, to_int};
 use crate::system::wait::{Wait, WaitAttempt, condition};
 
@@ -135,7 +135,7 @@ pub mod natives {
             }
             let stored = reader.read(|scope| mirror.read(agency, scope))?;
             let argument = || match &stored {
-                Some(value) => script_value(run, value),
+                Some(value) => script_value(run, value).inspect(|value| remember_if_secret(path, value)),
                 None => Ok(Dynamic::UNIT),
             };
             condition(ctx, run, &predicate, || {

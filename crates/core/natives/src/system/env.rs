@@ -10,6 +10,7 @@ use std::sync::Mutex;
 use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::argument::wrong_type;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::read_secrets::remember_member;
 
 /// The variable that names the endpoints of the target.
 pub const ENDPOINT_VARIABLE: &str = "AGENCYSH_ENDPOINT";
@@ -55,7 +56,9 @@ fn lossy(text: &OsStr) -> String {
 pub fn readable_variables(run: &Run) -> Map {
     let visible = own_environment(run).into_iter();
     let members = visible.map(|(name, value)| (lossy(&name).into(), lossy(&value).into()));
-    members.collect()
+    let variables: Map = members.collect();
+    variables.iter().for_each(|(name, value)| remember_member(name, value));
+    variables
 }
 
 /// Returns the environment of a child process. With an empty variable for the target, agencysh uses no server unless it
@@ -117,8 +120,11 @@ pub(crate) mod natives {
     /// ```
     fn get(run: &Run, name: &str, default: Option<Dynamic>) -> Result<Dynamic> {
         run.check_env_variable(name)?;
-        let value = run.extension::<EnvironmentVariables>().get(name);
-        Ok(value.map_or_else(|| default.unwrap_or_default(), Into::into))
+        let value = run.extension::<EnvironmentVariables>().get(name).map(Dynamic::from);
+        Ok(value
+            .inspect(|value| remember_member(name, value))
+            .or(default)
+            .unwrap_or_default())
     }
 
     /// Sets an environment variable for `env::get` and the programs that this run starts.

@@ -374,6 +374,7 @@ pub(crate) mod natives {
         let password = next_line(run)?.unwrap_or_default();
         // The newline that the user typed was not echoed.
         run.write("\n");
+        agencysh_logging::secrets::remember(&password);
         Ok(password)
     }
 

@@ -10,6 +10,7 @@
 use std::sync::{Arc, LazyLock};
 
 use agencysh_runtime::convert::{OrderedJson, is_null as is_null_in_data};
+use agencysh_runtime::read_secrets::remember_member;
 use agencysh_runtime::tree::{of_tree, open_tree};
 use agencysh_runtime::{DataHandle, HandleContent, LargeInteger, SharedData, into_plain};
 use agencysh_store::json::MAX_EXACT_INTEGER;
@@ -104,7 +105,11 @@ pub(crate) fn from_json(value: &Value) -> Dynamic {
     match value {
         Value::Array(elements) => new_array(elements.iter().map(from_json).collect()),
         Value::Object(members) => {
-            let members = members.iter().map(|(key, value)| (key.into(), from_json(value)));
+            let members = members.iter().map(|(key, value)| {
+                let value = from_json(value);
+                remember_member(key, &value);
+                (key.into(), value)
+            });
             new_object(members.collect())
         }
         Value::Null => null(),
@@ -122,7 +127,9 @@ pub(crate) fn from_vpack(document: &Document) -> Dynamic {
         Document::Object(members) => {
             let mut properties = Properties::default();
             for (key, value) in members {
-                properties.insert(ImmutableString::from(&**key), from_vpack(value));
+                let value = from_vpack(value);
+                remember_member(key, &value);
+                properties.insert(ImmutableString::from(&**key), value);
             }
             new_object(properties)
         }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use agencysh_runtime::read_secrets::remember_member;
 use rhai::Dynamic;
 use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
@@ -63,6 +64,7 @@ impl<'de> Visitor<'de> for ValueVisitor {
         let mut properties = Properties::default();
         while let Some((ParsedJson(key), ParsedJson(value))) = members.next_entry()? {
             let key = key.into_immutable_string().map_err(<A::Error as de::Error>::custom)?;
+            remember_member(&key, &value);
             properties.insert(key, value);
         }
         Ok(new_object(properties))

@@ -11,7 +11,7 @@ use agencysh_store::path::array_above;
 use serde_json::json;
 
 use super::rows;
-use crate::agency::reading::note_if_secret;
+use crate::agency::reading::{note_if_secret, remember_if_secret};
 
 #[natives("model")]
 pub mod natives {
@@ -35,7 +35,10 @@ pub mod natives {
             // No precondition reaches into an array, so the answer rests on all of it.
             let holder = array_above(tree.root(), &path).unwrap_or(&path);
             let value = tree.get(holder).and_then(|value| value.at(&path[holder.len()..]));
-            value.map(to_tree).unwrap_or_default()
+            value
+                .map(to_tree)
+                .inspect(|value| remember_if_secret(&path, value))
+                .unwrap_or_default()
         })
     }
 
