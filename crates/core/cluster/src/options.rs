@@ -10,6 +10,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use agencysh_model::SupervisionConfig;
+use agencysh_os::suggestion::nearest_within;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -417,13 +418,9 @@ fn invalid_option(key: &str, problem: &str) -> LaunchError {
 
 /// The error for an unknown option. It suggests a similar option, or else lists all known ones.
 fn unknown_option(key: &str, known: &[&str]) -> LaunchError {
-    let nearest = known
-        .iter()
-        .map(|candidate| (strsim::damerau_levenshtein(candidate, key), candidate))
-        .min();
-    let hint = match nearest {
-        Some((distance, candidate)) if distance <= MAX_TYPO_DISTANCE => format!("did you mean '{candidate}'?"),
-        _ => format!("known options: {}", known.join(", ")),
+    let hint = match nearest_within(MAX_TYPO_DISTANCE, key, known) {
+        Some(candidate) => format!("did you mean '{candidate}'?"),
+        None => format!("known options: {}", known.join(", ")),
     };
     LaunchError::Invalid(format!("unknown option '{key}': {hint}"))
 }

@@ -21,6 +21,7 @@ pub mod port_reservation;
 pub mod proc_stat;
 pub mod process_identity;
 pub mod settings_file;
+pub mod suggestion;
 pub mod temporary_folder;
 pub mod termination;
 pub mod text;

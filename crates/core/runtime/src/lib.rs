@@ -87,7 +87,6 @@ pub mod run_target;
 pub mod script;
 mod script_error;
 pub mod source;
-mod suggestion;
 pub mod tree;
 pub mod tree_pattern;
 
@@ -98,6 +97,7 @@ use rhai::{Dynamic, Engine, Module, Shared};
 use argument::type_with_article;
 
 pub use agencysh_os::lock;
+pub use agencysh_os::suggestion::{did_you_mean, nearest};
 pub use agencysh_os::{causes, error_kinds, with_causes};
 pub use agencysh_store::ErrorCode;
 pub use cluster_error::{cluster_error, dump_error, source_error};
@@ -118,7 +118,6 @@ pub use permissions::{
 };
 pub use print::{MAX_PRINT_ARGUMENTS, register_print};
 pub use printing::{compact, masked, pretty};
-pub use suggestion::{did_you_mean, nearest};
 
 /// Result of a built-in function for the engine.
 pub type EngineResult<T> = Result<T, Box<rhai::EvalAltResult>>;

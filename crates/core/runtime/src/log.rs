@@ -10,6 +10,7 @@ use std::time::SystemTime;
 use agencysh_logging::TopicLevels;
 use agencysh_logging::queue::{LogQueue, QueuedLine};
 use agencysh_logging::secrets::mask;
+use agencysh_os::suggestion::nearest_within;
 
 use crate::NativeContext;
 use crate::kinds;
@@ -278,8 +279,10 @@ fn custom_topic(name: &str, built_in: &TopicLevels) -> Result<String> {
     }
 
     // A wider search would reject ordinary words, such as `sql` for `aql` or `restart` for `restore`.
-    let is_typo_of = |topic: &str| name.len() > 3 && strsim::damerau_levenshtein(topic, &name) == 1;
-    if let Some((topic, _)) = built_in.iter().find(|(topic, _)| is_typo_of(topic)) {
+    let others = built_in.iter().map(|(topic, _)| topic).filter(|topic| **topic != name);
+    if name.len() > 3
+        && let Some(topic) = nearest_within(1, &name, others)
+    {
         return Err(invalid(&format!(
             "did you mean '{topic}'? Your own topic needs a less similar name"
         )));

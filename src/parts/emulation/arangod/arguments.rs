@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+use agencysh_os::suggestion::nearest_within;
+
 use crate::console::args::config_file::{AllowedNames, ConfigFileError, ConfigFiles};
 use crate::console::args::origins::OptionOrigins;
 use crate::console::args::values::ValueKind;
@@ -200,8 +202,7 @@ fn may_be_newer_option(name: &str, known: &[&str]) -> bool {
     }
 
     let protects = PROTECTIVE_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
-    let mut distances = known.iter().map(|listed| strsim::damerau_levenshtein(listed, &name));
-    !protects && distances.all(|distance| distance > MAX_TYPO_LETTERS)
+    !protects && nearest_within(MAX_TYPO_LETTERS, &name, known).is_none()
 }
 
 /// Returns the name that an option has in 3.12. ArangoDB 4 has renamed `ssl.*` to `tls.*`, and accepts both.

@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_client::unsupported::{FILE_NAME, UnsupportedRecord, add_to_headers, from_headers};
 use agencysh_os::atomic_file::StagedFile;
+use agencysh_os::suggestion::nearest_within;
 use axum::body::Body;
 use axum::http::{HeaderMap, Request, StatusCode};
 use axum::response::Response;
@@ -135,11 +136,8 @@ pub(super) fn is_misspelt(name: &str, served: &[&str]) -> bool {
         4..=8 => 1,
         _ => 2,
     };
-    let name = name.to_ascii_lowercase();
-    served
-        .iter()
-        .filter(|known| known.len().abs_diff(name.len()) <= max_typos)
-        .any(|known| strsim::osa_distance(&known.to_ascii_lowercase(), &name) <= max_typos)
+    let served = served.iter().map(|known| known.to_ascii_lowercase());
+    nearest_within(max_typos, &name.to_ascii_lowercase(), served).is_some()
 }
 
 /// Forwards the entries in another server's response to the client of the current request, if there is one.

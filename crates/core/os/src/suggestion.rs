@@ -4,16 +4,22 @@
 ///
 /// `name` itself is never suggested. Of equally similar names, the one that sorts first wins.
 pub fn nearest<'a, T: AsRef<str> + ?Sized + 'a>(name: &str, known: impl IntoIterator<Item = &'a T>) -> Option<&'a str> {
+    let others = known.into_iter().map(AsRef::as_ref).filter(|known| *known != name);
+    nearest_within(name.chars().count() / 3, name, others)
+}
+
+/// Returns the known name most similar to `name`, if at most `max_edits` turn one into the other.
+///
+/// An edit inserts, removes or replaces a character, or swaps two neighbours.
+pub fn nearest_within<T: AsRef<str>>(max_edits: usize, name: &str, known: impl IntoIterator<Item = T>) -> Option<T> {
     let length = name.chars().count();
-    let max_distance = length / 3;
     known
         .into_iter()
-        .map(AsRef::as_ref)
         // The distance is expensive, and at least the difference in length.
-        .filter(|candidate: &&str| candidate.chars().count().abs_diff(length) <= max_distance)
-        .map(|candidate| (strsim::damerau_levenshtein(candidate, name), candidate))
-        .filter(|(distance, _)| *distance != 0 && *distance <= max_distance)
-        .min()
+        .filter(|candidate| candidate.as_ref().chars().count().abs_diff(length) <= max_edits)
+        .map(|candidate| (strsim::damerau_levenshtein(candidate.as_ref(), name), candidate))
+        .filter(|(edits, _)| *edits <= max_edits)
+        .min_by(|(edits, first), (other_edits, second)| (edits, first.as_ref()).cmp(&(other_edits, second.as_ref())))
         .map(|(_, candidate)| candidate)
 }
 
