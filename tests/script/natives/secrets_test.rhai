@@ -129,6 +129,7 @@ fn test_a_secret_that_has_been_read_is_masked_by_its_value() {
         |text| agency::get("Shop/rootPassword"),
         |text| agency::tree("Shop").rootPassword,
         |text| agency::tree("Shop/token").parts[0],
+        |text| json::get(agency::tree("Shop"), "token/parts/0"),
         |text| agency::select("Shop/*/parts")[0].value[0],
         |text| agency::wait_until("Shop/token/parts", |now| true)[0],
         |text| json::parse(`{"client_secret": "${text}"}`).client_secret,
@@ -137,11 +138,11 @@ fn test_a_secret_that_has_been_read_is_masked_by_its_value() {
     ] {
         let seen = read.call(store.call());
         for use_it in [|| compare(seen), || compare([seen])] {
-            let failure = errors::attempt(use_it).error;
+            let failure = assert::throws(use_it, "assert.equal");
             assert::contains(failure.message, "SECRET");
             assert("pear" !in failure.message, failure.message);
         }
     }
 
-    assert::contains(errors::attempt(|| compare("pe" + "ar")).error.message, "pear");
+    assert::contains(assert::throws(|| compare("pe" + "ar"), "assert.equal").message, "pear");
 }

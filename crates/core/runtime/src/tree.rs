@@ -330,8 +330,8 @@ fn add_map_functions(module: &mut Module) {
 
     module.set_native_fn("get", |tree: MapTree, key: &str| Ok(tree.member(key)));
     module.set_native_fn("index$get$", |call: Call, tree: &mut MapTree, key: &str| {
-        match tree.0.get(key) {
-            Some(value) => Ok(to_tree(value)),
+        match tree.find(key) {
+            Some(value) => Ok(value),
             None if call.engine().fail_on_invalid_map_property() => {
                 Err(EvalAltResult::ErrorPropertyNotFound(key.to_owned(), Position::NONE).into())
             }

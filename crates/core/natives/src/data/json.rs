@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use agencysh_runtime::convert::AsJson;
 use agencysh_runtime::json_path::{part_at, path_segments};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::read_secrets::remember_member;
 use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::stop_error;
 use agencysh_runtime::tree::open_tree;
@@ -211,7 +212,9 @@ pub(crate) mod natives {
     fn get(run: &Run, value: Dynamic, path: Dynamic) -> Result<Dynamic> {
         let keys = path_segments(&path)?;
         SecretReads::note_keys(run, keys.iter());
-        Ok(part_at(&value, &keys).unwrap_or_default())
+        let part = part_at(&value, &keys).unwrap_or_default();
+        keys.iter().for_each(|key| remember_member(key.as_ref(), &part));
+        Ok(part)
     }
 
     /// Returns a copy of a value with the part at a path replaced.
