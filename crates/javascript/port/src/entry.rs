@@ -194,9 +194,14 @@ pub fn global_entry(name: &str, text: &str) -> String {
     script
 }
 
-/// Returns whether `text` is JavaScript without a syntax error.
+/// Returns whether `text` fits JavaScript's grammar.
 pub fn is_valid(text: &str) -> bool {
-    crate::parser::parse(text).is_ok()
+    parser::parse(text).is_ok()
+}
+
+/// Like [`is_valid`], but also false for a script that JavaScript refuses for another reason, as it does `const a;`.
+pub fn is_valid_script(text: &str) -> bool {
+    parser::parse_script(text, None).is_ok()
 }
 
 /// Returns whether `text` is one expression, declaration of variables or `throw`, and has no function or class in it.

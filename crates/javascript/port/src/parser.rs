@@ -1,8 +1,8 @@
 //! Source text to syntax tree, by tree-sitter.
 //!
 //! Parsing takes three steps. tree-sitter builds a concrete tree, with a node for every token. `tree` copies it into a
-//! form that is faster to read, and rejects it if it has an error, which `errors` describes. `AstBuilder` then converts
-//! the copy to the types of `syntax`: statements, patterns, functions and classes here, and the rest in `expressions`
+//! form that is faster to read, and rejects it if it has an error, which `errors` describes, or one of the
+//! `early_errors`. `AstBuilder` then converts the copy to the types of `syntax`: statements, patterns, functions and classes here, and the rest in `expressions`
 //! and `identifiers`.
 //!
 //! The strings in these modules come from the grammar, tree-sitter-javascript. A node has a *kind*, such as
@@ -11,6 +11,7 @@
 //!
 //! `has_open_end` is separate from all this: it examines incomplete input, to tell whether another line must follow.
 
+mod early_errors;
 mod errors;
 mod expressions;
 mod identifiers;
@@ -30,17 +31,27 @@ use crate::syntax::{
 };
 use crate::{cancel, wrapper};
 
-/// Parses a whole script, or returns its first syntax error.
+/// Parses text by the grammar alone, or returns its first error. The text may be several scripts, such as the lines of a
+/// session, which can declare a name again.
 pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
-    let (program, _tree) = parse_again(source, None)?;
-    Ok(program)
+    let tree = run_tree_sitter(source, None);
+    build(&FlatTree::of(&tree, source)?, source)
 }
 
-/// Like [`parse`], but reuses the unchanged parts of an `edited` tree, and also returns the new one.
-pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Program, Tree), SyntaxError> {
+/// Parses one script, and also returns tree-sitter's tree.
+///
+/// The unchanged parts of an `edited` tree are reused. Only a text without one is the user's, and has its early errors
+/// reported.
+pub(crate) fn parse_script(source: &str, edited: Option<&Tree>) -> Result<(Program, Tree), SyntaxError> {
     let tree = run_tree_sitter(source, edited);
     let flat = FlatTree::of(&tree, source)?;
+    if edited.is_none() {
+        early_errors::check(flat.root(), source)?;
+    }
+    Ok((build(&flat, source)?, tree))
+}
 
+fn build(flat: &FlatTree, source: &str) -> Result<Program, SyntaxError> {
     let mut comments = Vec::new();
     for node in flat.nodes() {
         if is_comment(node) {
@@ -60,7 +71,7 @@ pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Progra
         comments: &comments,
     };
     let body = builder.statements(flat.root());
-    Ok((Program { body, comments }, tree))
+    Ok(Program { body, comments })
 }
 
 fn new_parser() -> Parser {

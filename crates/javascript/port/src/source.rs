@@ -40,7 +40,7 @@ impl JsSource {
         let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
         let line_starts: Vec<usize> = std::iter::once(0).chain(line_ends).collect();
 
-        match parser::parse_again(&text, edited) {
+        match parser::parse_script(&text, edited) {
             Ok((mut program, tree)) => {
                 let origins = Origins::of(&program, &text);
                 let wrapper = wrapper::unwrap(&mut program);

@@ -9,8 +9,8 @@ use std::path::Path;
 use agencysh_js::member_name;
 use agencysh_js::output::inspection::built_in_methods;
 use agencysh_port::{
-    SessionNames, global_entry, has_open_end, is_simple_statement, is_valid, join_entries, split_entries,
-    with_printed_value,
+    SessionNames, global_entry, has_open_end, is_simple_statement, is_valid, is_valid_script, join_entries,
+    split_entries, with_printed_value,
 };
 use agencysh_runtime::library::{Library, rhai_modules};
 use agencysh_runtime::reference::NativeDoc;
@@ -177,7 +177,7 @@ impl PromptLanguage for JavaScript {
     ) -> Result<Option<TranslatedEntry>, HostError> {
         let file_name = file.map(|file| file.to_string_lossy().into_owned());
         // The translator reports a syntax error without the Rhai that wraps the entry.
-        if !is_valid(entry) {
+        if !is_valid_script(entry) {
             let name = file_name.clone().unwrap_or_else(|| session.next_input_name());
             session.host().translate_input(&name, entry, &SessionNames::default())?;
         }
