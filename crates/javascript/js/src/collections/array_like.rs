@@ -8,6 +8,7 @@ use rhai::Dynamic;
 
 use crate::collections::array_methods;
 use crate::collections::collection::{iterate, member};
+use crate::collections::holes::hole;
 use crate::collections::iteration::is_lazy;
 use crate::functions::function::call;
 use crate::objects::class::class_name;
@@ -102,7 +103,10 @@ pub(crate) fn call_borrowed(ctx: &Call, this: &Dynamic, name: &str, args: &[Dyna
             Err(error::unsupported(ctx, &message))
         }
         // The remaining methods only read, so they can run on a copy that is a real array.
-        _ => call_method(ctx, &new_array(elements(ctx, this)?), name, args),
+        _ => {
+            let slots = (0..length(ctx, this)?).map(|index| Ok(read(index)?.unwrap_or_else(hole)));
+            call_method(ctx, &new_array(slots.collect::<Result<_>>()?), name, args)
+        }
     }
 }
 
@@ -195,7 +199,7 @@ impl<'a> ElementVisitor<'a> {
     }
 
     pub(crate) fn map(&self) -> Result {
-        let mut results = vec![Dynamic::UNIT; self.length];
+        let mut results = vec![hole(); self.length];
         for (index, slot) in results.iter_mut().enumerate() {
             if let Some(visited) = self.visit(index)? {
                 *slot = visited.result;

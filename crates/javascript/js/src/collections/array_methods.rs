@@ -12,12 +12,14 @@ use agencysh_runtime::merge_sort;
 use rhai::{Dynamic, INT};
 
 use crate::collections::collection::concat;
+use crate::collections::holes::{filled, is_hole};
+use crate::collections::list_iterators::Remaining;
 use crate::collections::{array_like, rhai_collections};
 use crate::functions::function::call as call_function;
 use crate::objects::object::{JsObject, ObjectKind, new_array};
 use crate::recursion::Level;
 use crate::values::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, to_string_or};
-use crate::values::convert::{elements_of, from_index, from_len, to_js};
+use crate::values::convert::{from_index, from_len, to_js};
 use crate::values::equality::{is_strictly_equal, same_value_zero};
 use crate::{Call, MethodResult, Result, arg, error};
 
@@ -48,18 +50,6 @@ pub(crate) fn search_end(ctx: &Call, position: Option<&Dynamic>, length: usize) 
     Ok(usize::try_from(origin + position).map_or(0, |last| length.min(last + 1)))
 }
 
-/// A hidden property of an array that represents an iterator, and so has the method `next`.
-const ITERATOR: &str = "[[Iterator]]";
-
-/// Marks the result of a method if that returns an iterator in JavaScript.
-pub(crate) fn mark_iterator(method: &str, result: &Dynamic) {
-    if matches!(method, "entries" | "keys" | "matchAll" | "values")
-        && let Some(array) = JsObject::of(result)
-    {
-        array.insert_hidden(ITERATOR, true.into());
-    }
-}
-
 /// Calls a method of arrays; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     match call_in_place(ctx, array, name, args)? {
@@ -86,9 +76,9 @@ fn call_in_place(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> 
             elements.splice(0..0, new_elements());
             elements.len()
         })),
-        "pop" => array.with_elements(Vec::pop).unwrap_or_default(),
+        "pop" => array.with_elements(Vec::pop).map(filled).unwrap_or_default(),
         "shift" => shift(array),
-        "next" if array.own_property(ITERATOR).is_some() => advance_iterator(array, length()),
+        "next" if let Some(remaining) = Remaining::of(array) => remaining.step()?,
         "splice" if first.is::<Range<INT>>() || first.is::<RangeInclusive<INT>>() => {
             return Err(rhai_collections::needs_plain(ctx, "splice with a range is not defined"));
         }
@@ -102,7 +92,7 @@ fn call_in_place(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> 
             if !first.is_unit() {
                 array_like::callback(ctx, name, args)?;
             }
-            let sorted = sort(ctx, array.elements().unwrap_or_default(), first)?;
+            let sorted = sort(ctx, array.slots().unwrap_or_default(), first)?;
             array.with_elements(|elements| *elements = sorted);
             array.clone().into()
         }
@@ -130,7 +120,7 @@ fn call_read_only(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) ->
         "join" => join(ctx, array, &to_string_or(ctx, first, ",")?)?.into(),
         "indexOf" => {
             let start = relative_index(ctx, second, length, 0)?;
-            from_index(position(array, first, start, is_strictly_equal))
+            from_index(position(array, first, start, is_identical_element))
         }
         "includes" => {
             let start = relative_index(ctx, second, length, 0)?;
@@ -140,7 +130,7 @@ fn call_read_only(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) ->
             let end = search_end(ctx, args.get(1), length)?;
             from_index(array.with_elements(|elements| {
                 let mut searched = elements.iter().take(end);
-                searched.rposition(|element| is_strictly_equal(element, first))
+                searched.rposition(|element| is_identical_element(element, first))
             }))
         }
         "toReversed" => call_on_copy(ctx, array, "reverse", args)?,
@@ -164,17 +154,9 @@ fn shift(array: &JsObject) -> Dynamic {
         if elements.is_empty() {
             Dynamic::UNIT
         } else {
-            elements.remove(0)
+            filled(elements.remove(0))
         }
     })
-}
-
-/// `iterator.next()`, for an array that holds the remaining values of an iterator.
-fn advance_iterator(array: &JsObject, length: usize) -> Dynamic {
-    let step = JsObject::new(ObjectKind::Plain);
-    step.insert("value", shift(array));
-    step.insert("done", (length == 0).into());
-    step.into()
 }
 
 /// `array.fill(value, start, end)`
@@ -225,6 +207,11 @@ fn call_on_copy(ctx: &Call, array: &JsObject, method: &str, args: &[Dynamic]) ->
     Ok(copy.into())
 }
 
+/// The test of `indexOf` and `lastIndexOf`, which do not find a hole.
+fn is_identical_element(slot: &Dynamic, wanted: &Dynamic) -> bool {
+    is_strictly_equal(slot, wanted) && !is_hole(slot)
+}
+
 /// The index of the first element from `start` on that is equal to `wanted`.
 fn position(
     array: &JsObject,
@@ -245,7 +232,8 @@ fn position(
 fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
     let _level = Level::enter(ctx)?;
     let mut flat = Vec::new();
-    for element in array.elements().unwrap_or_default() {
+    let slots = array.slots().unwrap_or_default();
+    for element in slots.into_iter().filter(|slot| !is_hole(slot)) {
         let inner = JsObject::of(&element);
         match inner.filter(|inner| depth >= 1.0 && inner.is_array()) {
             Some(inner) => flat.extend(flatten(ctx, &inner, depth - 1.0)?),
@@ -260,7 +248,7 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
 fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let this: &Dynamic = &array.clone().into();
     let length = array.array_len().unwrap_or_default();
-    let read = |index| Ok(array.element(index));
+    let read = |index| Ok(array.present_element(index));
     let visitor = || array_like::ElementVisitor::new(ctx, this, name, args, length, &read);
 
     Ok(Some(match name {
@@ -268,11 +256,14 @@ fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]
             let callback = array_like::callback(ctx, name, args)?;
             let mut results = Vec::new();
             for index in 0..length {
-                let Some(element) = array.element(index) else { break };
+                let Some(element) = array.present_element(index) else {
+                    continue;
+                };
                 let arguments = vec![element, from_len(index), this.clone()];
                 let result = call_function(ctx, callback, args.get(1), arguments)?;
                 // Flatten each result immediately, since the next call of the callback may modify it.
-                results.extend(elements_of(&concat([result])));
+                let result = JsObject::new(ObjectKind::Array(vec![to_js(result)]));
+                results.extend(flatten(ctx, &result, 1.0)?);
             }
             new_array(results)
         }
@@ -291,9 +282,10 @@ fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]
     }))
 }
 
-/// Sorts stably by a comparison function, or as strings; `()` comes last.
+/// Sorts stably by a comparison function, or as strings; `()` and then the holes come last.
 fn sort(ctx: &Call, elements: Vec<Dynamic>, order: &Dynamic) -> Result<Vec<Dynamic>> {
-    let (missing, elements): (Vec<_>, Vec<_>) = elements.into_iter().partition(Dynamic::is_unit);
+    let (mut missing, elements): (Vec<_>, Vec<_>) = elements.into_iter().partition(Dynamic::is_unit);
+    missing.sort_by_key(is_hole);
 
     let mut sorted: Vec<Dynamic> = if order.is_unit() {
         let keyed = elements

@@ -13,13 +13,15 @@ use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
 
 use crate::builtins::buffer::from_byte;
 use crate::collections::entries::live_pairs;
+use crate::collections::holes::filled;
 use crate::collections::iteration::{Iteration, Loop, is_lazy};
+use crate::collections::list_iterators::{Remaining, View};
 use crate::functions::function::get_property;
 use crate::functions::function_object;
 use crate::kinds;
 use crate::objects::object::{JsObject, ObjectKind, Properties, array_index, new_array, new_object};
 use crate::objects::properties;
-use crate::text::characters::{Characters, char_count};
+use crate::text::characters::{Characters, unit_count, whole_unit};
 use crate::values::coercion::{primitive_to_string, to_string, type_of};
 use crate::values::convert::{from_len, to_js, to_object};
 use crate::values::null::is_null;
@@ -28,7 +30,7 @@ use crate::{Call, Result, error};
 /// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
 pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
     object.with(|content| match &content.kind {
-        ObjectKind::Array(elements) => Some(elements.clone()),
+        ObjectKind::Array(slots) => Some(slots.iter().cloned().map(filled).collect()),
         ObjectKind::Buffer(bytes) => Some(bytes.iter().copied().map(from_byte).collect()),
         ObjectKind::Set(entries) => Some(entries.keys()),
         ObjectKind::Map(entries) => {
@@ -71,6 +73,7 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
 
     match JsObject::of(value) {
         Some(object) if is_lazy(&object) => Iteration::begin(ctx, value)?.take(ctx, usize::MAX),
+        Some(object) if let Some(remaining) = Remaining::of(&object) => remaining.collect(),
         Some(object) if let Some(elements) = iterable_elements(&object) => Ok(elements),
         _ => Err(not_iterable(ctx, value)),
     }
@@ -84,13 +87,19 @@ pub(crate) fn elements(value: &Dynamic) -> Elements {
     let iterated = JsObject::of(value).and_then(|array| array.own_property(ITERATED));
     let object = JsObject::of(iterated.as_ref().unwrap_or(value));
 
+    if let Some(remaining) = object.as_ref().and_then(Remaining::of) {
+        return Box::new(remaining);
+    }
     if let Some(array) = object.clone().filter(|object| object.indexed_len().is_some()) {
         return Box::new((0..).map_while(move |index| array.element(index).map(Ok)));
     }
     if let Some(object) = object.filter(|object| matches!(object.class_name(), "Set" | "Map")) {
-        let is_map = object.class_name() == "Map";
-        let element = move |[key, value]: [Dynamic; 2]| if is_map { new_array(vec![key, value]) } else { key };
-        return Box::new(live_pairs(object).map(element).map(Ok));
+        let view = if object.class_name() == "Map" {
+            View::Entries
+        } else {
+            View::Keys
+        };
+        return Box::new(live_pairs(object).map(move |pair| Ok(view.element(pair))));
     }
 
     if let Some(elements) = Loop::of(value) {
@@ -126,7 +135,7 @@ pub(crate) fn entries_of<'a>(
 ) -> Box<dyn Iterator<Item = Result<(Dynamic, Dynamic)>> + 'a> {
     if let Some(text) = collection.read_lock::<ImmutableString>() {
         let letters = text.chars().enumerate();
-        let entries = letters.map(|(at, letter)| Ok((from_len(at), letter.to_string().into())));
+        let entries = letters.map(|(at, letter)| Ok((from_len(at), whole_unit(ctx, letter)?)));
         return Box::new(entries.collect::<Vec<Result<_>>>().into_iter());
     }
 
@@ -169,7 +178,7 @@ pub(crate) enum Accept {
 pub(crate) fn concat(values: impl IntoIterator<Item = Dynamic>) -> Dynamic {
     let mut elements = Vec::new();
     for value in values.into_iter().map(to_js) {
-        match JsObject::of(&value).and_then(|array| array.elements()) {
+        match JsObject::of(&value).and_then(|array| array.slots()) {
             Some(more) => elements.extend(more),
             None => elements.push(value),
         }
@@ -181,7 +190,7 @@ pub(crate) fn concat(values: impl IntoIterator<Item = Dynamic>) -> Dynamic {
 pub(crate) fn keys(value: &Dynamic) -> Vec<Dynamic> {
     let object = to_object(value);
     let length = match value.read_lock::<ImmutableString>() {
-        Some(text) => Some(char_count(&text)),
+        Some(text) => Some(unit_count(&text)),
         None => object.as_ref().and_then(JsObject::indexed_len),
     };
     match (length, object) {
@@ -193,6 +202,15 @@ pub(crate) fn keys(value: &Dynamic) -> Vec<Dynamic> {
 
 /// The names of the own enumerable properties of any value. An array can have properties besides its indexes.
 pub(crate) fn own_keys(value: &Dynamic) -> Vec<ImmutableString> {
+    let mut names = dense_keys(value);
+    if let Some(array) = JsObject::of(value).filter(JsObject::has_holes) {
+        names.retain(|name| properties::has_own(&array, name));
+    }
+    names
+}
+
+/// Like [`own_keys`], but with the indexes of holes, as lodash has them.
+pub(crate) fn dense_keys(value: &Dynamic) -> Vec<ImmutableString> {
     let mut names: Vec<_> = keys(value).iter().map(primitive_to_string).collect();
     if let Some(array) = JsObject::of(value).filter(JsObject::is_array) {
         names.extend(array.own_keys());
@@ -271,7 +289,7 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
         let name = to_string(ctx, key)?;
         return Ok(match array_index(&name) {
             Some(index) => Characters::of(ctx, &text)
-                .at(index as usize)
+                .at(ctx, index as usize)?
                 .map_or(Dynamic::UNIT, Into::into),
             None if name == "length" => from_len(Characters::of(ctx, &text).count()),
             None => Dynamic::UNIT,

@@ -4,9 +4,10 @@ use std::hash::{Hash, Hasher};
 
 use rhai::{Dynamic, FnPtr, ImmutableString};
 
+use crate::collections::list_iterators::{self, View};
 use crate::collections::{array_like, collection};
 use crate::functions::function::call as call_function;
-use crate::objects::object::{JsObject, ObjectKind, new_array};
+use crate::objects::object::{JsObject, ObjectKind};
 use crate::objects::ordered_map::OrderedMap;
 use crate::objects::properties;
 use crate::values::coercion::as_number;
@@ -216,9 +217,9 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
             drop(with_entries(object, |entries| std::mem::take(&mut entries.map)));
             Dynamic::UNIT
         }
-        "keys" => new_array(pairs(object).into_iter().map(|[key, _]| key).collect()),
-        "values" => new_array(pairs(object).into_iter().map(|[_, value]| value).collect()),
-        "entries" => new_array(pairs(object).into_iter().map(|pair| new_array(pair.into())).collect()),
+        _ if let Some(view) = View::of_method(name) => {
+            list_iterators::create(view, pairs(object), live_pairs(object.clone()))
+        }
         "forEach" => {
             let callback = array_like::callback(ctx, name, args)?;
             // The second argument is the `this` of the callback, whose results are ignored.

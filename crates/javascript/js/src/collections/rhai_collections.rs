@@ -13,6 +13,7 @@ use agencysh_runtime::{DataHandle, dispatch};
 use rhai::{Array, Dynamic, EvalAltResult, FuncRegistration, INT, Map, Module};
 
 use crate::collections::collection;
+use crate::collections::holes::filled;
 use crate::functions::function::{get_property, invoke};
 use crate::objects::class::class_name;
 use crate::objects::methods::{call_registered, mark_failure};
@@ -194,7 +195,7 @@ pub(crate) fn call_on_list(ctx: &Call, list: &JsObject, name: &str, args: &[Dyna
 fn remove_element(elements: &mut Vec<Dynamic>, position: INT) -> Dynamic {
     let origin = if position < 0 { elements.len() as INT } else { 0 };
     match usize::try_from(origin + position) {
-        Ok(index) if index < elements.len() => elements.remove(index),
+        Ok(index) if index < elements.len() => filled(elements.remove(index)),
         _ => Dynamic::UNIT,
     }
 }

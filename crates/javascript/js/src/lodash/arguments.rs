@@ -6,7 +6,7 @@
 use rhai::Dynamic;
 
 use crate::collections::array_like;
-use crate::collections::collection::{self, IterateeResult, member, own_keys};
+use crate::collections::collection::{self, IterateeResult, dense_keys, member};
 use crate::lodash::iteratee::Iteratee;
 use crate::objects::object::JsObject;
 use crate::objects::properties::to_index;
@@ -82,7 +82,7 @@ impl Traversal {
     /// Visits the own properties. Their keys are strings, even in a list.
     pub(super) fn of_object(object: Dynamic) -> Self {
         let collection = to_js(object);
-        let keys = Box::new(own_keys(&collection).into_iter().map(Dynamic::from));
+        let keys = Box::new(dense_keys(&collection).into_iter().map(Dynamic::from));
         Self { collection, keys }
     }
 

@@ -8,7 +8,7 @@ use crate::collections::collection::{self, Accept, IterateeResult};
 use crate::functions::function::call;
 use crate::lodash::iteratee::Iteratee;
 use crate::objects::object::new_array;
-use crate::text::characters::{byte_offset, char_count};
+use crate::text::characters::Characters;
 use crate::values::coercion::{relative_index, to_integer, to_string, truthy};
 use crate::values::convert::{elements_of, from_index, from_len, to_js, to_object};
 use crate::values::equality::same_value_zero;
@@ -322,7 +322,8 @@ pub mod natives {
     fn includes(ctx: &Call, collection: Dynamic, value: Dynamic, start: Optional) -> Result<bool> {
         let start = start.unwrap_or_default();
         if let Some(text) = collection.read_lock::<ImmutableString>() {
-            let start = byte_offset(&text, relative_index(ctx, &start, char_count(&text), 0)?);
+            let characters = Characters::of(ctx, &text);
+            let start = characters.offset(relative_index(ctx, &start, characters.count(), 0)?);
             return Ok(text[start..].contains(to_string(ctx, &value)?.as_str()));
         }
 

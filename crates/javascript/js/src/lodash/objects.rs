@@ -4,7 +4,7 @@ use agencysh_macros::natives;
 use rhai::{Dynamic, ImmutableString};
 
 use super::arguments::{Traversal, collection_values, list_elements, list_length};
-use crate::collections::collection::{self, Accept, concat, member, own_keys, own_pairs, target_object};
+use crate::collections::collection::{self, Accept, concat, member, own_pairs, target_object};
 use crate::functions::function::call;
 use crate::functions::function_object;
 use crate::lodash::iteratee::Iteratee;
@@ -116,6 +116,10 @@ fn pick_by(ctx: &Call, object: &Dynamic, predicate: &Dynamic, accept: Accept) ->
 
 /// The number of elements of an array, `Set` or `Map`, or else the number of keys.
 fn size_of(value: &Dynamic) -> usize {
+    // Unlike `length`, lodash counts a surrogate pair once.
+    if let Ok(text) = value.as_immutable_string_ref() {
+        return text.chars().count();
+    }
     let count = JsObject::of(value).and_then(|object| object.element_count());
     count.unwrap_or_else(|| collection::keys(value).len())
 }
@@ -186,7 +190,7 @@ pub mod natives {
     /// assert::equal(js::keys_of(()), []);
     /// ```
     fn keys_of(value: Dynamic) -> Dynamic {
-        new_array(own_keys(&value).into_iter().map(Into::into).collect())
+        new_array(collection::dense_keys(&value).into_iter().map(Into::into).collect())
     }
 
     /// Returns the values of the own enumerable properties of any value.
@@ -491,7 +495,7 @@ pub mod natives {
     /// ```
     fn to_list(ctx: &Call, value: Dynamic) -> Result {
         match class_name(&value) {
-            "Generator" | "Map" | "Set" => collection::iterate(ctx, &value).map(new_array),
+            "Generator" | "Map" | "Set" | "String" => collection::iterate(ctx, &value).map(new_array),
             _ => collection_values(ctx, &value).map(new_array),
         }
     }

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use agencysh_macros::natives;
 use rhai::{Array, Dynamic, EvalAltResult, Map};
 
+use crate::collections::holes::{hole, is_hole};
 use crate::collections::iteration::{self, Iteration, Loop};
+use crate::collections::list_iterators::Remaining;
 use crate::collections::{array_like, collection, entries};
 use crate::functions::function::call;
 use crate::objects::object::{JsObject, ObjectKind, Properties, define, new_array, new_object};
@@ -35,7 +37,7 @@ pub(crate) fn too_long(ctx: &Call) -> Box<EvalAltResult> {
 pub(crate) fn array_of_length(ctx: &Call, length: &Dynamic) -> Result<Vec<Dynamic>> {
     let length = checked_length(ctx, length)?;
     // The elements are wrapped in an object only for the check against the limits of the run.
-    let array = JsObject::new(ObjectKind::Array(vec![Dynamic::UNIT; length]));
+    let array = JsObject::new(ObjectKind::Array(vec![hole(); length]));
     check_size(ctx, &array)?;
     Ok(array.with_elements(std::mem::take))
 }
@@ -152,7 +154,7 @@ pub mod natives {
         to_js(elements.0.into())
     }
 
-    /// Creates a list of the given length, filled with `()`.
+    /// Creates a list of the given length that has only holes.
     ///
     /// `js::list_of(length: number) -> List`
     ///
@@ -166,12 +168,45 @@ pub mod natives {
         array_of_length(ctx, &length).map(new_array)
     }
 
+    /// Returns the placeholder for a missing element in the array that is passed to `js::list` or `js::chain`.
+    ///
+    /// `js::hole() -> ()`
+    ///
+    /// A hole reads as `()`, but is not among the keys of its list, and methods such as `forEach` skip it.
+    /// arangosh equivalent: the gap in `[1, , 3]`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::keys(js::list([1, js::hole(), 3])), ["0", "2"]);
+    /// ```
+    fn hole() -> Dynamic {
+        super::hole()
+    }
+
+    /// Returns the elements of a list that are not holes. A list without holes is returned unchanged.
+    ///
+    /// `js::without_holes(list: any) -> any`
+    ///
+    /// arangosh equivalent: the elements that `list.forEach` visits.
+    ///
+    /// ```rhai
+    /// assert::equal(js::without_holes(js::list([1, js::hole(), ()])), [1, ()]);
+    /// ```
+    fn without_holes(list: Dynamic) -> Dynamic {
+        match JsObject::of(&list)
+            .filter(JsObject::has_holes)
+            .and_then(|list| list.slots())
+        {
+            Some(slots) => new_array(slots.into_iter().filter(|slot| !is_hole(slot)).collect()),
+            None => list,
+        }
+    }
+
     /// Returns the elements of a string, `Set` or `Map` as a list; a list is returned unchanged.
     ///
     /// `js::iterate(value: any, count?: integer) -> any`
     ///
-    /// For a cursor, a generator or an object with `[Symbol.iterator]`, the result is a list of its next `count`
-    /// elements. Without `count`, it is a value for one `for` loop, which reads an element in each round.
+    /// For a cursor, a generator, an iterator or an object with `[Symbol.iterator]`, the result is a list of its next
+    /// `count` elements. Without `count`, it is a value for one `for` loop, which reads an element in each round.
     /// A `for` loop over the result also gets the elements that are added to the value meanwhile.
     /// Errors: `TypeError` for other values.
     /// arangosh equivalent: `for (element of value)`, `[a, b] = value`.
@@ -181,10 +216,18 @@ pub mod natives {
     /// assert::equal(js::iterate(js::map_of([["a", 1]]))[0][1], 1);
     /// ```
     fn iterate(ctx: &Call, value: Dynamic, count: Optional) -> Result {
-        if !JsObject::of(&value).is_some_and(|object| iteration::is_lazy(&object)) {
+        let object = JsObject::of(&value);
+        let count = count.as_ref().and_then(properties::to_index);
+        if let Some(count) = count
+            && let Some(remaining) = object.as_ref().and_then(Remaining::of)
+        {
+            return remaining.take(count).collect::<Result<_>>().map(new_array);
+        }
+
+        if !object.is_some_and(|object| iteration::is_lazy(&object)) {
             return collection::iterable(ctx, value);
         }
-        match count.as_ref().and_then(properties::to_index) {
+        match count {
             Some(count) => Iteration::begin(ctx, &value)?.take(ctx, count).map(new_array),
             None => Loop::pending(ctx, &value),
         }
@@ -218,7 +261,14 @@ pub mod natives {
     /// assert::equal(js::chain([1], js::set([2, 3])).len, 3);
     /// ```
     fn chain(ctx: &Call, parts: Rest) -> Result {
-        let parts = parts.0.iter().map(|part| collection::iterate(ctx, part));
+        // An array is a part of the literal, and keeps its holes. Those of a list that is spread become `()`.
+        let parts = parts.0.into_iter().map(|part| {
+            if part.is_array() {
+                Ok(part.cast::<Array>().into_iter().map(to_js).collect())
+            } else {
+                collection::iterate(ctx, &part)
+            }
+        });
         Ok(new_array(parts.collect::<Result<Vec<_>>>()?.concat()))
     }
 

@@ -317,7 +317,7 @@ pub mod natives {
     ///
     /// `js::delete(object: any, key: any) -> boolean`
     ///
-    /// An element of a list becomes `()`.
+    /// In a list, that leaves a hole.
     /// Errors: `TypeError` for `js::NULL`, `()` and frozen objects.
     /// arangosh equivalent: `delete object[key]`.
     ///

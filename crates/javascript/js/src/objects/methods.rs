@@ -23,6 +23,7 @@ use rhai::{
 
 use crate::builtins::{buffer, date};
 use crate::collections::iteration::ITERATOR_KEY;
+use crate::collections::list_iterators::{self, View};
 use crate::collections::{array_like, array_methods, collection, entries, rhai_collections};
 use crate::functions::function::{Function, call, invoke};
 use crate::functions::{function_object, generator};
@@ -277,9 +278,8 @@ pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[
     } else {
         None
     };
-    if let Some(result) = result {
-        array_methods::mark_iterator(name, &result);
-        return Ok(Some(result));
+    if result.is_some() {
+        return Ok(result);
     }
 
     call_on_any_value(ctx, receiver, name, args)
@@ -354,7 +354,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
     if array_methods::is_mutating(name) {
         check_size(ctx, object)?;
     }
-    Ok(result.inspect(|result| array_methods::mark_iterator(name, result)))
+    Ok(result)
 }
 
 /// Methods that all objects have.
@@ -363,6 +363,11 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
     let first = arg(args, 0);
     Ok(Some(match name {
         "hasOwnProperty" => has_own_property(ctx, object, &to_string(ctx, first)?)?.into(),
+        _ if let Some(view) = View::of_method(name)
+            && object.indexed_len().is_some() =>
+        {
+            list_iterators::of_indexed(view, object)
+        }
         "keys" => new_array(collection::keys(&this)),
         "len" => from_len(size(object)),
         "is_empty" => (size(object) == 0).into(),

@@ -17,6 +17,7 @@ use rhai::{Dynamic, ImmutableString};
 use crate::builtins::buffer::from_byte;
 use crate::builtins::replacement::ObjectOwner;
 use crate::collections::entries::Entries;
+use crate::collections::holes::{filled, is_hole};
 use crate::collections::iteration::ITERATOR_KEY;
 use crate::functions::function::Function;
 use crate::functions::generator::Generator;
@@ -205,24 +206,42 @@ impl JsObject {
         self.array_len().is_some()
     }
 
-    /// A copy of the elements of an array; `None` for other objects.
+    /// A copy of the elements of an array, with `()` for its holes; `None` for other objects.
     pub(crate) fn elements(&self) -> Option<Vec<Dynamic>> {
+        Some(self.slots()?.into_iter().map(filled).collect())
+    }
+
+    /// Like [`Self::elements`], but keeps the [holes](crate::collections::holes).
+    pub(crate) fn slots(&self) -> Option<Vec<Dynamic>> {
         self.with(|content| match &content.kind {
-            ObjectKind::Array(elements) => Some(elements.clone()),
+            ObjectKind::Array(slots) => Some(slots.clone()),
             _ => None,
         })
     }
 
-    /// An element of an array or buffer.
+    pub(crate) fn has_holes(&self) -> bool {
+        self.with_elements(|slots| slots.iter().any(is_hole))
+    }
+
+    /// An element of an array or buffer, which is `()` for a hole; `None` beyond the length.
     pub(crate) fn element(&self, index: usize) -> Option<Dynamic> {
+        self.slot(index).map(filled)
+    }
+
+    /// Like [`Self::element`], but `None` for a hole, too.
+    pub(crate) fn present_element(&self, index: usize) -> Option<Dynamic> {
+        self.slot(index).filter(|slot| !is_hole(slot))
+    }
+
+    fn slot(&self, index: usize) -> Option<Dynamic> {
         self.with(|content| match &content.kind {
-            ObjectKind::Array(elements) => elements.get(index).cloned(),
+            ObjectKind::Array(slots) => slots.get(index).cloned(),
             ObjectKind::Buffer(bytes) => bytes.get(index).copied().map(from_byte),
             _ => None,
         })
     }
 
-    /// Reads or changes the elements of an array; returns the default for other objects.
+    /// Reads or changes the elements and holes of an array; returns the default for other objects.
     pub(crate) fn with_elements<T: Default>(&self, action: impl FnOnce(&mut Vec<Dynamic>) -> T) -> T {
         self.with(|content| match &mut content.kind {
             ObjectKind::Array(elements) => action(elements),

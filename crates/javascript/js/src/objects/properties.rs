@@ -16,6 +16,7 @@ use agencysh_runtime::{DataHandle, to_plain};
 use rhai::{Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Module, Shared};
 
 use crate::builtins::{self, buffer, replacement};
+use crate::collections::holes::hole;
 use crate::collections::iteration::PendingLoop;
 use crate::collections::{collection, rhai_collections};
 use crate::functions::function::{Function, get_property, invoke, set_property};
@@ -275,7 +276,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
 fn set_named(ctx: &Call, object: &JsObject, name: ImmutableString, value: Dynamic) -> Result<()> {
     if name == "length" && object.is_array() {
         let length = checked_length(ctx, &value)?;
-        object.with_elements(|elements| elements.resize(length, Dynamic::UNIT));
+        object.with_elements(|elements| elements.resize(length, hole()));
         return check_size(ctx, object);
     }
 
@@ -319,7 +320,7 @@ fn set_element(ctx: &Call, array: &JsObject, index: usize, value: Dynamic) -> Re
     }
     array.with_elements(|elements| {
         if index >= elements.len() {
-            elements.resize(index + 1, Dynamic::UNIT);
+            elements.resize(index + 1, hole());
         }
         elements[index] = value;
     });
@@ -337,14 +338,14 @@ fn set_byte(ctx: &Call, object: &JsObject, index: usize, value: &Dynamic) -> Res
     Ok(())
 }
 
-/// `delete object[name]`; in an array, the element becomes `()`.
+/// `delete object[name]`; in an array, that leaves a hole.
 pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
     check_not_frozen(ctx, object)?;
-    replacement::check(ctx, object, &name.into(), &Dynamic::UNIT)?;
+    replacement::check_removal(ctx, object, name)?;
     object.with(|content| match (&mut content.kind, array_index(name)) {
         (ObjectKind::Array(elements), Some(index)) => {
             if let Some(element) = elements.get_mut(index as usize) {
-                *element = Dynamic::UNIT;
+                *element = hole();
             }
         }
         _ => {
@@ -358,9 +359,9 @@ pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
 
 /// `Object.hasOwn(object, name)`
 pub(crate) fn has_own(object: &JsObject, name: &str) -> bool {
-    let is_of_array = object
-        .indexed_len()
-        .is_some_and(|length| name == "length" || array_index(name).is_some_and(|index| (index as usize) < length));
+    let has_element = |index: u32| object.present_element(index as usize).is_some();
+    let is_of_array =
+        object.indexed_len().is_some() && (name == "length" || array_index(name).is_some_and(has_element));
     is_of_array || object.own_property(name).is_some()
 }
 

@@ -1,4 +1,7 @@
-//! Positions in strings, which JavaScript counts in characters and Rust in bytes.
+//! Positions in strings, which JavaScript counts in UTF-16 code units and Rust in bytes.
+//!
+//! A character beyond the basic plane has two units, a *surrogate pair*. Rust's strings cannot hold half of a pair, so
+//! an operation that would yield one aborts the run.
 //!
 //! A string of Rhai has no room for an index. So each run keeps the indexes of the long strings that it used last.
 //!
@@ -10,9 +13,9 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex};
 
 use agencysh_os::lock;
-use rhai::ImmutableString;
+use rhai::{Dynamic, EvalAltResult, ImmutableString};
 
-use crate::{Call, run_of};
+use crate::{Call, Result, error, run_of};
 
 /// Scanning or copying a shorter string costs less than avoiding it.
 pub(crate) const LONG_TEXT_BYTES: usize = 256;
@@ -23,27 +26,41 @@ const CHECKPOINT_BYTES: usize = 64;
 const MAX_CACHED_INDEXES: usize = 16;
 
 /// Counts by scanning the text. [`Characters`] is for a string that a script may use repeatedly.
-pub(crate) fn char_count(text: &str) -> usize {
+pub(crate) fn unit_count(text: &str) -> usize {
     if text.is_ascii() {
         text.len()
     } else {
-        text.chars().count()
+        text.chars().map(char::len_utf16).sum()
     }
 }
 
-/// Converts a character index to a byte offset by scanning the text.
-pub(crate) fn byte_offset(text: &str, index: usize) -> usize {
-    if text.is_ascii() {
-        return index.min(text.len());
+/// The error for an operation whose result would have half of a surrogate pair.
+pub(crate) fn half_pair(ctx: &Call) -> Box<EvalAltResult> {
+    let message = "half of a surrogate pair has no translation: take whole characters from [...text]";
+    error::unsupported(ctx, message)
+}
+
+/// Returns a character as the string for one code unit.
+pub(crate) fn whole_unit(ctx: &Call, letter: char) -> Result<Dynamic> {
+    if letter.len_utf16() > 1 {
+        return Err(half_pair(ctx));
     }
-    text.char_indices().nth(index).map_or(text.len(), |(offset, _)| offset)
+    Ok(letter.to_string().into())
+}
+
+/// The place of a code unit in a string.
+#[derive(Clone, Copy)]
+pub(crate) struct UnitPlace {
+    /// The byte offset of its character, which is at most the length.
+    pub(crate) offset: usize,
+    pub(crate) is_second_half: bool,
 }
 
 /// The length of a prefix of a string.
 #[derive(Clone, Copy, Default)]
 struct Checkpoint {
     bytes: usize,
-    characters: usize,
+    units: usize,
 }
 
 /// The checkpoints of one string, in ascending order.
@@ -65,8 +82,8 @@ impl Index {
         let mut last = self.last_checkpoint(usize::MAX, |point| point.bytes);
         while last.bytes < text.len() {
             let bytes = text.ceil_char_boundary(last.bytes + CHECKPOINT_BYTES);
-            let characters = last.characters + text[last.bytes..bytes].chars().count();
-            last = Checkpoint { bytes, characters };
+            let units = last.units + unit_count(&text[last.bytes..bytes]);
+            last = Checkpoint { bytes, units };
             self.checkpoints.push(last);
         }
     }
@@ -74,12 +91,9 @@ impl Index {
     /// Returns the last known position up to `limit`, which is measured in `unit`.
     fn last_checkpoint(&self, limit: usize, unit: fn(&Checkpoint) -> usize) -> Checkpoint {
         let count = self.checkpoints.partition_point(|point| unit(point) <= limit);
-        // Within the ASCII prefix every position is known, since bytes and characters are the same there.
+        // Within the ASCII prefix every position is known, since bytes and units are the same there.
         let bytes = limit.min(self.ascii_bytes);
-        let in_prefix = Checkpoint {
-            bytes,
-            characters: bytes,
-        };
+        let in_prefix = Checkpoint { bytes, units: bytes };
         self.checkpoints[..count].last().copied().unwrap_or(in_prefix)
     }
 }
@@ -158,33 +172,76 @@ impl<'a> Characters<'a> {
         self.position(self.text.len())
     }
 
-    /// Converts a byte offset to a character position.
+    /// Converts a byte offset to a position.
     pub(crate) fn position(&self, offset: usize) -> usize {
         let Some(index) = &self.index else {
-            return char_count(&self[..offset]);
+            return unit_count(&self[..offset]);
         };
         let start = index.last_checkpoint(offset, |point| point.bytes);
-        start.characters + char_count(&self[start.bytes..offset])
+        start.units + unit_count(&self[start.bytes..offset])
     }
 
-    /// Converts a character position to a byte offset, which is at most the length.
-    pub(crate) fn offset(&self, position: usize) -> usize {
-        let Some(index) = &self.index else {
-            return byte_offset(self, position);
+    pub(crate) fn place(&self, position: usize) -> UnitPlace {
+        let start = match &self.index {
+            Some(index) => index.last_checkpoint(position, |point| point.units),
+            None if self.is_ascii() => {
+                let bytes = position.min(self.len());
+                Checkpoint { bytes, units: bytes }
+            }
+            None => Checkpoint::default(),
         };
-        let start = index.last_checkpoint(position, |point| point.characters);
-        let found = self[start.bytes..].char_indices().nth(position - start.characters);
-        found.map_or(self.len(), |(offset, _)| start.bytes + offset)
+
+        let mut units = start.units;
+        for (offset, letter) in self[start.bytes..].char_indices() {
+            if units + letter.len_utf16() > position {
+                return UnitPlace {
+                    offset: start.bytes + offset,
+                    is_second_half: units < position,
+                };
+            }
+            units += letter.len_utf16();
+        }
+        UnitPlace {
+            offset: self.len(),
+            is_second_half: false,
+        }
     }
 
-    /// The characters from `start` up to `end`; none if `end` comes first.
-    pub(crate) fn slice(&self, start: usize, end: usize) -> &str {
-        self.get(self.offset(start)..self.offset(end)).unwrap_or_default()
+    /// Returns the byte offset at which a search from a position begins. No match begins within a surrogate pair.
+    pub(crate) fn offset(&self, position: usize) -> usize {
+        let UnitPlace { offset, is_second_half } = self.place(position);
+        if is_second_half {
+            self.ceil_char_boundary(offset + 1)
+        } else {
+            offset
+        }
     }
 
-    pub(crate) fn at(&self, position: usize) -> Option<&str> {
-        let rest = &self[self.offset(position)..];
-        rest.chars().next().map(|letter| &rest[..letter.len_utf8()])
+    /// The text from `start` up to `end`; empty if `end` comes first.
+    pub(crate) fn slice(&self, ctx: &Call, start: usize, end: usize) -> Result<&str> {
+        if start >= end {
+            return Ok("");
+        }
+        let [start, end] = [start, end].map(|position| self.place(position));
+        if start.is_second_half || end.is_second_half {
+            return Err(half_pair(ctx));
+        }
+        Ok(&self[start.offset..end.offset])
+    }
+
+    /// Returns the character that has the unit at a position, and whether that is its second one.
+    pub(crate) fn character(&self, position: usize) -> Option<(char, bool)> {
+        let place = self.place(position);
+        Some((self[place.offset..].chars().next()?, place.is_second_half))
+    }
+
+    /// `text[position]`
+    pub(crate) fn at(&self, ctx: &Call, position: usize) -> Result<Option<&str>> {
+        let rest = &self[self.place(position).offset..];
+        match rest.chars().next() {
+            Some(letter) if letter.len_utf16() > 1 => Err(half_pair(ctx)),
+            letter => Ok(letter.map(|letter| &rest[..letter.len_utf8()])),
+        }
     }
 }
 

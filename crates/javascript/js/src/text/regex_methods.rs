@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use rhai::{Dynamic, ImmutableString};
 
+use crate::collections::list_iterators::{self, View};
 use crate::functions::function::call as call_function;
 use crate::objects::object::{JsObject, ObjectKind, new_array, new_object};
-use crate::text::characters::Characters;
+use crate::text::characters::{Characters, whole_unit};
 use crate::text::regex::{Match, RegExp};
 use crate::values::coercion::{as_number, to_integer, to_string, to_string_or};
 use crate::values::convert::{from_index, from_len, is_function};
@@ -66,7 +67,7 @@ fn execute(ctx: &Call, object: &JsObject, text: &Characters) -> Result<Option<Ma
 
 /// The byte offset at which a regular expression with the flag `g` or `y` continues.
 fn search_start(object: &JsObject, text: &Characters) -> usize {
-    // `lastIndex` is 0 until it is first stored. It counts characters, while the search takes a byte offset.
+    // `lastIndex` is 0 until it is first stored. It counts UTF-16 units, while the search takes a byte offset.
     let last = object
         .own_property("lastIndex")
         .as_ref()
@@ -138,12 +139,12 @@ fn reset_last_index(pattern: &Dynamic) {
     }
 }
 
-/// `text.matchAll(pattern)`, as an array.
+/// `text.matchAll(pattern)`
 pub(crate) fn match_all(ctx: &Call, text: &Characters, pattern: &Dynamic) -> Result {
     let matches = to_regex(ctx, pattern)?.find_all(ctx, text, usize::MAX)?;
-    Ok(new_array(
-        matches.iter().map(|found| match_array(text, found)).collect(),
-    ))
+    let matches = matches.iter().map(|found| match_array(text, found));
+    let list = JsObject::new(ObjectKind::Array(matches.collect()));
+    Ok(list_iterators::of_indexed(View::Values, &list))
 }
 
 /// `text.search(pattern)`
@@ -154,21 +155,25 @@ pub(crate) fn search(ctx: &Call, text: &Characters, pattern: &Dynamic) -> Result
 
 /// `text.split(separator, limit)`
 pub(crate) fn split(ctx: &Call, text: &Characters, separator: &Dynamic, limit: &Dynamic) -> Result {
+    // A missing or negative limit keeps all parts.
+    let limit = if limit.is_unit() { -1 } else { to_integer(ctx, limit)? };
+    let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+
     let mut parts: Vec<Dynamic> = if separator.is_unit() {
         vec![text.shared().into()]
     } else if let Some(regex) = RegExp::of(separator) {
         split_by_regex(ctx, text, &regex)?
     } else {
         match to_string(ctx, separator)? {
-            empty if empty.is_empty() => text.chars().map(|letter| letter.to_string().into()).collect(),
+            empty if empty.is_empty() => {
+                let letters = text.chars().take(limit);
+                letters.map(|letter| whole_unit(ctx, letter)).collect::<Result<_>>()?
+            }
             separator => text.split(separator.as_str()).map(Into::into).collect(),
         }
     };
 
-    if !limit.is_unit() {
-        // A negative limit keeps all parts.
-        parts.truncate(usize::try_from(to_integer(ctx, limit)?).unwrap_or(usize::MAX));
-    }
+    parts.truncate(limit);
     Ok(new_array(parts))
 }
 

@@ -1,9 +1,9 @@
-//! The methods of strings. Positions and lengths count characters, not UTF-16 code units.
+//! The methods of strings. Positions and lengths count UTF-16 code units.
 
 use rhai::{Dynamic, INT, ImmutableString};
 use unicode_normalization::UnicodeNormalization;
 
-use crate::text::characters::{Characters, char_count};
+use crate::text::characters::{Characters, half_pair, unit_count};
 use crate::text::locale::CollationOptions;
 use crate::text::regex::RegExp;
 use crate::text::regex_methods;
@@ -29,8 +29,9 @@ fn padding(ctx: &Call, text: &str, args: &[Dynamic]) -> Result<String> {
     check_length(ctx, length)?;
     let filler = to_string_or(ctx, arg(args, 1), " ")?;
 
-    let missing = length.saturating_sub(char_count(text));
-    Ok(filler.chars().cycle().take(missing).collect())
+    let missing = length.saturating_sub(unit_count(text));
+    let units: Vec<u16> = filler.encode_utf16().cycle().take(missing).collect();
+    String::from_utf16(&units).map_err(|_| half_pair(ctx))
 }
 
 /// `text.normalize(form)`
@@ -54,7 +55,7 @@ enum NegativeIndex {
     OutOfRange,
 }
 
-/// Returns the character at a position in a text of `length` characters; `None` if that is out of range.
+/// Returns the character at a position in a text of this `length`; `None` if that is out of range.
 fn character_at<'a>(
     ctx: &Call,
     text: &'a Characters,
@@ -70,16 +71,21 @@ fn character_at<'a>(
     if is_before_start {
         return Ok(None);
     }
-    Ok(text.at(relative_index(ctx, position, length, 0)?))
+    text.at(ctx, relative_index(ctx, position, length, 0)?)
 }
 
-/// Returns the code point at a position; `None` if that is negative or past the end.
-fn code_point_at(ctx: &Call, text: &Characters, position: &Dynamic) -> Result<Option<INT>> {
-    let Ok(index) = usize::try_from(to_integer(ctx, position)?) else {
+/// `charCodeAt`, or `codePointAt` if it `joins_pair`. Returns `None` if the position is negative or past the end.
+fn code_at(ctx: &Call, text: &Characters, position: &Dynamic, joins_pair: bool) -> Result<Option<INT>> {
+    let index = usize::try_from(to_integer(ctx, position)?).ok();
+    let Some((letter, is_second_half)) = index.and_then(|index| text.character(index)) else {
         return Ok(None);
     };
-    let letter = text.at(index).and_then(|letter| letter.chars().next());
-    Ok(letter.map(|letter| INT::from(u32::from(letter))))
+
+    if joins_pair && !is_second_half {
+        return Ok(Some(u32::from(letter).into()));
+    }
+    let unit = letter.encode_utf16(&mut [0; 2])[usize::from(is_second_half)];
+    Ok(Some(unit.into()))
 }
 
 /// `text.lastIndexOf(wanted, position)`: the last match that begins at or before `position`. It may extend beyond it.
@@ -90,7 +96,7 @@ fn last_index_of(ctx: &Call, text: &Characters, wanted: &Dynamic, position: &Dyn
     let last_start = if position.is_nan() {
         text.len()
     } else {
-        text.offset(text.count().min(position as usize))
+        text.place(text.count().min(position as usize)).offset
     };
 
     let mut starts = (0..=last_start).rev().filter(|start| text.is_char_boundary(*start));
@@ -117,7 +123,7 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
     let characters = &Characters::of(ctx, text);
     let length = characters.count();
     // These read an argument as a position, with a default for `undefined`. A negative one is 0 for `clamped`, and
-    // counts from the end for `relative`. `offset` is like `clamped`, but gives bytes instead of characters.
+    // counts from the end for `relative`. `offset` is like `clamped`, but gives bytes.
     let clamped = |index: &Dynamic, default: usize| clamped_index(ctx, index, length, default);
     let relative = |index: &Dynamic, default: usize| relative_index(ctx, index, length, default);
     let offset = |index: &Dynamic, default: usize| clamped(index, default).map(|index| characters.offset(index));
@@ -127,8 +133,14 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
         "charAt" => character_at(ctx, characters, length, first, NegativeIndex::OutOfRange)?
             .unwrap_or("")
             .into(),
-        "charCodeAt" => code_point_at(ctx, characters, first)?.map_or(Dynamic::from_float(f64::NAN), Dynamic::from_int),
-        "codePointAt" => code_point_at(ctx, characters, first)?.map_or(Dynamic::UNIT, Dynamic::from_int),
+        "charCodeAt" | "codePointAt" => {
+            let joins_pair = name == "codePointAt";
+            match code_at(ctx, characters, first, joins_pair)? {
+                Some(code) => code.into(),
+                None if joins_pair => Dynamic::UNIT,
+                None => f64::NAN.into(),
+            }
+        }
         "endsWith" | "includes" | "startsWith" if RegExp::of(first).is_some() => {
             return Err(error::type_error(
                 ctx,
@@ -145,22 +157,31 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
         "includes" | "contains" => text[offset(second, 0)?..]
             .contains(to_string(ctx, first)?.as_str())
             .into(),
-        "startsWith" => text[offset(second, 0)?..]
-            .starts_with(to_string(ctx, first)?.as_str())
-            .into(),
-        "endsWith" => text[..offset(second, length)?]
-            .ends_with(to_string(ctx, first)?.as_str())
-            .into(),
+        "startsWith" | "endsWith" => {
+            let is_start = name == "startsWith";
+            let place = characters.place(clamped(second, if is_start { 0 } else { length })?);
+            let wanted = to_string(ctx, first)?;
+            let is_found = if place.is_second_half {
+                wanted.is_empty()
+            } else if is_start {
+                text[place.offset..].starts_with(wanted.as_str())
+            } else {
+                text[..place.offset].ends_with(wanted.as_str())
+            };
+            is_found.into()
+        }
         "substring" => {
             let start = clamped(first, 0)?;
             let end = clamped(second, length)?;
-            characters.slice(start.min(end), start.max(end)).into()
+            characters.slice(ctx, start.min(end), start.max(end))?.into()
         }
         "substr" => {
             let start = relative(first, 0)?;
-            characters.slice(start, start + clamped(second, length)?).into()
+            characters.slice(ctx, start, start + clamped(second, length)?)?.into()
         }
-        "slice" => characters.slice(relative(first, 0)?, relative(second, length)?).into(),
+        "slice" => characters
+            .slice(ctx, relative(first, 0)?, relative(second, length)?)?
+            .into(),
         "padStart" => format!("{}{text}", padding(ctx, text, args)?).into(),
         "padEnd" => format!("{text}{}", padding(ctx, text, args)?).into(),
         "repeat" => repeat(ctx, text, first)?.into(),

@@ -5,6 +5,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use rhai::{Dynamic, ImmutableString};
 
 use crate::objects::methods::call_method;
+use crate::text::characters::half_pair;
 use crate::values::coercion::{to_int32, to_string};
 use crate::values::convert::to_js;
 use crate::{Call, Rest, Result, error};
@@ -111,6 +112,7 @@ pub mod natives {
     ///
     /// `js::char_code(code…: any) -> string`
     ///
+    /// Errors: `port.unsupported` for half of a surrogate pair.
     /// arangosh equivalent: `String.fromCharCode(code)`.
     ///
     /// ```rhai
@@ -118,7 +120,7 @@ pub mod natives {
     /// ```
     fn char_code(ctx: &Call, codes: Rest) -> Result<String> {
         let codes = codes.0.iter().map(|code| Ok(to_int32(ctx, code)? as u16));
-        Ok(String::from_utf16_lossy(&codes.collect::<Result<Vec<u16>>>()?))
+        String::from_utf16(&codes.collect::<Result<Vec<u16>>>()?).map_err(|_| half_pair(ctx))
     }
 
     /// Escapes a string for use as part of a URL.

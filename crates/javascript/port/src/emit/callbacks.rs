@@ -6,6 +6,7 @@
 use super::Emitter;
 use super::jumps::FrameKind;
 use super::loops::Head;
+use crate::rhai::js;
 use crate::scopes::{FunctionId, Parent};
 use crate::syntax::{Body, Expr, ExprKind, Function, Mode, StmtKind};
 use crate::types::Kinds;
@@ -14,6 +15,8 @@ use crate::types::Kinds;
 pub(super) struct CallbackLoop<'a> {
     collection: &'a Expr,
     callback: &'a Function,
+    /// Whether the collection may have holes, which `forEach` skips and a loop does not.
+    skips_holes: bool,
 }
 
 impl<'a> Emitter<'a> {
@@ -22,7 +25,9 @@ impl<'a> Emitter<'a> {
         let Some(iteration) = self.loop_of(call) else {
             return false;
         };
-        let CallbackLoop { collection, callback } = iteration;
+        let CallbackLoop {
+            collection, callback, ..
+        } = iteration;
 
         let entries = match callback.params.as_slice() {
             [entry] => self.entries_head(entry, collection, Mode::Declare),
@@ -43,9 +48,15 @@ impl<'a> Emitter<'a> {
 
     /// Builds the head of `for (element, index) in list` from the callback's parameters. An unused index is left out.
     fn elements_head(&mut self, iteration: &CallbackLoop<'a>) -> Head {
-        let CallbackLoop { collection, callback } = *iteration;
+        let CallbackLoop {
+            collection,
+            callback,
+            skips_holes,
+        } = *iteration;
         let list = self.receiver(collection, "forEach");
-        let list = if self.types.expr(collection).is(Kinds::ARRAY) {
+        let list = if skips_holes && !self.is_plain_list(collection) {
+            js("without_holes", [list])
+        } else if self.types.expr(collection).is(Kinds::ARRAY) {
             list
         } else {
             // lodash treats a missing collection as an empty one.
@@ -139,7 +150,17 @@ impl<'a> Emitter<'a> {
             return None;
         }
 
-        Some(CallbackLoop { collection, callback })
+        // Without its holes, a list has other indexes.
+        let skips_holes = !is_lodash && self.types.expr(collection).may_have_holes;
+        if skips_holes && callback.params.get(1).is_some_and(|index| self.is_used(index)) {
+            return None;
+        }
+
+        Some(CallbackLoop {
+            collection,
+            callback,
+            skips_holes,
+        })
     }
 
     /// Returns whether an expression becomes a statement. That includes the result of a callback that becomes a loop.

@@ -37,7 +37,11 @@ impl<'a> Emitter<'a> {
     pub(super) fn literal(&mut self, expr: &'a Expr, is_plain: bool) -> rhai::Expr {
         let (class, literal) = match &expr.kind {
             ExprKind::Array(items) if items.iter().flatten().any(Expr::is_spread) => {
-                return self.spread_list(&items.iter().flatten().collect::<Vec<_>>());
+                return self.spread_list(&items.iter().map(Option::as_ref).collect::<Vec<_>>());
+            }
+            // Only a list of `js` can keep a hole.
+            ExprKind::Array(items) if items.iter().any(Option::is_none) => {
+                return wrap_in_conversion("list", rhai::Expr::Array(self.elements(expr.span, items)));
             }
             ExprKind::Array(items) => ("list", rhai::Expr::Array(self.elements(expr.span, items))),
             ExprKind::Object(properties) if names_prototype(properties) => {
@@ -103,7 +107,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Translates the elements of an array without spreads. A hole, as in `[1, , 2]`, becomes `()`.
+    /// Translates the elements of an array without spreads.
     fn elements(&mut self, span: Span, items: &'a [Option<Expr>]) -> Items {
         // A hole has no span. Placing it at the opening bracket keeps it from starting a line.
         let hole = Span::at(span.start);
@@ -112,8 +116,12 @@ impl<'a> Emitter<'a> {
             .map(|item| (item.as_ref().map_or(hole, |item| item.span), item.as_ref()));
         self.items(span, parts, |this, item| {
             let no_key = None;
-            (no_key, item.map_or(rhai::Expr::Unit, |item| this.operand(item)))
+            (no_key, this.element_or_hole(item))
         })
+    }
+
+    fn element_or_hole(&mut self, item: Option<&'a Expr>) -> rhai::Expr {
+        item.map_or_else(|| js("hole", []), |item| self.operand(item))
     }
 
     /// Translates members to the entries of a Rhai map. `fits_rhai_map` must hold, so that no key is computed.
@@ -189,26 +197,30 @@ impl<'a> Emitter<'a> {
     /// Builds a list that includes the elements of other lists: `[a, ...b]`.
     ///
     /// Each spread list is one argument of `js::chain`, and so is each run of ordinary elements between them.
-    pub(super) fn spread_list(&mut self, items: &[&'a Expr]) -> rhai::Expr {
-        let groups = items.chunk_by(|left, right| !left.is_spread() && !right.is_spread());
+    /// `None` is a hole.
+    pub(super) fn spread_list(&mut self, items: &[Option<&'a Expr>]) -> rhai::Expr {
+        let spread = |item: &Option<&'a Expr>| item.filter(|item| item.is_spread());
+        let groups = items.chunk_by(|left, right| spread(left).is_none() && spread(right).is_none());
         let mut parts: Vec<rhai::Expr> = Vec::new();
+        let mut later = items;
         for group in groups {
-            let first = group[0];
-            if first.is_spread() {
-                parts.push(self.operand(first));
+            later = &later[group.len()..];
+            let spread = spread(&group[0]);
+            if let Some(list) = spread {
+                parts.push(self.operand(list));
             } else {
-                let elements = group.iter().map(|item| self.operand(item));
+                let elements = group.iter().map(|item| self.element_or_hole(*item));
                 parts.push(rhai::Expr::Array(elements.collect()));
             }
 
             // The parts so far are joined by an inner call if no further argument fits, or if the list that has just
             // been spread must be copied before a later element can change it.
-            let end = group[group.len() - 1].span.end;
-            let may_change_later = items
-                .iter()
-                .any(|later| later.span.start > end && self.has_effects(later));
-            if parts.len() == MAX_ARGUMENTS || (first.is_spread() && may_change_later) {
-                parts = vec![js("chain", parts.into_iter().collect::<Items>())];
+            let may_change_later = later.iter().flatten().any(|later| self.has_effects(later));
+            if parts.len() == MAX_ARGUMENTS || (spread.is_some() && may_change_later) {
+                // The result is spread in turn, which would fill the holes.
+                let keeps_holes = parts.len() < MAX_ARGUMENTS && items.iter().any(Option::is_none);
+                let joined = parts.split_off(if keeps_holes { parts.len() - 1 } else { 0 });
+                parts.push(js("chain", joined.into_iter().collect::<Items>()));
             }
         }
 

@@ -29,6 +29,8 @@ pub(crate) struct Type {
     pub(crate) kinds: Kinds,
     /// The kinds of the elements, if it is an array.
     elements: Kinds,
+    /// Whether it may be an array with holes.
+    pub(crate) may_have_holes: bool,
 }
 
 impl Type {
@@ -38,15 +40,24 @@ impl Type {
         } else {
             Kinds::empty()
         };
-        Self { kinds, elements }
+        Self {
+            kinds,
+            elements,
+            may_have_holes: kinds.contains(Kinds::ARRAY),
+        }
     }
 
-    /// An array with elements of a type.
+    /// An array without holes, and with elements of a type.
     pub(crate) fn list(element: Self) -> Self {
         Self {
             kinds: Kinds::ARRAY,
             elements: element.kinds,
+            may_have_holes: false,
         }
+    }
+
+    pub(super) fn with_holes(self, may_have_holes: bool) -> Self {
+        Self { may_have_holes, ..self }
     }
 
     pub(crate) fn any() -> Self {
@@ -83,11 +94,22 @@ impl Type {
         Self {
             kinds: self.kinds | other.kinds,
             elements: self.elements | other.elements,
+            may_have_holes: self.may_have_holes || other.may_have_holes,
         }
     }
 
     /// The type of the elements that a loop over the value yields.
     pub(crate) fn element(self) -> Self {
+        let present = self.present_element();
+        if self.may_have_holes {
+            present.or(Self::of(Kinds::UNDEFINED))
+        } else {
+            present
+        }
+    }
+
+    /// The type of the elements that a method such as `forEach` visits, which skips holes.
+    pub(super) fn present_element(self) -> Self {
         match self.kinds {
             kinds if kinds.is_empty() => self,
             Kinds::STRING => self,

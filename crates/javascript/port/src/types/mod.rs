@@ -108,8 +108,10 @@ impl<'a> Types<'a> {
     fn binding_type(&self, id: BindingId) -> Type {
         let sources = self.scopes.bindings[id].sources.iter();
         let assigned: Type = sources.map(|source| self.source_type(id, *source)).collect();
-        if self.is_only_read(id) {
+        if self.has_only_uses(id, |expr| self.is_read(expr)) {
             assigned
+        } else if self.has_only_uses(id, |expr| self.is_read(expr) || self.is_pushed_to(expr)) {
+            assigned.with_any_elements().with_holes(assigned.may_have_holes)
         } else {
             assigned.with_any_elements()
         }
@@ -161,12 +163,15 @@ impl<'a> Types<'a> {
         if passes_elements { Some(list) } else { None }
     }
 
-    /// Returns whether an array in a variable keeps its elements: no code changes it, and nothing else refers to it.
-    fn is_only_read(&self, id: BindingId) -> bool {
+    /// Returns whether a variable is never assigned to, and each of its uses is accepted.
+    fn has_only_uses(&self, id: BindingId, accepts: impl Fn(&Expr) -> bool) -> bool {
         let references = &self.scopes.bindings[id].references;
-        references
-            .iter()
-            .all(|reference| reference.expr.is_some_and(|expr| self.is_read(expr)))
+        references.iter().all(|reference| reference.expr.is_some_and(&accepts))
+    }
+
+    fn is_pushed_to(&self, expr: &Expr) -> bool {
+        let member = self.scopes.member_of(expr).and_then(Expr::member);
+        matches!(member, Some((_, "push")))
     }
 
     /// Returns whether a use of an array neither changes it nor passes it on.
@@ -224,11 +229,17 @@ impl<'a> Types<'a> {
         };
 
         let gets_elements = ELEMENT_METHODS.contains(&method);
+        let visits_holes = lodash.is_some() || method.starts_with("find");
+        let element = if visits_holes {
+            list.element()
+        } else {
+            list.present_element()
+        };
         match (method, at) {
             ("reduce" | "reduceRight", 0) => self.accumulator(list, args),
-            ("reduce" | "reduceRight", 1) | ("sort", 0 | 1) => list.element(),
+            ("reduce" | "reduceRight", 1) | ("sort", 0 | 1) => element,
             ("replace", 0) => Type::of(Kinds::STRING),
-            (_, 0) if gets_elements => list.element(),
+            (_, 0) if gets_elements => element,
             // lodash also iterates over objects, and then passes the key.
             (_, 1) if gets_elements && lodash.is_some() && !list.is(Kinds::ARRAY) => {
                 Type::of(Kinds::STRING | Kinds::INT)
@@ -280,7 +291,10 @@ impl<'a> Types<'a> {
             ExprKind::Str(_) | ExprKind::Template(_) => Type::of(Kinds::STRING),
             ExprKind::Regex { .. } => Type::of(Kinds::OTHER),
             ExprKind::Function(_) | ExprKind::Class(_) => Type::of(Kinds::FUNCTION),
-            ExprKind::Array(items) => Type::list(items.iter().map(|item| self.array_item(item.as_ref())).collect()),
+            ExprKind::Array(items) => {
+                let elements = items.iter().map(|item| self.array_item(item.as_ref()));
+                Type::list(elements.collect()).with_holes(items.iter().any(Option::is_none))
+            }
             ExprKind::Object(_) => Type::of(Kinds::OBJECT),
             ExprKind::Unary(UnaryOp::Not | UnaryOp::Delete, _) => Type::of(Kinds::BOOL),
             ExprKind::Unary(UnaryOp::Typeof, _) => Type::of(Kinds::STRING),
