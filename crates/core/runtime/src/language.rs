@@ -78,6 +78,9 @@ pub trait Language: Send + Sync {
     /// Converts data of the embedding program for code in this language. It has to be called on the script's stack.
     fn convert_data(&self, run: &Run, value: Dynamic) -> Dynamic;
 
+    /// Returns whether a function, a variable or a module with this name is one of the language's assertions.
+    fn is_assertion(&self, name: &str) -> bool;
+
     /// Replaces this thread's count of the nested calls of its library, which belongs to one stack. Returns the former.
     fn replace_nesting(&self, levels: usize) -> usize;
 

@@ -1,13 +1,14 @@
 //! Remembers the strings that built-in functions return below a secret's name.
 //!
 //! A script may take such a string out of its map, and pass it through any variable or function. Messages then
-//! recognize it by its value.
+//! recognize it by its value. What is compared with a secret is not known in that way, and is [masked](without_strings)
+//! as a whole.
 
-use agencysh_logging::secrets::{is_secret_name, remember};
+use agencysh_logging::secrets::{MASK, is_secret_name, remember};
 
 use crate::prelude::*;
 use crate::tree::of_tree;
-use crate::{DataHandle, HandleContent};
+use crate::{DataHandle, HandleContent, to_plain};
 
 /// Deeper parts are not searched. No data that is read has more levels.
 const MAX_DEPTH: usize = 256;
@@ -54,5 +55,42 @@ fn remember_within(value: &Dynamic, levels: usize) {
             HandleContent::Members(members) => members.iter().for_each(|(_, member)| remember_part(member)),
             _ => {}
         }
+    }
+}
+
+/// Returns a copy of a value in which each string is [`MASK`]; `None` if it has no strings, as a number does.
+pub fn without_strings(value: &Dynamic) -> Option<Dynamic> {
+    let mut copy = to_plain(value);
+    if mask_strings(&mut copy, MAX_DEPTH) {
+        Some(copy)
+    } else {
+        None
+    }
+}
+
+/// Returns whether anything was masked.
+fn mask_strings(value: &mut Dynamic, levels: usize) -> bool {
+    // A part may be a variable of the script, which must stay as it is, or a tree.
+    if value.is_shared() || of_tree(value).is_some() {
+        *value = to_plain(value);
+    }
+    if value.is_string() || value.is_char() || value.is_blob() || levels == 0 {
+        *value = MASK.into();
+        return true;
+    }
+
+    let mask_part = |was_masked: bool, part: &mut Dynamic| mask_strings(part, levels - 1) || was_masked;
+    if value.is_array() {
+        let mut elements = value.take().cast::<Array>();
+        let is_masked = elements.iter_mut().fold(false, mask_part);
+        *value = elements.into();
+        is_masked
+    } else if value.is_map() {
+        let mut members = value.take().cast::<Map>();
+        let is_masked = members.values_mut().fold(false, mask_part);
+        *value = members.into();
+        is_masked
+    } else {
+        false
     }
 }

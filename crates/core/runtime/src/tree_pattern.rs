@@ -8,7 +8,6 @@ use agencysh_store::{Value, segments};
 use crate::check_room;
 use crate::prelude::*;
 use crate::read_secrets::remember_json;
-use crate::rewrite::SecretReads;
 use crate::tree::to_tree;
 
 const ONE_KEY: &str = "*";
@@ -137,7 +136,6 @@ impl<'a> TreePattern<'a> {
         let mut matches = Array::new();
         self.search(run, start, |path, value| {
             if (self.is_secret)(path) {
-                SecretReads::note_value(run);
                 remember_json(value);
             }
             matches.push(map_of([("path", path.into()), ("value", to_tree(value))]).into());

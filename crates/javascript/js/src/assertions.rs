@@ -4,10 +4,10 @@
 
 use std::collections::HashMap;
 
-use agencysh_logging::secrets::MASK;
 use agencysh_macros::natives;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief};
 use agencysh_runtime::masked;
+use agencysh_runtime::read_secrets::without_strings;
 use agencysh_runtime::rewrite::is_assertion_secret;
 use rhai::{Array, Dynamic, EvalAltResult};
 
@@ -97,10 +97,10 @@ fn has_same_primitives(a: &Dynamic, b: &Dynamic) -> bool {
     }
 }
 
-/// Returns the elements of an array that has no properties besides them.
+/// Returns the elements of an array that has neither holes nor other properties.
 fn plain_elements(value: &Dynamic) -> Option<Vec<Dynamic>> {
     let array = JsObject::of(value)?;
-    if array.has_own_keys() {
+    if array.has_own_keys() || array.has_holes() {
         return None;
     }
     array.elements()
@@ -124,10 +124,12 @@ fn shown_briefly(value: &Dynamic) -> String {
     brief(&printable(value.clone()))
 }
 
-/// Returns a value for the report of a failure, which is [`MASK`] if the assertion has read a secret's name.
+/// Returns a value for the report of a failure, without its strings if an operand has a secret's name in it.
 fn reported(ctx: &Call, value: Dynamic) -> Result {
-    let is_secret = is_assertion_secret(&*run_of(ctx)?) && !value.is_unit() && !is_null(&value);
-    Ok(if is_secret { MASK.into() } else { value })
+    if !is_assertion_secret(&*run_of(ctx)?) {
+        return Ok(value);
+    }
+    Ok(without_strings(&value).map_or(value, to_js))
 }
 
 /// Appends the paths at which two values differ to the message of a failed assertion.

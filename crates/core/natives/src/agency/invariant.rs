@@ -9,7 +9,7 @@ use agencysh_runtime::tree::script_value;
 use agencysh_runtime::tree_pattern::TreePattern;
 use agencysh_store::{Object, Store, Value, absolute_path, overlap};
 
-use super::reading::{WITH_HIDDEN_KEYS, note_if_secret};
+use super::reading::{WITH_HIDDEN_KEYS, remember_if_secret};
 use super::{During, to_int, within_timeout};
 use crate::errors::caught::CaughtError;
 use crate::errors::unused_function;
@@ -58,8 +58,8 @@ impl Invariant<'_> {
     }
 
     fn check(&self, path: &str, value: Option<&Value>, moment: Moment<'_>) -> Result<()> {
-        note_if_secret(self.run, path);
         let argument = value.map_or(Ok(Dynamic::UNIT), |value| script_value(self.run, value))?;
+        remember_if_secret(path, &argument);
         let call = || self.predicate.call_within_context::<Dynamic>(self.ctx, (argument,));
         let Some(verdict) = self.run.control.without_requests(call) else {
             let message = "the predicate of always cannot send a request: it runs after the body, and would see only \
@@ -68,7 +68,7 @@ impl Invariant<'_> {
         };
         // The predicate may assert something about its argument, which has no name there.
         let verdict = verdict.map_err(|error| match NativeError::from(error) {
-            error if is_secret_path(path) => without_values(error, &[]),
+            error if is_secret_path(path) => without_values(error),
             error => error,
         });
 

@@ -7,7 +7,6 @@ use agencysh_dump::is_secret_path;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::read_secrets::remember_strings;
-use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::tree_pattern::TreePattern;
 use agencysh_store::path::index_of;
@@ -56,17 +55,15 @@ fn take_child(parent: Dynamic, key: &str) -> Option<Dynamic> {
     }
 }
 
-/// Remembers the strings of a value that has been taken out of the tree, if its path leads to a secret.
-pub(super) fn remember_if_secret(path: &str, value: &Dynamic) {
-    if is_secret_path(&absolute_path(path)) {
-        remember_strings(value);
-    }
+/// Returns whether a path, which may be relative, leads to a secret.
+pub(super) fn is_secret(path: &str) -> bool {
+    is_secret_path(&absolute_path(path))
 }
 
-/// Tells a wait or an assertion that it takes a secret out of the tree, which has the only name for it.
-pub(super) fn note_if_secret(run: &Run, path: &str) {
-    if is_secret_path(&absolute_path(path)) {
-        SecretReads::note_value(run);
+/// Remembers the strings of a value that has been taken out of the tree, if its path leads to a secret.
+pub(super) fn remember_if_secret(path: &str, value: &Dynamic) {
+    if is_secret(path) {
+        remember_strings(value);
     }
 }
 
@@ -115,7 +112,6 @@ pub mod natives {
     /// assert::equal(agency::get("Shop/owner"), ());
     /// ```
     fn get(run: &Run, agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
-        note_if_secret(run, path);
         within_timeout(agency, &options, |agency| {
             let tree = read_maps(run, agency, &[path]).during("get", path)?;
             let value = segments(&absolute_path(path)).try_fold(tree, take_child);
@@ -136,8 +132,7 @@ pub mod natives {
     /// let databases = agency::tree("Plan/Databases");
     /// assert::equal(databases.keys(), ["_system"]);
     /// ```
-    fn tree(run: &Run, agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
-        note_if_secret(run, path);
+    fn tree(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let tree = agency.find_value(&[path]).during("tree", path)?;
             let value = tree.at(&absolute_path(path)).map(to_tree).unwrap_or_default();

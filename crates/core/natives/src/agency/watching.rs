@@ -8,7 +8,7 @@ use agencysh_client::{AgencyClient, Mirror, PollResult, ValueReader};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::{script_value, to_tree};
 
-use super::reading::{note_if_secret, remember_if_secret};
+use super::reading::{is_secret, remember_if_secret};
 use super::{During, call_with, to_int};
 use crate::system::wait::{Wait, WaitAttempt, condition};
 
@@ -138,8 +138,7 @@ pub mod natives {
                 Some(value) => script_value(run, value).inspect(|value| remember_if_secret(path, value)),
                 None => Ok(Dynamic::UNIT),
             };
-            condition(ctx, run, &predicate, || {
-                note_if_secret(run, path);
+            condition(ctx, run, is_secret(path), || {
                 let verdict: Dynamic = predicate.call_within_context(ctx, (argument()?,))?;
                 match verdict.as_bool() {
                     Ok(true) => Ok(WaitAttempt::Done(argument()?)),

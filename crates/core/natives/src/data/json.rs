@@ -6,7 +6,6 @@ use agencysh_runtime::convert::AsJson;
 use agencysh_runtime::json_path::{part_at, path_segments};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::read_secrets::remember_member;
-use agencysh_runtime::rewrite::SecretReads;
 use agencysh_runtime::stop_error;
 use agencysh_runtime::tree::open_tree;
 use agencysh_store::json::RepeatedKeys;
@@ -209,9 +208,8 @@ pub(crate) mod natives {
     /// assert::equal(json::get(#{ a: [#{ b: 7 }] }, "/a/0/b"), 7);
     /// assert::equal(json::get(#{}, ["x", "y"]), ());
     /// ```
-    fn get(run: &Run, value: Dynamic, path: Dynamic) -> Result<Dynamic> {
+    fn get(value: Dynamic, path: Dynamic) -> Result<Dynamic> {
         let keys = path_segments(&path)?;
-        SecretReads::note_keys(run, keys.iter());
         let part = part_at(&value, &keys).unwrap_or_default();
         keys.iter().for_each(|key| remember_member(key.as_ref(), &part));
         Ok(part)

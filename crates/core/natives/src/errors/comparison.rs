@@ -1,14 +1,28 @@
 //! Describes how two values differ, for the errors of assertions and waits.
 
-use agencysh_logging::secrets::MASK;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::read_secrets::without_strings;
 use agencysh_runtime::rewrite::{CONVERSION, FailedComparison};
 use agencysh_runtime::to_plain;
 
 /// Formats a value that is shown on a line of its own.
 pub(crate) fn shown(value: &Dynamic) -> String {
     abbreviated(value, LONG_VALUE_CHARS)
+}
+
+/// Ends a message with the result of [`masked_operands`].
+pub(crate) const MASKING_NOTE: &str = "strings that are compared with a secret are masked";
+
+/// Formats values without their strings; `None` if none of them has one.
+pub(crate) fn masked_operands<const N: usize>(values: [&Dynamic; N]) -> Option<[String; N]> {
+    let masked = values.map(without_strings);
+    if masked.iter().all(Option::is_none) {
+        return None;
+    }
+    Some(std::array::from_fn(|at| {
+        brief(masked[at].as_ref().unwrap_or(values[at]))
+    }))
 }
 
 /// Applies Rhai's `==`.
@@ -55,9 +69,8 @@ pub(crate) fn describe(ctx: &Call, comparison: &FailedComparison) -> String {
         rests_on_digits,
         is_secret,
     } = comparison;
-    if *is_secret {
-        let [left, right] = [left, right].map(|value| if value.is_unit() { "()" } else { MASK });
-        return format!("{left} {operator} {right} is {result}, and its operands are secrets");
+    if *is_secret && let Some([left, right]) = masked_operands([left, right]) {
+        return format!("{left} {operator} {right} is {result}; {MASKING_NOTE}");
     }
 
     // The right operand of `in` and `!in` is the container, of which the user needs to see more.

@@ -9,13 +9,13 @@
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use rhai::{EvalContext, Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
+use rhai::{Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
 
 use super::analysis::Analysis;
 use super::ordering::ComparisonOperator;
-use super::secrets::{AccessedKeys, is_assertion_secret, is_secret_key};
+use super::secrets::names_secret;
 use super::visit::{self, Code, Part};
 use super::{membership, node};
 use crate::prelude::*;
@@ -37,7 +37,7 @@ pub struct FailedComparison {
     pub result: bool,
     /// Whether the result is the expected one, but only because a number differs from the string of its digits.
     pub rests_on_digits: bool,
-    /// Whether an operand was read under a secret name.
+    /// Whether an operand has a secret's name in it.
     pub is_secret: bool,
 }
 
@@ -68,6 +68,8 @@ pub struct Operands {
     notes: Mutex<Vec<Note>>,
     /// The number of notes that have ever been made.
     count: AtomicUsize,
+    /// Whether the result of the condition that has just returned has a secret's name in it.
+    is_result_secret: AtomicBool,
 }
 
 impl Operands {
@@ -84,6 +86,12 @@ impl Operands {
     /// Exchanges the comparisons with those of a task.
     pub(crate) fn swap(&self, other: &Self) {
         agencysh_os::swap_contents(&self.notes, &other.notes);
+    }
+
+    /// Returns whether the condition of a wait has returned a value such as `` `still ${password}` `` since the last
+    /// call.
+    pub fn take_secret_result(&self) -> bool {
+        self.is_result_secret.swap(false, Ordering::Relaxed)
     }
 
     /// Returns the failed comparisons in the conditions of waits since the last call.
@@ -112,6 +120,7 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
                 Claim {
                     checker: Checker::Assertion(*assertion),
                     expected: true,
+                    is_secret: false,
                 },
             );
         }
@@ -125,21 +134,26 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
         };
         let statements = visit::body_mut(closure).statements_mut();
         if let Some(Stmt::Expr(result) | Stmt::Return(Some(result), ..)) = statements.last_mut() {
+            let is_secret = names_secret(result);
             rule.rewrite_condition(result, claim);
             if waited_for.contains(&name) {
-                forget_earlier_waits(result);
+                watch_result(result, is_secret);
             }
         }
     }
 }
 
-/// Drops the notes of the statements before the result of a condition. They may have called that of another wait.
-fn forget_earlier_waits(result: &mut Expr) {
-    node::wrap(result, |context, result| {
-        if let Some(run) = Run::in_tag(context.tag()) {
-            run.extension::<Operands>().take_for_wait();
-        }
-        node::evaluate(context, result)
+/// Makes the result of a condition note whether it is a secret, and drop the notes of the statements before it. They
+/// may have called the condition of another wait.
+fn watch_result(result: &mut Expr, is_secret: bool) {
+    node::wrap(result, move |context, result| {
+        let Some(operands) = Run::in_tag(context.tag()).map(|run| run.extension::<Operands>()) else {
+            return node::evaluate(context, result);
+        };
+        operands.take_for_wait();
+        let value = node::evaluate(context, result);
+        operands.is_result_secret.store(is_secret, Ordering::Relaxed);
+        value
     });
 }
 
@@ -185,7 +199,7 @@ impl AssertionRule<'_> {
     /// Replaces the comparisons of a condition, also those below `&&`, `||` and `!`.
     fn rewrite_condition(&mut self, condition: &mut Expr, claim: Claim) {
         if let Some(operator) = ComparisonOperator::of(condition, self.is_in_test) {
-            return claim.replace_comparison(condition, operator);
+            return claim.about(condition).replace_comparison(condition, operator);
         }
 
         match node::unwrapped(condition) {
@@ -201,12 +215,12 @@ impl AssertionRule<'_> {
             }
             Expr::FnCall(call, _) if self.analysis.is_built_in(call, OP_CONTAINS, 2) => {
                 *condition = node::unwrapped(condition).take();
-                claim.replace_membership(condition, self.analysis);
+                claim.about(condition).replace_membership(condition, self.analysis);
             }
             chain => {
+                let claim = claim.about(chain);
                 if let Some(Expr::MethodCall(call, _)) = visit::chain(chain).pop() {
                     self.rewrite_method(call, claim);
-                    AccessedKeys::of_chain(chain).watch(chain);
                 }
             }
         }
@@ -232,31 +246,31 @@ struct Claim {
     checker: Checker,
     /// The result that is expected: `false` below a `!`.
     expected: bool,
+    /// Whether an operand has a secret's name in it.
+    is_secret: bool,
 }
 
 impl Claim {
     const OF_WAIT: Self = Self {
         checker: Checker::Wait,
         expected: true,
+        is_secret: false,
     };
+
+    /// Returns the claim for a part of the condition that has operands.
+    fn about(self, part: &mut Expr) -> Self {
+        let is_secret = self.is_secret || names_secret(part);
+        Self { is_secret, ..self }
+    }
 
     /// Returns whether a result that only rests on `17` differing from `"17"` fails the claim.
     fn rejects_digits(self) -> bool {
         self.checker != Checker::Wait
     }
 
-    /// Returns whether an operand of a [watched](AccessedKeys::watch) comparison may be a secret. The condition of a
-    /// wait often reads a value in one statement and compares it in the next, so any variable may have been the key.
-    fn has_secret(self, context: &EvalContext) -> bool {
-        let mut variables = context.scope().iter_raw();
-        Run::in_tag(context.tag()).is_some_and(|run| is_assertion_secret(&run))
-            || (self.checker == Checker::Wait && variables.any(|(.., value)| is_secret_key(value)))
-    }
-
     /// Replaces a comparison by a node that records its operands if the result contradicts this claim, or supports it
     /// only as `17 != "17"` does. In both cases, the node's value fails the claim.
     fn replace_comparison(self, comparison: &mut Expr, operator: ComparisonOperator) {
-        let keys = AccessedKeys::of_operands(comparison);
         operator.replace(comparison, move |context, mut left, right| {
             let value = operator.compare(context, &mut left, right.clone())?;
             let Ok(result) = value.as_bool() else { return Ok(value) };
@@ -267,18 +281,16 @@ impl Claim {
                 return Ok(value);
             }
 
-            let is_secret = self.has_secret(context);
             let comparison = FailedComparison {
                 left,
                 operator: operator.symbol,
                 right,
                 result,
                 rests_on_digits,
-                is_secret,
+                is_secret: self.is_secret,
             };
             Ok(self.record_failure(&node::call_at(context, operator.symbol, operator.position), comparison))
         });
-        keys.watch(comparison);
     }
 
     /// Drops the notes of a part of a condition that supports the claim, as `1 > 5 || 9 > 5` does.
@@ -310,14 +322,13 @@ impl Claim {
             right: container.clone(),
             result: is_found,
             rests_on_digits,
-            is_secret: false,
+            is_secret: self.is_secret,
         })
     }
 
     /// Replaces `item in container` or `item !in container`, which is the negation of a call of `contains`.
     fn replace_membership(self, test: &mut Expr, analysis: &Analysis) {
         let is_negated = matches!(test, Expr::FnCall(call, _) if call.op_token == Some(Token::NotIn));
-        let keys = AccessedKeys::of_operands(test);
         let position = test.position();
         membership::replace(test, analysis, move |context, test| {
             // The container is only borrowed during the search, so the observer has to copy it if the claim fails.
@@ -338,10 +349,8 @@ impl Claim {
                 comparison.operator = "!in";
                 comparison.result = !comparison.result;
             }
-            comparison.is_secret = self.has_secret(context);
             Ok(self.record_failure(&node::call_at(context, OP_CONTAINS, position), comparison))
         });
-        keys.watch(test);
     }
 
     /// Replaces the method in `!container.contains(item)`. Its operands are only shown if they are the same number.

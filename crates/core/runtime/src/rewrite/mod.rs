@@ -11,7 +11,7 @@
 //! | `switch_subjects` | `switch` matches a tree as it does a map or an array, and refuses a handle |
 //! | `assertions` | an assertion or a wait knows the values that it has compared |
 //! | `ordering` | ordering values of different types is an error |
-//! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
+//! | `secrets` | an assertion knows that an operand has a secret's name in it |
 //! | `receivers` | a closure can use the variable with which its chain begins |
 //! | `write_backs` | reading an element of a tree, a handle or a string does not assign `()` to it |
 //! | `temporaries` | `values` and `filter` do not copy the elements of a temporary value |
@@ -56,8 +56,8 @@ pub use analysis::{Analysis, NameAndArity, Names};
 pub use assertions::{FailedComparison, Operands, differ_only_in_form};
 pub use map_literals::{MAX_POSITION, MapLiterals};
 pub use ordering::CONVERSION;
-pub(crate) use secrets::{RunningAssertion, Secrecy};
-pub use secrets::{SecretReads, is_assertion_secret, is_secret_key};
+pub(crate) use secrets::SecretAssertion;
+pub use secrets::is_assertion_secret;
 pub use write_backs::is_empty_write_back;
 
 /// Prefix of the engine's names for closures.
@@ -167,7 +167,7 @@ impl SyntaxTree {
             assertions::apply(code, analysis, kind == TextKind::Test);
         }
         if kind != TextKind::Library {
-            secrets::apply(code);
+            secrets::apply(code, analysis);
         }
         if kind != TextKind::Translated {
             code.walk_up(&mut |part| ordering::apply(part, kind == TextKind::Test));

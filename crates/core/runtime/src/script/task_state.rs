@@ -6,7 +6,7 @@ use super::{ExitRequest, TimeoutTrace};
 use crate::failures::Failures;
 use crate::link::{BlockImports, CurrentLine};
 use crate::random::{self, RandomStream};
-use crate::rewrite::{Operands, RunningAssertion, Secrecy};
+use crate::rewrite::{Operands, SecretAssertion};
 use crate::{NativeContext, OutputSink};
 
 /// The engine's part in the state of a task.
@@ -15,7 +15,7 @@ pub struct EngineState {
     imports: BlockImports,
     conditions: usize,
     operands: Operands,
-    assertion: Secrecy,
+    is_in_secret_assertion: bool,
     exit: ExitRequest,
     timeout_trace: TimeoutTrace,
     random: RandomStream,
@@ -32,7 +32,7 @@ impl EngineState {
             imports: run.linker().map(|linker| linker.block_imports()).unwrap_or_default(),
             conditions: run.extension::<Failures>().conditions(),
             operands: Operands::default(),
-            assertion: run.extension::<RunningAssertion>().get(),
+            is_in_secret_assertion: false,
             exit: ExitRequest::default(),
             timeout_trace: TimeoutTrace::default(),
             random: random::split_stream(run),
@@ -49,7 +49,7 @@ impl EngineState {
         }
         self.conditions = run.extension::<Failures>().replace_conditions(self.conditions);
         run.extension::<Operands>().swap(&self.operands);
-        self.assertion = run.extension::<RunningAssertion>().replace(self.assertion);
+        self.is_in_secret_assertion = run.extension::<SecretAssertion>().replace(self.is_in_secret_assertion);
         run.extension::<ExitRequest>().swap(&self.exit);
         run.extension::<TimeoutTrace>().swap(&self.timeout_trace);
         random::swap_stream(run, &mut self.random);

@@ -1,6 +1,6 @@
 //! Property paths of lodash, such as `a.b[0]`.
 
-use agencysh_runtime::rewrite::SecretReads;
+use agencysh_runtime::read_secrets::remember_member;
 use rhai::Dynamic;
 
 use crate::collections::collection;
@@ -9,7 +9,7 @@ use crate::objects::properties;
 use crate::values::coercion::to_string;
 use crate::values::convert::{elements_of, to_js, to_object};
 use crate::values::deep;
-use crate::{Call, Result, run_of};
+use crate::{Call, Result};
 
 /// The keys of a path, which is an array of keys or a string. A string that is the name of a property is one key.
 pub(crate) fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dynamic>> {
@@ -74,10 +74,13 @@ pub(crate) fn get(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result {
     if keys.is_empty() {
         return Ok(Dynamic::UNIT);
     }
-    let names = keys.iter().filter_map(|key| key.clone().into_immutable_string().ok());
-    SecretReads::note_keys(&*run_of(ctx)?, names);
-    keys.iter()
-        .try_fold(value.clone(), |value, key| collection::member(ctx, &value, key))
+    let part = keys
+        .iter()
+        .try_fold(value.clone(), |value, key| collection::member(ctx, &value, key))?;
+    for name in keys.iter().filter_map(|key| key.as_immutable_string_ref().ok()) {
+        remember_member(&name, &part);
+    }
+    Ok(part)
 }
 
 /// Which properties of a value count.

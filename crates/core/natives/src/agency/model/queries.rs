@@ -11,7 +11,7 @@ use agencysh_store::path::array_above;
 use serde_json::json;
 
 use super::rows;
-use crate::agency::reading::{note_if_secret, remember_if_secret};
+use crate::agency::reading::remember_if_secret;
 
 #[natives("model")]
 pub mod natives {
@@ -28,8 +28,7 @@ pub mod natives {
     /// ```rhai
     /// assert::equal(model::read(#{ arango: #{ Plan: #{ Version: 7 } } }).get("Plan/Version"), 7);
     /// ```
-    fn get(run: &Run, model: &mut Model, path: &str) -> Result<Dynamic> {
-        note_if_secret(run, path);
+    fn get(model: &mut Model, path: &str) -> Result<Dynamic> {
         let path = AgencyClient::literal_path(path)?;
         model.evaluate(|tree| {
             // No precondition reaches into an array, so the answer rests on all of it.

@@ -238,7 +238,8 @@ pub mod natives {
                 ..Snapshot::default()
             };
             let model = Model::new(snapshot, &wanted);
-            condition(ctx, run, &check, || {
+            let is_secret = false;
+            condition(ctx, run, is_secret, || {
                 let verdict: Dynamic = check.call_within_context(ctx, (model,))?;
                 if verdict.as_bool() == Ok(true) {
                     return Ok(WaitAttempt::Done(()));

@@ -1,30 +1,26 @@
 //! The loop that all waits and retries of scripts share.
 //!
 //! A `Wait` makes attempts, with a backoff between them, until one succeeds, one fails with an error that is not
-//! temporary, or the time or the attempts are used up. It remembers the *obstacle*: why the latest attempt has not
-//! succeeded. That lets the error of a timeout say what was seen last.
+//! temporary, or the time or the attempts are used up. It remembers why the latest attempt has not succeeded.
+//! That lets the error of a timeout say what was seen last.
 
 use std::time::{Duration, Instant};
 
 use agencysh_client::{ChangeSubscription, is_temporary};
 use agencysh_control::{Backoff, RunControl, Stop};
-use agencysh_logging::secrets::MASK;
+use agencysh_logging::secrets::{MASK, mask};
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::{FailedComparison, Operands, SecretReads, is_secret_key};
+use agencysh_runtime::read_secrets::without_strings;
+use agencysh_runtime::rewrite::{FailedComparison, Operands};
 use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{masked, missing_key};
 
 use crate::errors::caught::CaughtError;
-use crate::errors::comparison::describe;
+use crate::errors::comparison::{MASKING_NOTE, describe};
 use crate::kinds;
 use crate::test_registry::{InterruptedWait, TestRegistry};
-
-/// How many levels of a captured array or map are searched for a key, and how many elements on each. Keys come from
-/// settings, and large data must not slow down every attempt.
-const KEY_DEPTH: usize = 2;
-const MAX_KEY_ELEMENTS: usize = 100;
 
 /// The timeout of a wait that is given none.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
@@ -51,106 +47,79 @@ pub(crate) enum WaitAttempt<T> {
 /// its own mistake for proof that the condition never held. A member of `()` is treated alike, since that is what a
 /// missing path gives.
 ///
-/// If the attempt reads a secret's name, all its values are masked.
+/// If the condition is about a value that `is_secret`, the strings that it compares are masked.
 pub(crate) fn condition<T>(
     ctx: &Call,
     run: &Run,
-    function: &FnPtr,
+    is_secret: bool,
     attempt: impl FnOnce() -> Result<WaitAttempt<T>>,
 ) -> Result<WaitAttempt<T>> {
-    let earlier_reads = SecretReads::count(run);
-    // A closure may have captured the key that it reads.
-    if function.curry().iter().any(|value| holds_secret_key(value, KEY_DEPTH)) {
-        SecretReads::note(run);
-    }
-
     // The script may have called the condition itself.
     let operands = run.extension::<Operands>();
     operands.take_for_wait();
+    operands.take_secret_result();
     let outcome = run.extension::<Failures>().in_condition(attempt);
     let comparisons = operands.take_for_wait();
 
     let error = match outcome {
         Ok(WaitAttempt::NotYet(seen)) => {
-            let is_secret = SecretReads::count(run) != earlier_reads;
-            return Ok(not_yet(ctx, seen, comparisons, is_secret));
+            let hides_strings = is_secret || operands.take_secret_result();
+            let masked = if hides_strings { without_strings(&seen) } else { None };
+            return Ok(not_yet(ctx, masked.unwrap_or(seen), comparisons, is_secret));
         }
         Ok(outcome) => return Ok(outcome),
         Err(error) => CaughtError::catch(error)?,
     };
     if error.kind() == kinds::SCRIPT_UNKNOWN_KEY || missing_key::is_member_of_unit(&error.message()) {
         Ok(WaitAttempt::MissingKey(error))
+    } else if is_secret {
+        Err(without_values(error.into()))
     } else {
         Err(error.into())
     }
 }
 
-/// Returns whether a value is a secret's name or has one as an element, as `spec` has for `account[spec.field]`.
-fn holds_secret_key(value: &Dynamic, depth: usize) -> bool {
-    let Some(depth) = depth.checked_sub(1) else {
-        return is_secret_key(value);
-    };
-    let holds = |element: &Dynamic| holds_secret_key(element, depth);
-    if let Ok(array) = value.as_array_ref() {
-        array.iter().take(MAX_KEY_ELEMENTS).any(holds)
-    } else if let Ok(map) = value.as_map_ref() {
-        map.values().take(MAX_KEY_ELEMENTS).any(holds)
-    } else {
-        is_secret_key(value)
-    }
-}
-
 /// Describes an attempt whose condition has not held.
 fn not_yet<T>(ctx: &Call, seen: Dynamic, comparisons: Vec<FailedComparison>, is_secret: bool) -> WaitAttempt<T> {
-    let is_secret = is_secret || comparisons.iter().any(|comparison| comparison.is_secret);
-    let is_shown = !is_secret || seen.is_unit() || seen.is_bool();
-    let seen = if is_shown { seen } else { MASK.into() };
     if comparisons.is_empty() {
         return WaitAttempt::NotYet(seen);
     }
 
     let texts: Vec<String> = comparisons
         .into_iter()
-        .map(|comparison| {
-            describe(
-                ctx,
-                &FailedComparison {
-                    is_secret,
-                    ..comparison
-                },
-            )
+        .map(|mut comparison| {
+            comparison.is_secret |= is_secret;
+            describe(ctx, &comparison)
         })
         .collect();
     WaitAttempt::Compared(seen, texts.join("; "))
 }
 
-/// Removes the values from an error of an attempt that has read a secret's name. Only those of assertions need that,
-/// and a thrown value if the wait's `kinds` make it mean "not yet". Other errors know the names of their values.
-pub(crate) fn without_values(error: NativeError, kinds: &[String]) -> NativeError {
+/// Removes the values from the failed assertion of a predicate whose argument is a secret, and has no name there.
+pub(crate) fn without_values(error: NativeError) -> NativeError {
     let error = match CaughtError::catch(error) {
         Ok(error) => error,
         Err(uncatchable) => return uncatchable,
     };
     let kind = error.kind();
-    let has_values = kind.starts_with("assert.") || (kind == kinds::SCRIPT_THROWN && kinds.contains(&kind));
-    if !has_values {
+    if !kind.starts_with("assert.") {
         return error.into();
     }
 
-    let message = format!("{MASK}; the values of an attempt that reads a secret are masked");
+    let message = format!("{MASK} is not as expected; {MASKING_NOTE}");
     NativeError::plain(kind, message).with_id(error.id())
 }
 
 /// Why the latest attempt has not ended the wait.
-enum WaitObstacle {
+enum FailedAttempt {
     Seen(Dynamic),
     Compared(Dynamic, String),
     MissingKey(CaughtError),
     Error(CaughtError),
 }
 
-impl WaitObstacle {
-    /// Returns whether to report this obstacle rather than `last`, that of the final attempt, which took `duration`.
+impl FailedAttempt {
+    /// Returns whether to report this attempt rather than the `last` one, which took `duration`.
     fn explains_more_than(&self, last: &Self, duration: Duration, timeout: Duration) -> bool {
         let Self::Error(error) = last else {
             return false;
@@ -179,7 +148,8 @@ impl WaitObstacle {
         let seen = if reason.is_unit() {
             "()".to_owned()
         } else {
-            reason.clone().into_string().unwrap_or_else(|_| masked(&reason))
+            let text = reason.as_immutable_string_ref().map(|text| mask(&text));
+            text.unwrap_or_else(|_| masked(&reason))
         };
 
         match self {
@@ -260,9 +230,8 @@ impl Wait {
             wait: &mut self,
             run,
             sleep: &mut sleep,
-            obstacle: None,
+            failure: None,
             start,
-            earlier_reads: SecretReads::count(run),
             is_over: false,
         };
         let result = run.control.with_timeout(timeout, || {
@@ -272,19 +241,19 @@ impl Wait {
             }
             Ok(result)
         });
-        let obstacle = attempts.obstacle;
+        let failure = attempts.failure;
 
         // A single attempt only sets a timeout, and must not hide the wait inside it.
         if run.control.is_stopped() && self.max_attempts > 1 {
             let wait = InterruptedWait {
                 label: self.label.clone(),
-                reason: obstacle.as_ref().map(WaitObstacle::text),
+                reason: failure.as_ref().map(FailedAttempt::text),
             };
             run.extension::<TestRegistry>().replace_interrupted_wait(Some(wait));
         }
 
         // The timeout may have cut off a write. The error about its outcome stays, and is told what has taken the time.
-        if let Some(conflict) = obstacle.as_ref().filter(|obstacle| obstacle.is_conflict())
+        if let Some(conflict) = failure.as_ref().filter(|failure| failure.is_conflict())
             && let Err(error) = result
         {
             let error = CaughtError::catch(error)?;
@@ -296,7 +265,7 @@ impl Wait {
                 error.into()
             });
         }
-        result?.ok_or_else(|| self.give_up(run, run.control.environment().since(start), obstacle))
+        result?.ok_or_else(|| self.give_up(run, run.control.environment().since(start), failure))
     }
 
     /// Fails with `error` unless it is temporary, or only says that the time is up.
@@ -325,15 +294,15 @@ impl Wait {
     }
 
     /// Returns and logs the pause after the attempt with this number, counted from 1.
-    fn next_pause(&self, run: &Run, number: u32, obstacle: &WaitObstacle) -> Result<Duration> {
+    fn next_pause(&self, run: &Run, number: u32, failure: &FailedAttempt) -> Result<Duration> {
         let control = &run.control;
         let pause = self.backoff.pause(number - 1, control.environment().random());
         let pause = control.operation_remaining().map_or(pause, |left| left.min(pause));
 
         // What was seen may be a secret, and the message of an error may quote one.
-        let outcome = match obstacle {
-            WaitObstacle::Seen(_) | WaitObstacle::Compared(..) => "not yet".to_owned(),
-            WaitObstacle::MissingKey(error) | WaitObstacle::Error(error) => error.kind(),
+        let outcome = match failure {
+            FailedAttempt::Seen(_) | FailedAttempt::Compared(..) => "not yet".to_owned(),
+            FailedAttempt::MissingKey(error) | FailedAttempt::Error(error) => error.kind(),
         };
         let label = &self.label;
         let seconds = pause.as_secs_f64();
@@ -346,15 +315,15 @@ impl Wait {
     ///
     /// A missing key is returned unchanged; see `condition`. Otherwise the kind of the error is that of the script's
     /// deadline if that has passed, then that of the last temporary error, and else that of a timeout.
-    fn give_up(self, run: &Run, elapsed: Duration, obstacle: Option<WaitObstacle>) -> NativeError {
-        let obstacle = obstacle.unwrap_or_else(|| WaitObstacle::Seen("nothing".into()));
-        let reason = obstacle.reason();
-        let seen = obstacle.text();
+    fn give_up(self, run: &Run, elapsed: Duration, failure: Option<FailedAttempt>) -> NativeError {
+        let failure = failure.unwrap_or_else(|| FailedAttempt::Seen("nothing".into()));
+        let reason = failure.reason();
+        let seen = failure.text();
 
-        let (cause, error) = match (run.control.check(), obstacle) {
-            (_, WaitObstacle::MissingKey(error)) => return error.into(),
+        let (cause, error) = match (run.control.check(), failure) {
+            (_, FailedAttempt::MissingKey(error)) => return error.into(),
             (Err(stop @ Stop::ScriptDeadline { .. }), _) => (stop.to_string(), stop.into()),
-            (_, WaitObstacle::Error(error)) => ("timeout".to_owned(), error.to_native()),
+            (_, FailedAttempt::Error(error)) => ("timeout".to_owned(), error.to_native()),
             _ if self.attempts == self.max_attempts => ("no attempts left".to_owned(), Stop::Timeout.into()),
             _ => ("timeout".to_owned(), NativeError::from(Stop::Timeout)),
         };
@@ -375,10 +344,9 @@ pub(crate) struct Attempts<'a> {
     wait: &'a mut Wait,
     run: &'a Run,
     sleep: &'a mut dyn FnMut(Duration) -> Result<(), Stop>,
-    obstacle: Option<WaitObstacle>,
-    /// When the current attempt began, and how often the run had read a secret by then.
+    failure: Option<FailedAttempt>,
+    /// When the current attempt began.
     start: Instant,
-    earlier_reads: usize,
     is_over: bool,
 }
 
@@ -392,40 +360,35 @@ impl Attempts<'_> {
 
         self.wait.attempts += 1;
         self.start = control.environment().now();
-        self.earlier_reads = SecretReads::count(self.run);
         true
     }
 
-    /// Ends an attempt, and returns its result if it is done. Otherwise this records the obstacle, and pauses.
+    /// Ends an attempt, and returns its result if it is done. Otherwise this records why, and pauses.
     ///
-    /// The last attempt may fail merely because the timeout has cut it off. The previous obstacle is then kept, since
+    /// The last attempt may fail merely because the timeout has cut it off. The previous failure is then kept, since
     /// it explains more.
-    pub(crate) fn end<T>(&mut self, mut outcome: Result<WaitAttempt<T>>) -> Result<Option<T>> {
+    pub(crate) fn end<T>(&mut self, outcome: Result<WaitAttempt<T>>) -> Result<Option<T>> {
         let Self { wait, run, .. } = self;
         let was_last = wait.attempts == wait.max_attempts;
-        // A single attempt only sets a timeout, and is no wait.
-        if wait.max_attempts > 1 && SecretReads::count(run) != self.earlier_reads {
-            outcome = outcome.map_err(|error| without_values(error, &wait.kinds));
-        }
 
         let latest = match outcome {
             Ok(WaitAttempt::Done(result)) => return Ok(Some(result)),
-            Ok(WaitAttempt::NotYet(seen)) => WaitObstacle::Seen(seen),
-            Ok(WaitAttempt::Compared(seen, comparisons)) => WaitObstacle::Compared(seen, comparisons),
-            Ok(WaitAttempt::MissingKey(error)) => WaitObstacle::MissingKey(error),
+            Ok(WaitAttempt::NotYet(seen)) => FailedAttempt::Seen(seen),
+            Ok(WaitAttempt::Compared(seen, comparisons)) => FailedAttempt::Compared(seen, comparisons),
+            Ok(WaitAttempt::MissingKey(error)) => FailedAttempt::MissingKey(error),
             Err(error) if was_last => return Err(error),
-            Err(error) => WaitObstacle::Error(wait.tolerate(run, error)?),
+            Err(error) => FailedAttempt::Error(wait.tolerate(run, error)?),
         };
 
         self.is_over = is_over(&run.control) || was_last;
         if self.is_over
-            && let Some(previous) = &self.obstacle
+            && let Some(previous) = &self.failure
             && previous.explains_more_than(&latest, run.control.environment().since(self.start), wait.timeout)
         {
             return Ok(None);
         }
 
-        let latest = self.obstacle.insert(latest);
+        let latest = self.failure.insert(latest);
         run.control.services().note_seen(|| latest.text());
         if !self.is_over
             && let Err(stop) = (self.sleep)(wait.next_pause(run, wait.attempts, latest)?)

@@ -121,7 +121,8 @@ pub mod natives {
     fn poll(ctx: &Call, run: &Run, check: Dynamic, options: CallOptions) -> Result<()> {
         let check = expect_function(&check)?;
         wait_with(ctx, run, "the condition", &options)?.until(run, || {
-            condition(ctx, run, &check, || {
+            let is_secret = false;
+            condition(ctx, run, is_secret, || {
                 let seen: Dynamic = check.call_within_context(ctx, ())?;
                 if seen.as_bool() == Ok(true) {
                     return Ok(WaitAttempt::Done(()));

@@ -3,13 +3,13 @@
 //! A claim that does not hold yields a `FailedClaim`. An `Err` means that it could not be checked, for example because
 //! an argument has the wrong type.
 
-use agencysh_logging::secrets::MASK;
+use agencysh_logging::secrets::mask;
 use agencysh_runtime::argument::as_float;
 use agencysh_runtime::difference::{LONG_VALUE_CHARS, brief, without_middle};
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::handle::HandleType;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::{CONVERSION, Operands, SecretReads, differ_only_in_form};
+use agencysh_runtime::rewrite::{CONVERSION, Operands, differ_only_in_form};
 use agencysh_runtime::{nearest, to_plain};
 
 use super::{FailedClaim, is_called_by_user};
@@ -180,20 +180,12 @@ pub(super) fn throws(
         Some(kind) => error.map.get("kind").cloned().unwrap_or_default().to_string() == kind,
         None => !error.is_mistake || !is_called_by_user(ctx, run),
     };
-    let earlier_reads = SecretReads::count(run);
-    let outcome = attempt(ctx, &function)?;
-    let is_secret = SecretReads::count(run) != earlier_reads;
-    match outcome {
+    match attempt(ctx, &function)? {
         Err(error) if is_expected(&error) => {
             // A recorded failure is withdrawn only if the caller has named its kind.
             let expected_id = if kind.is_some() { error.id } else { None };
             run.extension::<Failures>().withdraw(expected_id);
             Ok(Ok(error.into_value()))
-        }
-        Ok(value) if is_secret && !value.is_unit() => Ok(Err(unexpected_outcome(Ok(MASK.into()), kind))),
-        Err(mut error) if is_secret => {
-            error.map.insert("message".into(), MASK.into());
-            Ok(Err(unexpected_outcome(Err(error), kind)))
         }
         unexpected => Ok(Err(unexpected_outcome(unexpected, kind))),
     }
@@ -210,6 +202,7 @@ fn unexpected_outcome(outcome: Result<Dynamic, ActionError>, kind: Option<&str>)
         )),
         Err(error) => {
             let [thrown, message] = ["kind", "message"].map(|key| error.map.get(key).cloned().unwrap_or_default());
+            let message = mask(&message.to_string());
             let text = match kind {
                 Some(_) => format!("{thrown} was thrown{instead}: {message}"),
                 None => format!(

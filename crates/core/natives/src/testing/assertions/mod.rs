@@ -11,12 +11,13 @@ pub(crate) mod functions;
 
 use std::any::TypeId;
 
-use agencysh_logging::secrets::MASK;
 use agencysh_runtime::dispatch::add_function;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::is_assertion_secret;
 use agencysh_runtime::source::Sources;
 use rhai::{FuncRegistration, Module};
+
+use crate::errors::comparison::{MASKING_NOTE, masked_operands};
 
 /// An optional message that precedes the description of the failure.
 type Message = Option<ImmutableString>;
@@ -41,6 +42,21 @@ impl FailedClaim {
         self
     }
 
+    /// Replaces a failure that has strings, since both its text and its context hold them.
+    fn without_strings(self) -> Self {
+        let value_of = |wanted: fn(&str) -> bool| self.values.iter().find(|(key, _)| wanted(key));
+        let missing = Dynamic::UNIT;
+        let actual = value_of(|key| key == "actual").map_or(&missing, |(_, value)| value);
+        let text = match value_of(|key| key != "actual") {
+            Some((key, other)) => masked_operands([actual, other]).map(|[actual, other]| match *key {
+                "expected" => format!("{actual} is not the expected {other}"),
+                _ => format!("{actual} is not as expected for the {key} {other}"),
+            }),
+            None => masked_operands([actual]).map(|[actual]| format!("{actual} is not as expected")),
+        };
+        text.map_or(self, |text| Self::new(format!("{text}; {MASKING_NOTE}")))
+    }
+
     fn into_error(self, assertion: &str, message: Option<&str>) -> NativeError {
         let text = match message {
             None | Some("") => self.text,
@@ -55,20 +71,10 @@ impl FailedClaim {
 }
 
 /// Finishes the assertion that `ctx` is calling, and throws its failure if there is one.
-///
-/// If an argument has a secret name, the whole failure is replaced, since both its text and its context hold the
-/// values. The replacement reveals only whether the actual value is missing.
 fn conclude(ctx: &Call, message: Message, failure: Option<FailedClaim>) -> Result<()> {
     let Some(mut failure) = failure else { return Ok(()) };
     if is_assertion_secret(&*Run::of(ctx)?) {
-        let is_unit = failure
-            .values
-            .iter()
-            .any(|(key, value)| *key == "actual" && value.is_unit());
-        let actual = if is_unit { "()" } else { MASK };
-        failure = FailedClaim::new(format!(
-            "{actual} is not as expected; values under a secret name are masked"
-        ));
+        failure = failure.without_strings();
     }
     Err(failure.into_error(ctx.fn_name(), message.as_deref()))
 }
