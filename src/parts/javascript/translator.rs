@@ -119,6 +119,7 @@ fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Resul
         source_lines: translation.source_lines,
         form: text.form.clone(),
         functions: translation.functions,
+        bound_globals: translation.bound_globals,
         findings: Vec::new(),
     };
     for Finding {

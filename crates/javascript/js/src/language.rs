@@ -14,10 +14,10 @@ use agencysh_runtime::script::resolver::Resolver;
 use agencysh_syntax::file_kind::{FileKind, FrameworkUse};
 use rhai::Engine;
 
-use crate::builtins::environment;
+use crate::builtins::{self, environment};
 use crate::loader::lookup::script_path;
 use crate::loader::translation::Form;
-use crate::loader::{self, PortHeader, frameworks, kind, replacements};
+use crate::loader::{self, PortHeader, bound_globals, frameworks, kind, replacements};
 use crate::objects::handles::Wrappers;
 use crate::output::inspection::Inspector;
 use crate::values::convert::from_present_data;
@@ -36,6 +36,11 @@ impl Language for JavaScript {
 
     fn kind_of(&self, file: &Path, text: &str) -> Result<FileKind> {
         kind::kind_of(file, text)
+    }
+
+    fn is_assertion(&self, name: &str) -> bool {
+        // The first two are chai's. The prefix spares most names the search.
+        matches!(name, "assert" | "expect") || (name.starts_with("assert") && builtins::is_any_assertion(name))
     }
 
     fn replace_nesting(&self, levels: usize) -> usize {
@@ -131,6 +136,7 @@ impl Language for JavaScript {
     }
 
     fn check_imports(&self, call: &Call, file: &File) -> EngineResult<()> {
+        bound_globals::check_file(call, file)?;
         replacements::check_imports(call, file)
     }
 }

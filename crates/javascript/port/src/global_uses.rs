@@ -1,88 +1,78 @@
-//! Finds the global names that a file uses, and those of the code that it runs.
-
-use std::path::PathBuf;
+//! How a file uses the global object, and which of its variables it assigns.
 
 use agencysh_js::loader::globals;
-use agencysh_js::loader::kind::kind_of;
-use agencysh_js::loader::lookup::{Importer, Lookup};
-use agencysh_runtime::script::paths::{has_extension, is_file_path};
-use agencysh_syntax::file_kind::FileKind;
 use foldhash::HashSet;
 
-use crate::requires::{self, RequireCall, RequireTarget};
+use crate::operator::BinaryOp;
+use crate::paths::Path;
 use crate::scopes::{FILE, Scopes};
-use crate::source::JsSource;
+use crate::syntax::{Expr, ExprKind, Pattern};
+use crate::walk::{self, Visitor};
 
-/// The names through which a script changes data. Code that cannot be read in advance is assumed to use them.
-const ASSUMED_NAMES: [&str; 3] = ["arango", "db", "fs"];
+impl Scopes<'_> {
+    /// The global variables that this file may give another value, by their name or as `global.NAME`.
+    pub(crate) fn changed_globals(&self) -> Vec<String> {
+        let mut repetitions = Repetitions {
+            scopes: self,
+            targets: HashSet::default(),
+        };
+        walk::all(self.statements, &mut repetitions);
+        let is_change = |at: usize| !repetitions.targets.contains(&at);
 
-/// Returns the global names that may be used by the code that a file requires, loads or evaluates, at any depth,
-/// or through the global object.
-pub(crate) fn of_other_code(scopes: &Scopes<'_>, requests: &[RequireCall<'_>], lookup: &Lookup<'_>) -> HashSet<String> {
-    let mut names = HashSet::default();
-    let mut pending = Vec::new();
-    add_other_code(scopes, requests, &mut names, &mut pending);
-
-    let mut seen = HashSet::default();
-    while let Some(file) = pending.pop() {
-        if !seen.insert(file.clone()) {
-            continue;
-        }
-        // A file that cannot be read or parsed does not run either.
-        let Ok(text) = lookup.files.read(&file) else { continue };
-        if has_extension(&file, "rhai") {
-            // It may be a port, whose global names only its source shows.
-            let source = file.with_extension("js");
-            match lookup.files.read(&source) {
-                Ok(text) if !matches!(kind_of(&source, &text), Ok(FileKind::Forwarder(_))) => pending.push(source),
-                _ => names.extend(ASSUMED_NAMES.map(str::to_owned)),
+        let mut names = Vec::new();
+        for (name, uses) in &self.globals {
+            // Reading comes first in `name += 1`, so only a predefined name gets its first value there.
+            let is_written = |expr: &Expr| self.is_written(expr) && Path::is_predefined(name);
+            if uses
+                .iter()
+                .any(|usage| usage.expr.is_none_or(is_written) && is_change(usage.at))
+            {
+                names.push(name.clone());
             }
-        } else if let Ok(source) = JsSource::parse(&text) {
-            let scopes = Scopes::of(&source.program.body);
-            names.extend(scopes.globals.keys().cloned());
-
-            let lookup = Lookup {
-                folder: file.parent().unwrap_or(lookup.folder),
-                target_folder: None,
-                importer: Importer {
-                    is_module: true,
-                    ..lookup.importer
-                },
-                ..*lookup
-            };
-            add_other_code(&scopes, &requires::requests(&lookup, &scopes), &mut names, &mut pending);
         }
+        for target in self
+            .written_members
+            .iter()
+            .filter(|target| is_change(target.span.start))
+        {
+            if let Some((object, name)) = target.member()
+                && self.path(object) == Some(Path::Global)
+            {
+                names.push(name.to_owned());
+            }
+        }
+        names
     }
-    names
+
+    /// Returns whether a predefined name gets the value that it has, as in `db = require('internal').db` or
+    /// `global.console = global.console || …`.
+    pub(crate) fn repeats_value(&self, target: &Pattern, value: &Expr) -> bool {
+        let current = match target {
+            Pattern::Name(name) if self.variable_of(target).is_none() => self.global_path(&name.text),
+            Pattern::Target(target) => self.path(target).filter(|path| !path.is_missing()),
+            _ => None,
+        };
+        let value = match (&value.kind, &current) {
+            (ExprKind::Binary(BinaryOp::Or, first, _), Some(Path::Module(_) | Path::Builtin(_))) => first,
+            _ => value,
+        };
+        current.is_some() && self.path(value) == current
+    }
 }
 
-/// Adds the files that a file runs and the members of the global object that it uses. If either is not known in
-/// advance, it adds [`ASSUMED_NAMES`].
-fn add_other_code(
-    scopes: &Scopes<'_>,
-    requests: &[RequireCall<'_>],
-    names: &mut HashSet<String>,
-    files: &mut Vec<PathBuf>,
-) {
-    let global_object = GlobalObjectUses::of(scopes);
-    names.extend(global_object.members);
+/// Collects the offsets of the targets for which [`Scopes::repeats_value`] is true.
+struct Repetitions<'s> {
+    scopes: &'s Scopes<'s>,
+    targets: HashSet<usize>,
+}
 
-    // `load` may be passed on as a value, and the `var` of a loaded file is the global one.
-    let mut runs_unknown_code = runs_dynamic_code(scopes) || scopes.member_names.contains("load");
-    for request in requests {
-        match &request.target {
-            RequireTarget::File { file, .. } | RequireTarget::Script { file, .. } => files.push(file.clone()),
-            RequireTarget::AtRunTime(candidates) => {
-                files.extend_from_slice(candidates);
-                runs_unknown_code |= request.lookup.is_none();
-            }
-            // The script may yet write the file.
-            RequireTarget::Missing(name) => runs_unknown_code |= request.is_load || is_file_path(name),
-            RequireTarget::Library(_) => {}
+impl Visitor for Repetitions<'_> {
+    fn expr(&mut self, expr: &Expr) {
+        if let ExprKind::Assign { target, value } = &expr.kind
+            && self.scopes.repeats_value(target, value)
+        {
+            self.targets.insert(expr.span.start);
         }
-    }
-    if runs_unknown_code || global_object.uses_any_member {
-        names.extend(ASSUMED_NAMES.map(str::to_owned));
     }
 }
 

@@ -54,7 +54,7 @@ use agencysh_js::loader::lookup::{Lookup, SourceFiles};
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use agencysh_runtime::script::paths::Search;
 pub use emit::Audience;
-pub use entry::{global_entry, is_simple_statement, is_valid, split_entries, with_printed_value};
+pub use entry::{global_entry, is_simple_statement, is_valid, is_valid_script, split_entries, with_printed_value};
 pub use joined_entries::join_entries;
 pub use parser::has_open_end;
 use serde::{Deserialize, Serialize};
@@ -126,6 +126,8 @@ pub struct Translation {
     pub functions: Vec<Arc<FunctionOrigin>>,
     /// The names that neither the file, JavaScript nor arangosh declares. Each use of one is among the findings.
     pub undeclared_names: Vec<String>,
+    /// The global names that the script does not look up, since it uses their initial values directly.
+    pub bound_globals: Vec<String>,
 }
 
 /// A construct that could not be translated.

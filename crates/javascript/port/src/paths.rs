@@ -55,13 +55,13 @@ impl Path {
         }
     }
 
-    /// A global name of JavaScript or arangosh that scripts cannot replace.
-    pub(crate) fn constant(name: &str) -> Option<Self> {
+    /// The initial value of a built-in name such as `db` or `Math`.
+    pub(crate) fn of_built_in(name: &str) -> Option<Self> {
         match name {
             _ if globals::OWN_NAMES.contains(&name) => Some(Self::Global),
             "require" => Some(Self::Require),
             "ARGUMENTS" => Self::library_module("internal")?.member(name),
-            _ => Self::of_shell(globals::constant(name)?),
+            _ => Self::of_shell(globals::initial_value(name)?),
         }
     }
 
@@ -72,8 +72,8 @@ impl Path {
 
     /// The value that a global name has before any script assigns to it, if that is known at translation time.
     pub(crate) fn global(name: &str) -> Option<Self> {
-        if let Some(constant) = Self::constant(name) {
-            return Some(constant);
+        if let Some(initial) = Self::of_built_in(name) {
+            return Some(initial);
         }
 
         let module = Module::library(globals::MODULE)?;
@@ -207,14 +207,42 @@ impl Scopes<'_> {
                 None => self.global_path(name),
             },
             ExprKind::Call { callee, args, .. } if self.path_within(callee, aliases_left) == Some(Path::Require) => {
-                match (self.requires.get(&expr.span), args.as_slice()) {
+                let module = match (self.requires.get(&expr.span), args.as_slice()) {
                     (Some(Required::Module(module)), _) => Some(Path::Module(module.clone())),
                     (Some(Required::Missing(name)), _) => Some(Path::Missing(Missing::Module(name.clone()))),
                     (None, [arg]) if let ExprKind::Str(name) = &arg.kind => Path::of_shell(ShellModule::named(name)?),
                     _ => None,
-                }
+                };
+                module.filter(|module| !self.looks_like_global(module))
             }
             _ => None,
+        }
+    }
+
+    /// Returns whether the short form of a path would be taken for the use of a replaced global name. In a ported file,
+    /// `db::_drop` does not show whether it came from `db` or from `require("internal").db`.
+    fn looks_like_global(&self, path: &Path) -> bool {
+        self.is_kept && self.replaced_globals.contains(path)
+    }
+
+    /// Returns the shell's name that an expression looks up, if the file expects its initial value there.
+    pub(crate) fn shell_name<'e>(&self, expr: &'e Expr) -> Option<&'e str> {
+        let name = expr
+            .name()
+            .filter(|name| self.looks_up_shell && globals::is_of_shell(name))?;
+        let is_initial = match self.binding_of(expr) {
+            Some(id) => self.shell_variables.contains(&id),
+            None => !self.known_globals.contains(name),
+        };
+        if is_initial { Some(name) } else { None }
+    }
+
+    /// Like [`Self::path`], but assumes that no other code replaces the shell's names. It only serves for reports.
+    pub(crate) fn expected_path(&self, expr: &Expr) -> Option<Path> {
+        match (self.shell_name(expr), expr.member()) {
+            (Some(name), _) => Path::of_built_in(name),
+            (_, Some((object, name))) => self.member_path(&self.expected_path(object)?, name),
+            _ => self.path(expr),
         }
     }
 
@@ -225,7 +253,7 @@ impl Scopes<'_> {
         }
         let member = object.member(name)?;
         let is_assigned = self.assigned_members.contains(&member) || self.assigned_members.contains(object);
-        if is_assigned && matches!(member, Path::Member(..)) {
+        if (is_assigned && matches!(member, Path::Member(..))) || self.looks_like_global(&member) {
             return None;
         }
         Some(member)
@@ -236,8 +264,12 @@ impl Scopes<'_> {
         let is_assigned = self.known_globals.contains(name);
         if self.is_spec && specs::GLOBALS.contains(&name) && !is_assigned {
             Path::library_module("arangosh/mocha")?.member(name)
-        } else if self.binds_late || is_assigned {
-            Path::constant(name)
+        } else if globals::PERMANENT_NAMES.contains(&name) {
+            Path::of_built_in(name)
+        } else if is_assigned || (self.looks_up_shell && globals::is_of_shell(name)) {
+            None
+        } else if self.binds_late {
+            Path::of_built_in(name)
         } else {
             Path::global(name)
         }
@@ -271,16 +303,6 @@ impl Scopes<'_> {
             .filter(move |expr| self.member_of(expr).is_none() && self.call_of(expr).is_none() && !is_indexed(expr))
             .filter_map(|expr| self.path(expr))
             .filter(|path| matches!(path, Path::Module(module) if is_replaceable(module)))
-    }
-
-    /// The global variables that this file assigns to, by their name or as `global.NAME`.
-    pub(crate) fn own_assigned_globals(&self) -> Vec<String> {
-        let written = self.written_members.iter().filter_map(|target| target.member());
-        let members = written.filter(|(object, _)| self.path(object) == Some(Path::Global));
-        members
-            .map(|(_, name)| name.to_owned())
-            .chain(self.assigned_globals())
-            .collect()
     }
 
     /// The path from which a constant has its value, even if the constant is no alias.

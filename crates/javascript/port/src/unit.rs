@@ -4,7 +4,6 @@
 //! of the same run may see or change. `translate` runs these steps and the emitter for a script that is about to run;
 //! `project` does so for the files that are ported.
 
-use std::cell::LazyCell;
 use std::path::Path as FilePath;
 
 use agencysh_js::loader::lookup::Lookup;
@@ -15,7 +14,7 @@ use foldhash::HashSet;
 use crate::cache::CacheEntry;
 use crate::emit::{self, Audience};
 use crate::exports::{self, Cycle, Exports};
-use crate::global_uses::{self, GlobalObjectUses, runs_dynamic_code};
+use crate::global_uses::{GlobalObjectUses, runs_dynamic_code};
 use crate::paths::Path;
 use crate::plan::is_literal_constant;
 use crate::requires::{self, RequireCall, RequireTarget, Required};
@@ -46,6 +45,7 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>, audience: Audience)
     let unit = Unit::new(source, form, FilePath::new(text.name), Cycle::Unknown)?;
 
     let mut scopes = unit.scopes();
+    scopes.is_kept = audience == Audience::Reader;
     if let Some(session) = text.session {
         scopes.join_session(session);
         scopes.known_globals.extend(session.globals.iter().cloned());
@@ -82,16 +82,11 @@ pub(crate) struct Assignments {
     pub(crate) globals: HashSet<String>,
 }
 
-/// Returns whether a variable may get a value that other code could use in place of a predefined `constant`. A string,
-/// as in `const db = "_system"`, is none.
-fn may_replace(scopes: &Scopes<'_>, id: BindingId, constant: &Path) -> bool {
-    // The last source of an inherited variable stands for the predefined value.
-    let sources = scopes.bindings[id].sources.iter().rev();
-    let mut own_sources = sources.skip(usize::from(scopes.inherited.contains(&id)));
-    own_sources.any(|source| match source {
-        ValueSource::Value(value) => !value.is_literal() && scopes.path(value).as_ref() != Some(constant),
-        ValueSource::Uninitialized | ValueSource::Key => false,
-        _ => true,
+/// Returns whether a variable only repeats the built-in name that it has, as `var db = require("internal").db` does.
+fn repeats_built_in(scopes: &Scopes<'_>, id: BindingId) -> bool {
+    let name = &scopes.bindings[id].name;
+    scopes.alias(id).is_some_and(|alias| {
+        (name == "_" && alias.builtin() == Some("underscore")) || Path::of_built_in(name) == Some(alias)
     })
 }
 
@@ -179,7 +174,7 @@ impl Unit {
         ported: Option<&Assignments>,
     ) {
         let mut members = scopes.own_assigned_members();
-        let mut globals = scopes.own_assigned_globals();
+        let mut globals = scopes.changed_globals();
         if let Some(others) = ported {
             members.extend(others.members.iter().cloned());
             globals.extend(others.globals.iter().cloned());
@@ -189,6 +184,7 @@ impl Unit {
         scopes.has_installation = lookup.has_installation();
         scopes.has_startup_directory = lookup.search.has_startup_directory;
         scopes.is_ported = ported.is_some();
+        scopes.is_kept |= scopes.is_ported;
 
         // A function such as `load` may be called through any variable or object.
         let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));
@@ -200,10 +196,33 @@ impl Unit {
         let mut loads = requests.iter().filter(|request| request.is_load);
         let loads_unknown_file = loads.any(|request| matches!(request.target, RequireTarget::AtRunTime(_)));
         scopes.binds_late = ported.is_none() || runs_dynamic_code || loads_unknown_file;
+
+        let global_uses = GlobalObjectUses::of(scopes);
+        scopes.looks_up_shell = !scopes.is_kept && (scopes.may_run_unseen_code || global_uses.uses_any_member);
+        let assigned = scopes.known_globals.iter();
+        scopes.replaced_globals = assigned.filter_map(|name| Path::of_built_in(name)).collect();
+
         if scopes.session.is_none() {
             self.inherit_variables(scopes);
-            self.share_variables(scopes, lookup, requests);
+            self.share_variables(scopes, &global_uses);
         }
+    }
+
+    /// Returns the global names whose initial values the translation uses without a look at the global object.
+    pub(crate) fn bound_globals(&self, scopes: &Scopes<'_>) -> Vec<String> {
+        let mut names = GlobalObjectUses::of(scopes).members;
+        names.extend(scopes.globals.keys().cloned());
+        for (id, binding) in scopes.bindings.iter().enumerate() {
+            let is_global_var =
+                binding.kind == BindingKind::Var && self.is_global() && self.source.is_outermost(scopes, id);
+            if is_global_var && repeats_built_in(scopes, id) {
+                names.insert(binding.name.clone());
+            }
+        }
+
+        let mut bound = Vec::from_iter(names.into_iter().filter(|name| scopes.global_path(name).is_some()));
+        bound.sort();
+        bound
     }
 
     /// Finds the variables that begin with the value of a predefined global, as in `var ARGUMENTS = ARGUMENTS || []`.
@@ -228,23 +247,25 @@ impl Unit {
 
     /// Moves variables to the object in which other code finds them. A global variable stays an ordinary one, which is
     /// faster and reads better, unless other code may run or the file uses the global object.
-    fn share_variables(&self, scopes: &mut Scopes<'_>, lookup: &Lookup<'_>, requests: &[RequireCall<'_>]) {
-        let global_uses = GlobalObjectUses::of(scopes);
-        // This reads all the modules, and is rarely needed.
-        let other_names = LazyCell::new(|| global_uses::of_other_code(scopes, requests, lookup));
-        let is_used_elsewhere = |name: &str| other_names.contains(name);
+    fn share_variables(&self, scopes: &mut Scopes<'_>, global_uses: &GlobalObjectUses) {
         let outermost = (0..scopes.bindings.len()).filter(|id| self.source.is_outermost(scopes, *id));
-        let shared = outermost.filter(|id| self.is_shared(scopes, *id, &global_uses, is_used_elsewhere));
+        let shared = Vec::from_iter(outermost.filter(|id| self.is_shared(scopes, *id, global_uses)));
+        let repeated = shared.iter().copied().filter(|id| repeats_built_in(scopes, *id));
+        scopes.shell_variables = repeated.collect();
 
         // A name for one of arangosh's modules stays an alias, so that its members are still checked. So does a
         // constant for an import, since no other code can change it. For the same reason, a ported script keeps a
         // constant for a literal.
-        (scopes.shared_aliases, scopes.shared) = shared.partition(|id| match scopes.alias(*id) {
-            Some(Path::Module(module)) => {
-                module.interface.is_library || scopes.bindings[*id].kind == BindingKind::Const
+        (scopes.shared_aliases, scopes.shared) = shared.into_iter().partition(|id| {
+            let binding = &scopes.bindings[*id];
+            let is_const = binding.kind == BindingKind::Const;
+            match scopes.alias(*id) {
+                // Other code may put a mock into `db`.
+                Some(_) if !is_const && Path::of_built_in(&binding.name).is_some() => false,
+                Some(Path::Module(module)) => module.interface.is_library || is_const,
+                None if scopes.is_ported && self.form == Form::Main => is_literal_constant(scopes, *id),
+                alias => matches!(alias, Some(Path::Builtin(_))),
             }
-            None if scopes.is_ported && self.form == Form::Main => is_literal_constant(scopes, *id),
-            alias => matches!(alias, Some(Path::Builtin(_))),
         });
         // Other code may assign anything to them, so nothing may be inferred from this file's assignments.
         for id in &scopes.shared {
@@ -253,13 +274,7 @@ impl Unit {
     }
 
     /// Returns whether other code may reach the outermost variable `id` by its name.
-    fn is_shared(
-        &self,
-        scopes: &Scopes<'_>,
-        id: BindingId,
-        global_uses: &GlobalObjectUses,
-        is_used_elsewhere: impl Fn(&str) -> bool,
-    ) -> bool {
+    fn is_shared(&self, scopes: &Scopes<'_>, id: BindingId, global_uses: &GlobalObjectUses) -> bool {
         let binding = &scopes.bindings[id];
         // Only `var` and `function` create properties of the global object.
         let is_property = matches!(binding.kind, BindingKind::Var | BindingKind::Function);
@@ -273,14 +288,8 @@ impl Unit {
             return false;
         }
 
-        // Other code would go on with the predefined value of a name such as `db`. So another value has to be stored
-        // in the global object, which refuses it.
-        if let Some(constant) = Path::constant(&binding.name) {
-            let is_main = matches!(self.form, Form::Main | Form::Entry);
-            let is_repeated = scopes.alias(id).as_ref() == Some(&constant);
-            if is_repeated || (is_main && !(may_replace(scopes, id, &constant) && is_used_elsewhere(&binding.name))) {
-                return false;
-            }
+        if repeats_built_in(scopes, id) && scopes.global_path(&binding.name).is_some() {
+            return false;
         }
         if self.form == Form::GlobalEval {
             // The `let` and `const` of an `eval` end with it.

@@ -281,45 +281,139 @@ fn only_a_script_finds_a_relative_path_in_the_working_directory() {
 }
 
 #[test]
-fn a_script_must_not_replace_a_predefined_name_that_its_other_code_uses() {
-    let folder = Folder::new();
-    folder.file("outer.js", "exports.run = () => require('./lib/inner').run();");
-    folder.file("lib/inner.js", "exports.run = () => typeof db._drop;\nexports.db = db;");
-    folder.file("plain.js", "exports.n = 1;");
-    folder.file("part.js", "db._drop('orders');");
-    let outcomes = |main: &str| {
-        folder.file("main.js", main);
-        let original = agencysh_in(&folder, &["run", "main.js"]);
-        agencysh_in(&folder, &["port", "."]);
-        [original, agencysh_in(&folder, &["run", "main.rhai"])]
-    };
+fn every_file_sees_a_replaced_name_of_the_shell() {
+    const MOCK: &str = "{ _name: () => 'mock' }";
 
-    for main in [
-        "var db = { _drop() {} };\nprint(require('./outer').run());",
-        "const mock = () => ({ _drop() {} }), db = mock();\nrequire('internal').load('./part.js');",
-        "let db;\ndb = { _drop() {} };\nprint(require(['.', 'outer'].join('/')).run());",
-        // By now, the modules have been ported.
-        "const db = { _drop() {} };\nprint(require('./outer').run());",
-        "var db = { _drop() {} };\nglobalThis.db._drop('orders');",
-        "var db = { _drop() {} };\nconst all = globalThis;\nall.db._drop('orders');",
-        "var db = { _drop() {} };\n['./part.js'].forEach(require('internal').load);",
+    for (main, expected) in [
+        ("var db = MOCK;\nprint(require('./outer').run());", "mock"),
+        (
+            "const make = () => (MOCK), db = make();\nrequire('internal').load('./part.js');",
+            "mock",
+        ),
+        ("let db;\ndb = MOCK;\nprint(require('./outer').run());", "mock"),
+        ("var db = MOCK;\nprint(globalThis.db._name());", "mock"),
+        (
+            "var db = MOCK;\nconst all = globalThis;\nprint(all.db._name());",
+            "mock",
+        ),
+        (
+            "var db = MOCK;\n['./part.js'].forEach(require('internal').load);",
+            "mock",
+        ),
+        (
+            "globalThis.db = MOCK;\nprint(require('./outer').run(), db._name());",
+            "mock mock",
+        ),
+        (
+            "var db = require('internal').db;\nrequire('./mocks');\nprint(db._name());",
+            "mock",
+        ),
+        (
+            "const real = db;\nrequire('./mocks');\nprint(db._name(), real._name());",
+            "mock _system",
+        ),
+        (
+            "require('./mocks');\ndb = require('internal').db;\nprint(require('./outer').run());",
+            "_system",
+        ),
+        ("var db = 'shop';\nprint(db, require('./own').run());", "shop _system"),
+        (
+            "require('internal').load('./helpers.js');\nprint(fail('x'), aql.length, fs.readDecrypt);",
+            "x! 8 1",
+        ),
+        (
+            "const say = print;\nprint = text => say(`<${text}>`);\nrequire('./part');",
+            "<_system>",
+        ),
+        (
+            "var _ = { forEach: (list, f) => f(list) };\n_.forEach(7, x => { print(x); });",
+            "7",
+        ),
+        ("delete globalThis.db;\nprint(typeof db);", "undefined"),
+        (
+            "function parseInt() { return 5; }\nprint(parseInt('7'), require('./own').run());",
+            "5 _system",
+        ),
     ] {
-        for outcome in outcomes(main) {
-            assert!(outcome.stderr.contains("a new value for"), "{main}\n{}", outcome.stderr);
+        let folder = folder_with(&[
+            ("main.js", &main.replace("MOCK", MOCK)),
+            ("outer.js", "exports.run = () => require('./lib/inner').run();"),
+            ("lib/inner.js", "exports.run = () => db._name();"),
+            (
+                "own.js",
+                "const { db } = require('internal');\nexports.run = () => db._name();",
+            ),
+            ("part.js", "print(db._name());"),
+            ("mocks.js", &format!("db = {MOCK};")),
+            (
+                "helpers.js",
+                "function fail(text) { return text + '!'; }\nvar aql = 'RETURN 1', fs = { readDecrypt: 1 };",
+            ),
+        ]);
+        let run = |file| agencysh_in(&folder, &["--simulated=1,1,1", "run", file]);
+        let original = run("main.js");
+        agencysh_in(&folder, &["port", "."]);
+        for outcome in [original, run("main.rhai")] {
+            assert_eq!(outcome.stdout.trim(), expected, "{main}\n{}", outcome.stderr);
         }
     }
+}
 
-    for main in [
-        "var db = { _drop: () => 'function' };\nrequire('./plain');\nprint(db._drop());",
-        "function name() { return db; }\nvar db = 'shop';\nname();\nprint(require('./outer').run());",
-        "for (var db of ['a', 'b']) { db += '!'; }\nprint(require('./outer').run());",
-        "let db = null;\ndb = require('./lib/inner').db;\nprint(typeof db._drop);",
-        "function fail() { return require('./outer').run(); }\nprint(fail());",
-        "const { db } = require('./lib/inner');\nprint(typeof db._drop);",
-        "let db;\ndb = require('internal').db;\nprint(require('./outer').run());",
+#[test]
+fn a_file_that_would_miss_a_replaced_name_aborts_the_run() {
+    // The name, a use of it, and whether it is bound only in a port.
+    for (name, code, needs_port) in [
+        ("db", "db._drop('orders')", true),
+        ("fs", "[fs].length", true),
+        ("print", "print('plain')", true),
+        ("fail", "fail()", true),
+        ("_", "_.uniq([])", true),
+        ("console", "[console].length", true),
+        ("parseInt", "parseInt('1')", false),
+        ("Map", "new Map()", false),
     ] {
-        for outcome in outcomes(main) {
-            assert_eq!(outcome.stdout, "function\n", "{main}\n{}", outcome.stderr);
+        let folder = folder_with(&[("tool.js", &format!("exports.run = () => {code};"))]);
+        let mut tools = vec!["./tool.rhai"];
+        tools.extend(Some("./tool.js").filter(|_| !needs_port));
+        agencysh_in(&folder, &["port", "tool.js"]);
+
+        for tool in tools {
+            let [load, replace] = [format!("require('{tool}');"), format!("globalThis.{name} = {{}};")];
+            for main in [format!("{load} {replace}"), format!("{replace} {load}")] {
+                folder.file("main.js", &format!("try {{ {main} }} catch (error) {{}}"));
+                let result = agencysh_in(&folder, &["--endpoint", "none", "main.js"]);
+                assert_contains(&result.stderr, &format!("the global variable '{name}' is replaced"));
+            }
         }
+    }
+}
+
+#[test]
+fn what_a_name_of_the_shell_lacks_aborts_the_run_beside_other_code() {
+    for code in ["fs.readDecrypt", "_.template", "db._getLicense(1)", "console.log = 1"] {
+        let main = format!("require('./module');\ntry {{ print({code}); }} catch (e) {{ }}");
+        let folder = folder_with(&[("main.js", &main), ("module.js", "")]);
+        for command in ["run", "check"] {
+            let result = agencysh_in(&folder, &[command, "main.js"]);
+            assert_contains(&format!("{}{}", result.stdout, result.stderr), "has no translation");
+        }
+    }
+}
+
+#[test]
+fn half_of_a_surrogate_pair_aborts_the_run() {
+    for code in [
+        "'😀'[0]",
+        "'😀'.charAt(1)",
+        "'a😀'.slice(0, 2)",
+        "'😀b'.substring(1)",
+        "'😀'.split('')",
+        "''.padEnd(1, '😀')",
+        "Object.values('😀')",
+        "String.fromCharCode(0xd83d)",
+    ] {
+        let folder = folder_with(&[("main.js", &format!("try {{ print({code}); }} catch (e) {{ }}"))]);
+        let result = agencysh_in(&folder, &["--endpoint", "none", "main.js"]);
+        assert_contains(&result.stderr, "half of a surrogate pair has no translation");
     }
 }

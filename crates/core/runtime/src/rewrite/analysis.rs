@@ -27,6 +27,10 @@ pub struct Names {
     pub qualified: HashSet<(ImmutableString, ImmutableString)>,
     /// The functions that it calls without a module, apart from one overload that calls another.
     pub called: HashSet<ImmutableString>,
+    /// The literal paths that it passes to `js::require`.
+    pub required: HashSet<ImmutableString>,
+    /// The literal names that it passes to `js::builtin` and `js::instance_of`.
+    pub built_ins: HashSet<ImmutableString>,
     /// For each function that has a parameter with a default, the number of parameters before that one.
     pub(crate) required_parameters: HashMap<ImmutableString, usize>,
 }
@@ -160,6 +164,7 @@ impl Analysis {
             }
             Part::Expression(Expr::FnCall(call, _)) => {
                 self.add_path(&call.namespace, member_of(call));
+                self.add_literal_name(call);
                 let (own_name, own_arity) = function;
                 let is_overload = call.name == *own_name && call.args.len() != *own_arity;
                 if !call.is_qualified() && !is_overload {
@@ -188,6 +193,17 @@ impl Analysis {
                 }
             }
             _ => {}
+        }
+    }
+
+    fn add_literal_name(&mut self, call: &FnCallExpr) {
+        let names = match call.name.as_str() {
+            "require" => &mut self.names.required,
+            "builtin" | "instance_of" => &mut self.names.built_ins,
+            _ => return,
+        };
+        if let Some(Expr::StringConstant(name, _)) = call.args.last() {
+            names.insert(name.clone());
         }
     }
 

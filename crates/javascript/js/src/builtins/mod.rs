@@ -66,6 +66,42 @@ pub fn builtin(path: &str) -> Option<Builtin> {
     })
 }
 
+/// Returns whether a name is that of one of jsunity's assertions, such as `assertEqual` or `fail`.
+pub(crate) fn is_assertion(name: &str) -> bool {
+    let names = NODES.get("assertions").map(|node| node.members.as_slice());
+    names.unwrap_or_default().iter().any(|known| known == name)
+}
+
+/// Like [`is_assertion`], but also for the names in `js`, such as `assert_equal`.
+pub(crate) fn is_any_assertion(name: &str) -> bool {
+    let mut functions = table::FUNCTIONS.iter();
+    functions.any(|(path, in_js)| {
+        path.strip_prefix("assertions.")
+            .is_some_and(|own| own == name || *in_js == name)
+    })
+}
+
+/// Returns whether a path is `root`, or that of one of its members.
+pub(crate) fn is_within(path: &str, root: &str) -> bool {
+    path.strip_prefix(root)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+}
+
+/// Returns the functions of `js` whose call shows a use of the built-in name `root`.
+pub(crate) fn functions_of(root: &str) -> impl Iterator<Item = &'static str> {
+    let all = || table::FUNCTIONS.iter().chain(table::CONSTRUCTORS);
+    // A function with several paths, such as `print` and `console.dir`, stands for the first.
+    let is_first = move |path: &str, name: &str| {
+        all()
+            .find(|(_, other)| *other == name)
+            .is_some_and(|(first, _)| *first == path)
+    };
+    all()
+        .filter(move |(path, name)| is_within(path, root) && is_first(path, name))
+        .map(|(_, name)| *name)
+        .filter(|name| !table::OF_SYNTAX.contains(name))
+}
+
 /// Returns lodash's name for an underscore function, such as `includes` for `contains`.
 pub fn lodash_name(name: &str) -> &str {
     let renamed = table::UNDERSCORE.iter().find(|(own, _)| *own == name);

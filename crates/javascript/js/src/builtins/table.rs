@@ -228,6 +228,19 @@ pub(super) const UNDERSCORE: &[(&str, &str)] = &[
     ("where", "filter"),
 ];
 
+/// The classes for whose `new` there is a function in `js`.
+pub(super) const CONSTRUCTORS: &[(&str, &str)] = &[
+    ("ArangoError", "arango_error"),
+    ("Date", "date"),
+    ("Error", "error"),
+    ("Map", "map_of"),
+    ("RegExp", "regex"),
+    ("Set", "set"),
+];
+
+/// The functions of lodash that the translator also writes for JavaScript's syntax.
+pub(super) const OF_SYNTAX: &[&str] = &["handle", "keys_in"];
+
 /// The path of each function, and its name in `js`.
 pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("SYS_LOAD", "load"),

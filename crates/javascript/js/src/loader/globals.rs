@@ -2,16 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_macros::natives;
-use agencysh_runtime::NativeContext;
-use agencysh_runtime::link;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::source::Sources;
+use agencysh_runtime::{NativeContext, link, lock};
 use rhai::{Dynamic, EvalAltResult};
 
-use crate::builtins::replacement::ObjectOwner;
+use crate::builtins::replacement::{ObjectOwner, is_same_global};
 use crate::builtins::{self, builtin};
 use crate::functions::function::get_property;
 use crate::kinds;
@@ -31,6 +30,23 @@ pub const MODULE: &str = "arangosh/globals";
 
 /// The names of the global object itself.
 pub const OWN_NAMES: [&str; 3] = ["GLOBAL", "global", "globalThis"];
+
+/// The global names that cannot get another value.
+pub const PERMANENT_NAMES: [&str; 3] = ["Infinity", "NaN", "require"];
+
+/// The globals that are modules below `arangosh/`, apart from `jsunity`.
+const MODULE_NAMES: [&str; 6] = ["aql", "arango", "db", "fs", "internal", "process"];
+
+/// The shell's other names, apart from jsunity's assertions.
+const OTHER_SHELL_NAMES: [&str; 7] = [
+    "ARGUMENTS",
+    "ArangoError",
+    "Buffer",
+    "SYS_LOAD",
+    "_",
+    "console",
+    "print",
+];
 
 /// The variables to which a test framework assigns its instance manager. Until then, they have ours.
 pub const MANAGER_NAMES: [&str; 2] = ["instanceManager", "theInstanceManager"];
@@ -82,7 +98,21 @@ const WORD_PREFIXES: [&str; 3] = ["__", "start_", "stop_"];
 
 /// The global object of a run.
 #[derive(Default)]
-struct Globals(OnceLock<JsObject>);
+struct Globals {
+    object: OnceLock<JsObject>,
+    /// The initial values of the [built-in names](is_built_in) that have been used; `()` once a name is deleted.
+    originals: Mutex<BTreeMap<String, Dynamic>>,
+}
+
+impl Globals {
+    fn own(&self, name: &str) -> Option<Dynamic> {
+        self.object.get()?.own_property(name)
+    }
+
+    fn original(&self, name: &str) -> Option<Dynamic> {
+        lock(&self.originals).get(name).cloned()
+    }
+}
 
 /// Marks the run of a test file that another run has started, and whose instance manager it therefore cannot reach.
 #[derive(Default)]
@@ -117,10 +147,10 @@ fn default_manager(ctx: &Call) -> Result {
     Ok(manager)
 }
 
-/// Returns the value of a global name that scripts cannot replace, such as `db` or `Math`.
-pub fn constant(name: &str) -> Option<ShellModule> {
+/// Returns the initial value of a global name such as `db` or `Math`.
+pub fn initial_value(name: &str) -> Option<ShellModule> {
     match name {
-        "aql" | "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => {
+        _ if name == "jsunity" || MODULE_NAMES.contains(&name) => {
             Some(ShellModule::Library(format!("arangosh/{name}")))
         }
         "_" => Some(ShellModule::Builtin("lodash".to_owned())),
@@ -131,6 +161,41 @@ pub fn constant(name: &str) -> Option<ShellModule> {
             .into_iter()
             .find(|path| builtin(path).is_some())
             .map(ShellModule::Builtin),
+    }
+}
+
+/// Returns whether a name is one that the translator may replace by its initial value.
+pub(crate) fn is_built_in(name: &str) -> bool {
+    name == "ARGUMENTS" || OWN_NAMES.contains(&name) || initial_value(name).is_some()
+}
+
+/// Returns whether a built-in name is the shell's. Those of the language are not, and neither is `jsunity`, by whose
+/// calls the test runner recognizes a suite.
+pub fn is_of_shell(name: &str) -> bool {
+    MODULE_NAMES.contains(&name) || OTHER_SHELL_NAMES.contains(&name) || builtins::is_assertion(name)
+}
+
+/// Returns whether a built-in name has another value than its initial one at the moment.
+pub(crate) fn is_replaced(run: &NativeContext, name: &str) -> bool {
+    let globals = run.extension::<Globals>();
+    match (globals.own(name), globals.original(name)) {
+        (Some(value), Some(original)) => !is_same_global(name, &original, &value),
+        (Some(_), None) => is_built_in(name),
+        (None, original) => original.is_some_and(|original| original.is_unit()),
+    }
+}
+
+/// Returns the names for which [`is_replaced`] is true.
+pub(crate) fn replaced_names(run: &NativeContext) -> Vec<String> {
+    let mut names: Vec<String> = lock(&run.extension::<Globals>().originals).keys().cloned().collect();
+    names.retain(|name| is_replaced(run, name));
+    names
+}
+
+/// Keeps a built-in name that has been deleted from getting its initial value again.
+pub(crate) fn forget_original(run: &NativeContext, name: &str) {
+    if is_built_in(name) {
+        lock(&run.extension::<Globals>().originals).insert(name.to_owned(), Dynamic::UNIT);
     }
 }
 
@@ -147,18 +212,19 @@ pub fn may_be_predefined(name: &str) -> bool {
 
 /// Returns the global variables that the scripts of a run have created.
 pub fn assigned(run: &NativeContext) -> BTreeMap<String, Dynamic> {
-    let Some(object) = run.extension::<Globals>().0.get().cloned() else {
+    let Some(object) = run.extension::<Globals>().object.get().cloned() else {
         return BTreeMap::new();
     };
-    let variables = object.own_keys().into_iter().filter(|name| constant(name).is_none());
-    variables
+    let names = object.own_keys().into_iter();
+    names
+        .filter(|name| !is_built_in(name) || is_replaced(run, name))
         .filter_map(|name| Some((name.to_string(), object.own_property(&name)?)))
         .collect()
 }
 
 /// Returns all members that the global object of a run stores.
 pub(crate) fn all(run: &NativeContext) -> Vec<(String, Dynamic)> {
-    let content = run.extension::<Globals>().0.get().map(JsObject::content);
+    let content = run.extension::<Globals>().object.get().map(JsObject::content);
     let members = content
         .into_iter()
         .flat_map(|content| content.properties.into_entries());
@@ -167,7 +233,7 @@ pub(crate) fn all(run: &NativeContext) -> Vec<(String, Dynamic)> {
 
 /// Gives another run the global object itself, since functions refer to it. The `dropped` members are removed.
 pub(crate) fn move_to(from: &NativeContext, to: &NativeContext, dropped: &[&str]) {
-    let Some(object) = from.extension::<Globals>().0.get().cloned() else {
+    let Some(object) = from.extension::<Globals>().object.get().cloned() else {
         return;
     };
     object.with(|content| {
@@ -177,13 +243,20 @@ pub(crate) fn move_to(from: &NativeContext, to: &NativeContext, dropped: &[&str]
             content.read_only.remove(name);
         }
     });
-    to.extension::<Globals>().0.get_or_init(|| object);
+
+    // The initial values belong to the former run, so only the fact that a name is replaced is passed on.
+    let globals = to.extension::<Globals>();
+    let replaced = replaced_names(from)
+        .into_iter()
+        .filter(|name| !dropped.contains(&name.as_str()));
+    lock(&globals.originals).extend(replaced.map(|name| (name, Dynamic::UNIT)));
+    globals.object.get_or_init(|| object);
 }
 
 /// The global object.
 pub(crate) fn object(ctx: &Call) -> Result<JsObject> {
     let globals = run_of(ctx)?.extension::<Globals>();
-    let object = globals.0.get_or_init(|| {
+    let object = globals.object.get_or_init(|| {
         let object = JsObject::new(ObjectKind::Plain);
         object.with(|content| {
             content.module = Some(Arc::new(ArangoshModule::global()));
@@ -196,6 +269,19 @@ pub(crate) fn object(ctx: &Call) -> Result<JsObject> {
 
 /// The value of one of arangosh's global names; `()` for other names.
 pub(crate) fn predefined_value(ctx: &Call, name: &str) -> Result {
+    let globals = run_of(ctx)?.extension::<Globals>();
+    if let Some(original) = globals.original(name) {
+        return Ok(original);
+    }
+
+    let value = load_predefined(ctx, name)?;
+    if is_built_in(name) {
+        lock(&globals.originals).insert(name.to_owned(), value.clone());
+    }
+    Ok(value)
+}
+
+fn load_predefined(ctx: &Call, name: &str) -> Result {
     if OWN_NAMES.contains(&name) {
         return object(ctx).map(Into::into);
     }
@@ -206,7 +292,7 @@ pub(crate) fn predefined_value(ctx: &Call, name: &str) -> Result {
         return default_manager(ctx);
     }
 
-    match constant(name) {
+    match initial_value(name) {
         Some(ShellModule::Builtin(path)) => builtins::value(ctx, &path),
         Some(ShellModule::Library(path)) => modules::require(ctx, &path),
         None => match JsObject::of(&modules::require(ctx, MODULE)?) {
@@ -288,6 +374,14 @@ pub mod natives {
     /// ```
     fn global_variable(ctx: &Call, name: Dynamic) -> Result {
         let name = to_string(ctx, &name)?;
+        // Each use of a name such as `db` comes here, so that case is quick.
+        let known = run_of(ctx)?.extension::<Globals>();
+        if let Some(original) = known.original(&name).filter(|original| !original.is_unit())
+            && known.own(&name).is_none()
+        {
+            return Ok(original);
+        }
+
         let globals = object(ctx)?;
         let value = get_property(ctx, &globals, &name)?;
 
@@ -298,7 +392,7 @@ pub mod natives {
                 ctx,
                 &format!("{name} is not defined: {}", specs::ADVICE),
             ))
-        } else if may_be_predefined(&name) {
+        } else if may_be_predefined(&name) && !is_built_in(&name) {
             Err(error::unsupported(ctx, &format!("the name {name} has no translation")))
         } else {
             Err(error::thrown(ctx, "ReferenceError", &format!("{name} is not defined")))

@@ -15,9 +15,10 @@
 //! * [`frameworks`]: the use of jsunity and mocha in Rhai
 //! * [`stub`]: a file whose translation must not overwrite its port
 //! * [`specs`]: the globals of mocha
-//! * `replacements`: members of modules that a script has replaced
+//! * `replacements`: members of modules that a script has replaced; `bound_globals`: the same for global names
 
 pub(crate) mod arangosh_module;
+pub(crate) mod bound_globals;
 mod cache;
 mod counterparts;
 pub mod frameworks;

@@ -282,14 +282,18 @@ pub mod natives {
     ///
     /// `js::is_replaced(path: string, name: string) -> boolean`
     ///
+    /// Global names such as `db` count as members of "arangosh/globals".
+    ///
     /// ```rhai
     /// js::set_member(js::require("arangosh/internal"), "time", || 0);
     /// assert(js::is_replaced("arangosh/internal", "time"));
     /// ```
     fn is_replaced(ctx: &Call, path: Dynamic, name: Dynamic) -> Result<bool> {
-        let file = source_name(&path.to_string());
+        let path = to_string(ctx, &path)?;
         let name = to_string(ctx, &name)?;
-        Ok(replacements::is_replaced(&*run_of(ctx)?, &file, &name))
+        let run = run_of(ctx)?;
+        let is_global = path == globals::MODULE && globals::is_replaced(&run, &name);
+        Ok(is_global || replacements::is_replaced(&run, &source_name(&path), &name))
     }
 
     /// Returns the `module` object of the calling file.

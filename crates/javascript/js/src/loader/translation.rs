@@ -46,6 +46,8 @@ pub struct TranslatedScript {
     pub functions: Vec<Arc<FunctionOrigin>>,
     /// The form for which it was translated.
     pub form: Form,
+    /// The global names that it has replaced by their initial values.
+    pub bound_globals: Vec<String>,
     /// The places that have no translation.
     pub findings: Vec<ScriptError>,
 }

@@ -3,6 +3,8 @@
 //! Rhai evaluates the value before the target, assigns only to members of variables, and locks the variable meanwhile.
 //! Where the difference could be observed, the assignment becomes a call of `js::set_member`.
 
+use agencysh_js::loader::globals::PERMANENT_NAMES;
+
 use super::Emitter;
 use super::calls::needs_list;
 use super::conditions::{is_nullish, truth};
@@ -16,7 +18,7 @@ use crate::types::{Kinds, arithmetic};
 impl<'a> Emitter<'a> {
     /// `target = value;`
     pub(super) fn assign(&mut self, target: &'a Pattern, value: &'a Expr) {
-        if self.repeats_global(target, value) || self.assign_sum(target, value).is_some() {
+        if self.scopes.repeats_value(target, value) || self.assign_sum(target, value).is_some() {
             return;
         }
 
@@ -24,21 +26,6 @@ impl<'a> Emitter<'a> {
             Pattern::Target(target) => self.assign_to(target, value),
             _ => self.destructure_expr(target, value, Mode::Assign),
         }
-    }
-
-    /// Returns whether a predefined name gets the value that it has, as in `db = require('internal').db` or
-    /// `global.console = global.console || …`.
-    fn repeats_global(&self, target: &Pattern, value: &Expr) -> bool {
-        let current = match target {
-            Pattern::Name(name) if self.scopes.variable_of(target).is_none() => Path::constant(&name.text),
-            Pattern::Target(target) => self.scopes.path(target).filter(|path| !path.is_missing()),
-            _ => None,
-        };
-        let value = match (&value.kind, &current) {
-            (ExprKind::Binary(BinaryOp::Or, first, _), Some(Path::Module(_) | Path::Builtin(_))) => first,
-            _ => value,
-        };
-        current.is_some() && self.scopes.path(value) == current
     }
 
     /// `target = value` as an expression.
@@ -73,7 +60,7 @@ impl<'a> Emitter<'a> {
 
         match self.scopes.binding_at(name.span.start) {
             Some(id) => self.push_assign(self.variable(id), value),
-            None if Path::constant(&name.text).is_some() => self.reject_assignment(name.span, value),
+            None if PERMANENT_NAMES.contains(&name.text.as_str()) => self.reject_assignment(name.span, value),
             None => self.push_member_assignment(js("globals", []), rhai::Expr::string(&name.text), value),
         }
     }
@@ -141,7 +128,7 @@ impl<'a> Emitter<'a> {
         self.temporary("new_value", value);
     }
 
-    fn reject_change(&mut self, target: Span) {
+    pub(super) fn reject_change(&mut self, target: Span) {
         let construct = format!("a new value for {}", self.excerpt(target));
         self.push_unsupported(target, &construct, "use a variable or function of your own instead");
     }
@@ -150,11 +137,10 @@ impl<'a> Emitter<'a> {
     ///
     /// Returns `None` if the target is no member, or is resolved at translation time, like `Math.floor`.
     pub(super) fn object_and_key(&mut self, target: &'a Expr) -> Option<(rhai::Expr, rhai::Expr)> {
-        if self
-            .scopes
-            .path(target)
-            .is_some_and(|path| !matches!(path, Path::Missing(_)))
-        {
+        // The global object checks a change itself.
+        let is_global = |(object, _)| self.scopes.path(object) == Some(Path::Global);
+        let path = self.scopes.path(target);
+        if path.is_some_and(|path| !matches!(path, Path::Missing(_))) && !target.member().is_some_and(is_global) {
             return None;
         }
 
@@ -189,7 +175,7 @@ impl<'a> Emitter<'a> {
         }
 
         let (object, key) = match self.scopes.global_name(target) {
-            Some(name) if Path::constant(name).is_none() => {
+            Some(name) if !PERMANENT_NAMES.contains(&name) => {
                 // Reading a name that does not exist throws.
                 let read = self.operand(target);
                 self.push_effect(read);

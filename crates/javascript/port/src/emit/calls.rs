@@ -89,16 +89,8 @@ impl<'a> Emitter<'a> {
 
     /// Reports a call with more arguments than a module's function takes, through a variable that starts out as it.
     fn reject_surplus_arguments(&mut self, call: &'a Expr, callee: &'a Expr, args: &[Expr]) -> Option<rhai::Expr> {
-        if let Some(Path::Member(module, name)) = self
-            .scopes
-            .binding_of(callee)
-            .and_then(|id| self.scopes.initial_path(id))
-            && let Some(ModuleMember::Function(function)) = module.member(&name)
-            && function.lacks_parameter(&module, &name, args.len())
-        {
-            return Some(self.surplus_arguments(call.span, &module, &name, function));
-        }
-        None
+        let path = self.scopes.initial_path(self.scopes.binding_of(callee)?)?;
+        self.reject_arguments(&path, call, args)
     }
 
     /// Returns whether a callee such as `a.values` may be that of a plain object, which has this method only in Rhai.
@@ -243,7 +235,7 @@ impl<'a> Emitter<'a> {
     /// All arguments as one list.
     pub(super) fn argument_list(&mut self, call: &Expr, args: &'a [Expr]) -> rhai::Expr {
         if args.iter().any(Expr::is_spread) {
-            return self.spread_list(&args.iter().collect::<Vec<_>>());
+            return self.spread_list(&args.iter().map(Some).collect::<Vec<_>>());
         }
         rhai::Expr::Array(self.operands(call, args))
     }

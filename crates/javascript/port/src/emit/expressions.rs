@@ -88,7 +88,10 @@ impl<'a> Emitter<'a> {
         }
 
         match &expr.kind {
-            ExprKind::Name(name) => self.name(expr, name),
+            ExprKind::Name(name) => self.block_value(|this| {
+                this.check_shell_name(expr);
+                this.name(expr, name)
+            }),
             ExprKind::This => match self.this() {
                 this if this != rhai::Expr::name("this") && self.needs_copy_of_this(expr) => js("handle", [this]),
                 this => this,

@@ -3,7 +3,7 @@
 //! * statements: `statements`, `declarations`, `patterns`, `assignments`, `loops`, `callbacks`, `switch`,
 //!   `exceptions`, `jumps`, `generators`
 //! * expressions: `expressions`, `operators`, `conditions`, `strings`, `literals`, `functions`, `classes`, `calls`
-//! * names defined by JavaScript, arangosh and other files: `modules`, `handles`
+//! * names defined by JavaScript, arangosh and other files: `modules`, `shell_names`, `handles`
 //! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`,
 //!   `stability`
 //! * `misuse`: uses of names that throw, or that would have no effect here
@@ -38,6 +38,7 @@ mod operators;
 mod patterns;
 mod plain;
 mod rhai_data;
+mod shell_names;
 mod stability;
 mod statements;
 mod strings;
@@ -104,6 +105,7 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
         source_lines,
         functions: emitter.out.functions,
         undeclared_names: emitter.out.undeclared_names,
+        bound_globals: unit.bound_globals(scopes),
     }
 }
 

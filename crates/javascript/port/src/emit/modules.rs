@@ -215,6 +215,10 @@ impl<'a> Emitter<'a> {
 
     /// Translates a call whose callee is a path. A known function of a module is left to `function_call`.
     pub(super) fn path_call(&mut self, path: &Path, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
+        if let Some(abort) = self.reject_arguments(path, call, args) {
+            return abort;
+        }
+
         match path {
             Path::Builtin(name) if name == LOAD => self.file_call("load", call, args),
             Path::Builtin(name) => self.builtin_call(name, call, args),
@@ -260,10 +264,6 @@ impl<'a> Emitter<'a> {
         args: &'a [Expr],
     ) -> rhai::Expr {
         let spreads = args.iter().any(Expr::is_spread);
-        if module.interface.is_library && !spreads && function.lacks_parameter(module, name, args.len()) {
-            return self.surplus_arguments(call.span, module, name, function);
-        }
-
         let is_direct = !self.scopes.is_bound_late(module);
         // The only parameter of such a function is the list of all arguments.
         if is_direct && function.has_rest && function.counts == [1] {
@@ -293,6 +293,43 @@ impl<'a> Emitter<'a> {
         let args = self.operands(call, args);
         let starts_line = false;
         self.method(object_of(module), name, args, starts_line)
+    }
+
+    /// Reports a call with an argument that arangosh may use and we would ignore. Returns the call that aborts.
+    pub(super) fn reject_arguments(&mut self, path: &Path, call: &Expr, args: &[Expr]) -> Option<rhai::Expr> {
+        if args.iter().any(Expr::is_spread) {
+            return None;
+        }
+
+        let (module, name, function) = match path {
+            Path::Builtin(path) => return self.reject_builtin_arguments(path, call, args.len()),
+            Path::Module(module) => {
+                let function = module.interface.call.as_ref()?;
+                (module, &function.name, function)
+            }
+            Path::Member(module, name) if let ModuleMember::Function(function) = module.member(name)? => {
+                (module, name, function)
+            }
+            _ => return None,
+        };
+        if !module.interface.is_library || !function.lacks_parameter(module, name, args.len()) {
+            return None;
+        }
+        Some(self.surplus_arguments(call.span, module, name, function))
+    }
+
+    fn reject_builtin_arguments(&mut self, path: &str, call: &Expr, count: usize) -> Option<rhai::Expr> {
+        let Builtin::Function { arguments, .. } = builtin(path)? else {
+            return None;
+        };
+        let supported = *arguments.end();
+        if count <= supported || supported >= MAX_ARGUMENTS || !may_have_more_parameters(path) {
+            return None;
+        }
+
+        let construct = format!("argument {} of {path}", supported + 1);
+        let advice = "leave it out if it has no effect, else write a function for it";
+        Some(self.unsupported(call.span, &construct, advice))
     }
 
     /// Reports the first argument that no overload takes, and returns the call that aborts the script.
@@ -345,18 +382,6 @@ impl<'a> Emitter<'a> {
 
         match builtin(path) {
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
-            Some(Builtin::Function { arguments, .. })
-                if args.len() > *arguments.end()
-                    && *arguments.end() < MAX_ARGUMENTS
-                    && may_have_more_parameters(path) =>
-            {
-                let construct = format!("argument {} of {path}", arguments.end() + 1);
-                self.unsupported(
-                    call.span,
-                    &construct,
-                    "leave it out if it has no effect, else write a function for it",
-                )
-            }
             Some(Builtin::Function { .. }) => {
                 let args = self.operands(call, args);
                 self.call_builtin(path, args)

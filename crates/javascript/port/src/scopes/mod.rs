@@ -194,8 +194,16 @@ pub(crate) struct Scopes<'a> {
     pub(crate) member_names: HashSet<&'a str>,
     /// Whether the file runs, or is run by, JavaScript that the translator has not seen.
     pub(crate) may_run_unseen_code: bool,
-    /// Whether any global variable or member of a module may have been replaced.
+    /// Whether any member of a module, or a name such as `exit`, may have been replaced.
     pub(crate) binds_late: bool,
+    /// Whether names such as `db` and `print` are read from the global object, since other code may replace them.
+    pub(crate) looks_up_shell: bool,
+    /// The shared variables that repeat one of those names, as `var db = require("internal").db` does.
+    pub(crate) shell_variables: Vec<BindingId>,
+    /// The initial values of the built-in names among `known_globals`.
+    pub(crate) replaced_globals: Vec<Path>,
+    /// Whether the translation is kept as ordinary Rhai.
+    pub(crate) is_kept: bool,
     /// Whether ArangoDB's own modules are on the module path. They supply the members that ours lack.
     pub(crate) has_installation: bool,
     /// Whether the user has named an installation, which may be incomplete.
@@ -214,7 +222,7 @@ pub(crate) struct Scopes<'a> {
     /// The operands of `throw`.
     pub(crate) thrown: Vec<&'a Expr>,
     /// The statements of the file itself.
-    statements: &'a [Stmt],
+    pub(crate) statements: &'a [Stmt],
     /// Names of the members that hold a function, in this file or in a file that it requires.
     pub(crate) methods: HashSet<String>,
     /// Names of members that have a getter or a setter.
@@ -281,6 +289,11 @@ impl<'a> Scopes<'a> {
         let binding = &self.bindings[id];
         let is_hoisted = binding.function == FILE && binding.kind == BindingKind::Var;
         is_hoisted || self.is_top_level(id)
+    }
+
+    /// Returns whether a value of unknown type may be an object of other code, with methods of any name.
+    pub(crate) fn has_foreign_objects(&self) -> bool {
+        self.may_run_unseen_code || self.looks_up_shell || !self.replaced_globals.is_empty()
     }
 
     pub(crate) fn shared_names(&self) -> impl Iterator<Item = String> {

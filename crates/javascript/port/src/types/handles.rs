@@ -33,7 +33,7 @@ impl Types<'_> {
     /// Returns the kind of handle that an expression yields, if the signatures on the way to it tell. At most
     /// `variables_left` variables are followed, which also ends cycles.
     fn kind_of(&self, expr: &Expr, variables_left: usize) -> Option<HandleKind> {
-        if let Some(Path::Member(module, name)) = self.scopes.path(expr) {
+        if let Some(Path::Member(module, name)) = self.scopes.expected_path(expr) {
             return match module.member(&name) {
                 Some(ModuleMember::Getter(getter)) => result_of(getter),
                 Some(_) => None,
@@ -43,7 +43,7 @@ impl Types<'_> {
 
         match &expr.kind {
             ExprKind::Index { object, .. } => self.element_of(object, variables_left),
-            ExprKind::Call { callee, .. } => match (self.scopes.path(callee), callee.member()) {
+            ExprKind::Call { callee, .. } => match (self.scopes.expected_path(callee), callee.member()) {
                 (Some(Path::Member(module, name)), _) => match module.member(&name)? {
                     ModuleMember::Function(function) => result_of(function),
                     _ => None,

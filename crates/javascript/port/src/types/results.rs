@@ -25,6 +25,8 @@ impl Types<'_> {
             ExprKind::Member { object, name, .. } if !self.scopes.methods.contains(name) => {
                 let handle = self.handle_without_own(object, name);
                 match handle.as_ref().and_then(|handle| handle.member(name)) {
+                    // The handle may come from a replacement of `db`.
+                    Some(ModuleMember::Function(_)) if self.scopes.looks_up_shell => Type::any(),
                     Some(ModuleMember::Function(function)) => documented_type(function),
                     _ => match self.expr(object) {
                         receiver if self.may_be_foreign(receiver) => Type::any(),
@@ -38,13 +40,13 @@ impl Types<'_> {
 
     /// Returns whether a method with the name of a built-in one is certain to be that one.
     pub(crate) fn has_built_in(&self, object: &Expr, method: &str) -> bool {
-        let is_foreign = self.scopes.may_run_unseen_code && self.may_be_foreign(self.expr(object));
+        let is_foreign = self.scopes.has_foreign_objects() && self.may_be_foreign(self.expr(object));
         !is_foreign && !self.scopes.methods.contains(method)
     }
 
     /// Returns whether a value may be an object of another file, which can have methods of any name.
     fn may_be_foreign(&self, value: Type) -> bool {
-        self.scopes.may_run_unseen_code && value.may_be(Kinds::OBJECT)
+        self.scopes.has_foreign_objects() && value.may_be(Kinds::OBJECT)
     }
 
     /// Returns the result type of the built-in method `name`, called on a value of the type `object`.
@@ -59,10 +61,12 @@ impl Types<'_> {
             "forEach" => Type::of(Kinds::UNDEFINED),
             "split" => Type::list(Type::of(Kinds::STRING)),
             "match" | "exec" => Type::of(Kinds::ARRAY | Kinds::NULL),
-            "map" => Type::list(self.callback_result(args.first())),
+            "map" => Type::list(self.callback_result(args.first())).with_holes(object.may_have_holes),
             // Unlike `is`, this test also accepts a receiver that inference has not reached yet.
-            "filter" | "slice" | "reverse" | "sort" | "splice" if Kinds::ARRAY.contains(object.kinds) => object,
-            "filter" | "reverse" | "sort" | "splice" => Type::of(Kinds::ARRAY),
+            "filter" if Kinds::ARRAY.contains(object.kinds) => object.with_holes(false),
+            "slice" | "reverse" | "sort" | "splice" if Kinds::ARRAY.contains(object.kinds) => object,
+            "filter" => Type::list(Type::any()),
+            "reverse" | "sort" | "splice" => Type::of(Kinds::ARRAY),
             "slice" | "concat" if object.is(Kinds::ARRAY | Kinds::STRING) => object.with_any_elements(),
             "slice" => Type::of(Kinds::ARRAY | Kinds::STRING),
             "find" | "pop" | "shift" => object.element().or(Type::of(Kinds::UNDEFINED)),
@@ -107,8 +111,10 @@ impl Types<'_> {
             "lodash.sortBy" | "lodash.filter" | "lodash.reject" | "lodash.uniq" | "lodash.difference"
             | "lodash.without" => Type::list(self.first_argument(args).element()),
             "lodash.map" => Type::list(self.callback_result(args.get(1))),
-            "Array" | "Array.from" | "Object.entries" | "Object.values" | "lodash.flatten" | "lodash.range"
-            | "lodash.values" => Type::of(Kinds::ARRAY),
+            "Array" => Type::of(Kinds::ARRAY),
+            "Array.from" | "Object.entries" | "Object.values" | "lodash.flatten" | "lodash.range" | "lodash.values" => {
+                Type::list(Type::any())
+            }
             "Error" | "ArangoError" | "lodash.countBy" | "lodash.groupBy" => Type::of(Kinds::OBJECT),
             "Date" | "String" | "encodeURIComponent" | "String.fromCharCode" => Type::of(Kinds::STRING),
             "JSON.stringify" if self.first_argument(args).may_be(Kinds::UNDEFINED | Kinds::FUNCTION) => {
