@@ -7,8 +7,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use agencysh_client::connection::Connection;
-use agencysh_client::http::{Request, RequestOutcome, add_request_observer};
+use agencysh_client::http::{Request, add_request_observer};
 use agencysh_runtime::library::SOURCE_PREFIX;
+use agencysh_runtime::local_changes;
 
 use crate::host::{Host, ScriptError};
 
@@ -31,7 +32,7 @@ fn applied_writes(host: &Host) -> usize {
             let count = Arc::clone(&count);
             let is_batch = has_several_transactions(request);
             Some(Box::new(move |outcome| {
-                if may_have_applied(outcome, is_batch) {
+                if outcome.may_have_applied(is_batch) {
                     count.fetch_add(1, Ordering::Relaxed);
                 }
             }))
@@ -42,18 +43,6 @@ fn applied_writes(host: &Host) -> usize {
 
 fn has_several_transactions(request: &Request) -> bool {
     request.url.contains("/_api/agency/") && request.decoded_body().is_some_and(|body| !body[1].is_null())
-}
-
-fn may_have_applied(outcome: RequestOutcome, is_batch: bool) -> bool {
-    match outcome {
-        RequestOutcome::NotSent | RequestOutcome::NotSentInTime => false,
-        // A server's timeout may follow the write.
-        RequestOutcome::Response { status: 408, .. } => true,
-        // The precondition that has failed may be that of another transaction.
-        RequestOutcome::Response { status: 412, .. } => is_batch,
-        RequestOutcome::Response { status: 300..500, .. } => false,
-        _ => true,
-    }
 }
 
 /// The connection and the number of writes of a session, before an entry.
@@ -71,7 +60,7 @@ impl Checkpoint {
             connection: connections.reconnected(),
             has_server: connections.has_server(),
             database: connections.database(),
-            writes: applied_writes(host),
+            writes: applied_writes(host) + local_changes::count(),
         }
     }
 

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_client::AgencyClient;
-use agencysh_client::http::{AfterRequest, Endpoint, Request, RequestOutcome, add_request_observer};
+use agencysh_client::http::{AfterRequest, Endpoint, Request, add_request_observer};
 use agencysh_cluster::{BackendKind, Cluster, Server};
 use agencysh_model::paths;
 use agencysh_natives::activity::DisturbedServers;
@@ -113,8 +113,9 @@ impl OwnChanges {
         }
         let old = read_maintenance(self.agency.as_ref()?).ok()?;
         let changes = Arc::clone(self);
+        let is_batch = true;
         Some(Box::new(move |outcome| {
-            if may_have_applied(outcome) {
+            if outcome.may_have_applied(is_batch) {
                 changes.note_differences(&written, &old);
             }
         }))
@@ -158,12 +159,4 @@ fn written_maintenance(request: &Request, path: &str) -> Vec<String> {
         .filter(is_maintenance)
         .cloned()
         .collect()
-}
-
-/// A timeout (408) may follow the write, and a failed precondition (412) may be that of another transaction.
-fn may_have_applied(outcome: RequestOutcome) -> bool {
-    !matches!(
-        outcome,
-        RequestOutcome::NotSent | RequestOutcome::NotSentInTime | RequestOutcome::Response { status: 300..=405, .. }
-    )
 }

@@ -9,6 +9,7 @@ use agencysh_cluster::{Action, Fault, Server};
 use agencysh_control::{RunControl, Task};
 use agencysh_os::fiber;
 use agencysh_runtime::link::{CurrentLine, ScriptLine};
+use agencysh_runtime::local_changes::counted;
 use agencysh_runtime::{NativeContext, lock};
 
 /// Number of steps of each kind that a recording keeps. The oldest ones are dropped.
@@ -266,13 +267,13 @@ impl Activity {
         apply: impl FnOnce() -> Result<T, E>,
     ) -> Result<T, E> {
         let time = run.control.environment().system_now();
-        let recorder = run.control.services().witness().unwrap_or_else(|| run.control.clone());
+        let recorder = run.control.services().recorder().unwrap_or_else(|| run.control.clone());
         // An action that fails or is interrupted may still have its effect.
         let disturbed = recorder.services().extension::<DisturbedServers>();
         if let ClusterChange::Server(target, _) | ClusterChange::Signal(target, _) = &change {
             lock(&disturbed.0).insert(target.clone());
         }
-        let value = apply()?;
+        let value = counted(apply())?;
         if let ClusterChange::Server(target, Action::Resume | Action::Restart(_))
         | ClusterChange::Signal(target, "SIGCONT") = &change
         {

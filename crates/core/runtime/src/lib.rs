@@ -69,6 +69,7 @@ mod large_integer;
 pub mod library;
 mod limits;
 pub mod link;
+pub mod local_changes;
 pub mod log;
 mod map_shapes;
 pub mod missing_key;

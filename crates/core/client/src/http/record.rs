@@ -166,6 +166,19 @@ impl RequestOutcome {
         !matches!(self, Self::Response { status: ..400, .. })
     }
 
+    /// Returns whether a write may have had an effect. `is_batch` says that it has several transactions.
+    pub fn may_have_applied(self, is_batch: bool) -> bool {
+        match self {
+            Self::NotSent | Self::NotSentInTime => false,
+            // A server's timeout may follow the write.
+            Self::Response { status: 408, .. } => true,
+            // The precondition that has failed may be that of another transaction.
+            Self::Response { status: 412, .. } => is_batch,
+            Self::Response { status, .. } => !(300..500).contains(&status),
+            _ => true,
+        }
+    }
+
     /// Returns whether there was a response, with any status.
     pub fn has_response(self) -> bool {
         matches!(self, Self::Response { .. })
@@ -194,7 +207,7 @@ impl RequestOutcome {
     }
 }
 
-/// Calls `send` with a request, logs it, and notifies the listener of `control` or of its witness, if there is one.
+/// Calls `send` with a request, logs it, and notifies the listener of `control` or of its recorder, if there is one.
 pub(super) fn recorded(
     request: Request,
     control: &RunControl,
@@ -218,9 +231,9 @@ pub(super) fn recorded(
     });
     // An observer may send requests itself, so the lock is not held.
     let observers_of = |run: &RunControl| lock(&run.services().extension::<RequestObservers>().0).clone();
-    let witness = control.services().witness();
+    let recorder = control.services().recorder();
     let mut observers = observers_of(control);
-    observers.extend(witness.iter().flat_map(observers_of));
+    observers.extend(recorder.iter().flat_map(observers_of));
     let callbacks: Vec<_> = observers.iter().filter_map(|observer| observer(&request)).collect();
     let send = |request| {
         let result = await_write(request, control, |request| send_and_log(request, control, send));
@@ -230,7 +243,7 @@ pub(super) fn recorded(
         result
     };
 
-    let listener = witness
+    let listener = recorder
         .as_ref()
         .unwrap_or(control)
         .services()

@@ -7,6 +7,10 @@ use std::io;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
+use nix::fcntl::{FcntlArg, OFlag, fcntl};
+
+use crate::local_changes::counted;
+
 /// A path that a run may use now. Paths derived from it need a check of their own, as they may be links.
 ///
 /// The methods are the functions of [`std::fs`], and have their errors.
@@ -25,7 +29,10 @@ impl PermittedPath {
 
     /// Opens the file.
     pub fn open(&self, options: &OpenOptions) -> io::Result<File> {
-        options.open(self)
+        let file = options.open(self)?;
+        let flags = OFlag::from_bits_truncate(fcntl(&file, FcntlArg::F_GETFL)?);
+        let is_written = flags.intersects(OFlag::O_WRONLY | OFlag::O_RDWR);
+        if is_written { counted(Ok(file)) } else { Ok(file) }
     }
 
     /// Lists the directory.
@@ -35,42 +42,42 @@ impl PermittedPath {
 
     /// Creates the directory.
     pub fn create_dir(&self) -> io::Result<()> {
-        fs::create_dir(self)
+        counted(fs::create_dir(self))
     }
 
     /// Creates the directory and its parents.
     pub fn create_dir_all(&self) -> io::Result<()> {
-        fs::create_dir_all(self)
+        counted(fs::create_dir_all(self))
     }
 
     /// Creates a symbolic link here. The target is checked when the link is used.
     pub fn create_symlink(&self, target: impl AsRef<Path>) -> io::Result<()> {
-        std::os::unix::fs::symlink(target, self)
+        counted(std::os::unix::fs::symlink(target, self))
     }
 
     /// Removes the file or link.
     pub fn remove_file(&self) -> io::Result<()> {
-        fs::remove_file(self)
+        counted(fs::remove_file(self))
     }
 
     /// Removes the empty directory.
     pub fn remove_dir(&self) -> io::Result<()> {
-        fs::remove_dir(self)
+        counted(fs::remove_dir(self))
     }
 
     /// Removes the directory with its contents; links are not followed.
     pub fn remove_dir_all(&self) -> io::Result<()> {
-        fs::remove_dir_all(self)
+        counted(fs::remove_dir_all(self))
     }
 
     /// Moves the file or directory within its file system.
     pub fn rename(&self, to: &Self) -> io::Result<()> {
-        fs::rename(self, to)
+        counted(fs::rename(self, to))
     }
 
     /// Sets the mode.
     pub fn set_permissions(&self, permissions: Permissions) -> io::Result<()> {
-        fs::set_permissions(self, permissions)
+        counted(fs::set_permissions(self, permissions))
     }
 }
 

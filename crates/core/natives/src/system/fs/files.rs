@@ -10,6 +10,7 @@ use agencysh_control::RunControl;
 use agencysh_os::atomic_file::{self, parent_folder};
 use agencysh_os::detached::run_detached;
 use agencysh_os::{POLL_INTERVAL, fiber};
+use agencysh_runtime::local_changes::counted;
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
@@ -179,7 +180,7 @@ impl StagedFile {
 
     /// Like [`Self::persist_unless_exists`], but returns the plain I/O error.
     pub(super) fn persist(self, overwrite: bool) -> io::Result<()> {
-        self.file.rename(&self.target, overwrite)
+        counted(self.file.rename(&self.target, overwrite))
     }
 
     /// Moves the file to its target, which must not exist unless `overwrite` is set.

@@ -14,6 +14,7 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use agencysh_runtime::local_changes::counted;
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::spawn::{PosixSpawnAttr, PosixSpawnFileActions, PosixSpawnFlags, posix_spawn};
@@ -64,10 +65,10 @@ impl SpawnRequest {
             NativeError::bad_parameter(message)
         })?;
 
-        match &self.directory {
+        counted(match &self.directory {
             Some(directory) => self.spawn_in(directory, arguments),
             None => self.try_candidates(|path| self.posix_spawn(path, arguments)),
-        }
+        })
     }
 
     /// Starts the program in another working directory, from a thread of its own.
