@@ -16,6 +16,7 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_dump::replay::read_tree;
 use agencysh_natives::{escape_control_characters, with_causes};
 use agencysh_os::atomic_file;
+use agencysh_os::{POLL_INTERVAL, poll};
 use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
@@ -25,8 +26,6 @@ use crate::console::help::examples;
 use crate::console::output::{self, option_hints};
 use crate::console::{CommandFailure, ExitCode, GlobalOptions, parse_seconds};
 use crate::host::target_choice::Servers;
-
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Timeout for reading the servers' short names. It is short because the agency itself may be under test.
 const SHORT_NAME_TIMEOUT: Duration = Duration::from_secs(5);
@@ -257,8 +256,8 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
     }
     output::write(&format!("ready: {}\n", topology.display()));
 
-    // Wait for `cluster down`. A signal or the deadline makes the sleep fail.
-    while !cluster.is_down() && control.sleep(POLL_INTERVAL).is_ok() {}
+    // Wait for `cluster down`. A signal or the deadline ends the wait, too.
+    let _ = control.poll_until(POLL_INTERVAL, poll::FOREVER, || cluster.is_down());
     Ok(if is_expired() { ExitCode::DEADLINE } else { ExitCode::OK })
 }
 

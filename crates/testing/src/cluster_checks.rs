@@ -9,6 +9,7 @@ use agencysh_client::{AgencyClient, ClientError, truncated};
 use agencysh_cluster::{Cluster, Role, Server, State};
 use agencysh_model::paths;
 use agencysh_natives::with_causes;
+use agencysh_os::poll;
 use serde_json::Value;
 
 use crate::deployment::script_error;
@@ -161,15 +162,14 @@ pub(crate) fn remaining_objects(
     let timeout = if may_settle { SETTLE_TIMEOUT } else { Duration::ZERO };
     let control = host.context().control.independent_after(timeout);
 
-    loop {
-        let Some(now) = take_snapshot(host) else {
-            return StateSnapshot::default();
-        };
-        let remaining = now.added_since(before).without_checks(skipped_checks);
-        if remaining.is_empty() || host.is_cancelled() || control.sleep(POLL_INTERVAL).is_err() {
-            return remaining;
-        }
-    }
+    let mut remaining = StateSnapshot::default();
+    // The deadline of the control ends the wait.
+    let _ = control.poll_until(POLL_INTERVAL, poll::FOREVER, || {
+        let added = take_snapshot(host).map(|now| now.added_since(before).without_checks(skipped_checks));
+        remaining = added.unwrap_or_default();
+        remaining.is_empty() || host.is_cancelled()
+    });
+    remaining
 }
 
 /// Active failure points; none for a server that is built without them.

@@ -14,6 +14,7 @@ use agencysh_client::{AgencyClient, ClientError, Outcome};
 use agencysh_cluster::{BackendKind, Cluster, ClusterError, Fault, Role, Server, State};
 use agencysh_model::{Transaction, paths};
 use agencysh_natives::with_causes;
+use agencysh_os::poll;
 use serde_json::Value;
 
 use crate::TestSettings;
@@ -171,12 +172,13 @@ pub(crate) fn wait_until_good(
     }
 
     let control = host.context().control.independent_after(HEALING_TIMEOUT);
-    while let Err(error) = check_health(&agency, servers) {
-        if host.is_cancelled() || settings.has_ended() || control.sleep(POLL_INTERVAL).is_err() {
-            return Err(error);
-        }
-    }
-    Ok(())
+    let mut health = Ok(());
+    // The deadline of the control ends the wait.
+    let _ = control.poll_until(POLL_INTERVAL, poll::FOREVER, || {
+        health = check_health(&agency, servers);
+        health.is_ok() || host.is_cancelled() || settings.has_ended()
+    });
+    health
 }
 
 /// Restores faults and maintenance to their state `before`. If one cannot be undone, the others still are. Returns the

@@ -7,12 +7,13 @@
 use std::collections::HashMap;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use agencysh_client::http::{HttpClient, Request};
 use agencysh_client::{ClientOptions, JwtSecret};
 use agencysh_control::RunControl;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
+use agencysh_os::poll;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;
@@ -28,8 +29,6 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Time limit for asking an agent for its id.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
-
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Result of `snapshot()` in scripts. Its files have not been read yet, so a caller can check them first.
 #[derive(Deserialize)]
@@ -290,18 +289,16 @@ impl SnapshotCluster {
 
 /// Waits until the process of a server has ended, for at most `STOP_TIMEOUT`.
 fn wait_for_end(name: &str, process: ForeignProcess, control: &RunControl) -> Result<()> {
-    let begin = Instant::now();
-    while process.status().is_some() {
-        control.check()?;
-        if begin.elapsed() >= STOP_TIMEOUT {
-            return Err(ClusterError::NotEnded {
-                name: name.to_owned(),
-                seconds: STOP_TIMEOUT.as_secs(),
-            });
-        }
-        agencysh_os::fiber::sleep(POLL_INTERVAL);
+    let has_ended = || process.status().is_none();
+    if !poll::until(STOP_TIMEOUT, || has_ended() || control.check().is_err()) {
+        return Err(ClusterError::NotEnded {
+            name: name.to_owned(),
+            seconds: STOP_TIMEOUT.as_secs(),
+        });
     }
-
+    if !has_ended() {
+        control.check()?;
+    }
     Ok(())
 }
 

@@ -17,6 +17,7 @@ pub mod memory;
 pub mod open_files;
 pub mod output_file;
 mod owner;
+pub mod poll;
 pub mod port_reservation;
 pub mod proc_stat;
 pub mod process_identity;

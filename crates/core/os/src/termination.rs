@@ -1,14 +1,14 @@
 //! Ends a program together with the programs that it has started.
 
 use std::collections::HashMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getsid};
 
 use crate::foreign_process::ForeignProcess;
+use crate::poll;
 use crate::proc_stat::ProcessStat;
-use crate::{POLL_INTERVAL, fiber};
 
 /// Children and their descendants, which have been asked to end.
 #[must_use = "processes that ignore SIGTERM are only killed by `finish`"]
@@ -43,11 +43,10 @@ impl Termination {
     }
 
     fn wait(&mut self, timeout: Duration) {
-        let start = Instant::now();
-        while !self.0.is_empty() && start.elapsed() < timeout {
-            fiber::sleep(POLL_INTERVAL);
+        poll::until(timeout, || {
             self.0.retain(|process| process.status().is_some());
-        }
+            self.0.is_empty()
+        });
     }
 }
 

@@ -234,15 +234,11 @@ impl HarnessProbe {
 
     /// Waits for a process to stop serving requests, and returns whether it has.
     pub(super) fn wait_until_gone(&self, server: &Server, process: &ProcessIdentity) -> Result<bool> {
-        let start = Instant::now();
-        while self.process(server).is_some_and(|now| !now.replaces(process)) {
-            if start.elapsed() >= EFFECT_TIMEOUT {
-                return Ok(false);
-            }
-            self.cluster.control().sleep(POLL_INTERVAL)?;
-        }
-        self.cluster.control().check()?;
-        Ok(true)
+        let control = self.cluster.control();
+        let is_gone = || self.process(server).is_none_or(|now| now.replaces(process));
+        let has_gone = control.poll_until(POLL_INTERVAL, EFFECT_TIMEOUT, is_gone)?;
+        control.check()?;
+        Ok(has_gone)
     }
 
     /// With `--server.early-connections`, a server tells its version while it still refuses all work.
@@ -274,22 +270,18 @@ impl HarnessProbe {
     /// Repeats `check` until it succeeds, or fails with its last problem. The timeout counts from `start`, so that
     /// several waits can share it.
     fn wait<T>(&self, server: &Server, start: Instant, check: impl Fn() -> Readiness<T>) -> Result<T> {
-        loop {
-            match check() {
-                Ok(value) => return Ok(value),
-                Err(problem) if start.elapsed() >= self.timeout => {
-                    return Err(ClusterError::NotReady {
-                        seconds: self.timeout.as_secs(),
-                        problem: format!("{} {problem}", server.name),
-                    });
-                }
-                Err(problem) => {
-                    let control = self.cluster.control();
-                    control.services().note_seen(|| format!("{} {problem}", server.name));
-                    control.sleep(POLL_INTERVAL)?;
-                }
-            }
-        }
+        let control = self.cluster.control();
+        let mut problem = String::new();
+        let value = control.poll(POLL_INTERVAL, self.timeout.saturating_sub(start.elapsed()), || {
+            let value = check().map_err(|seen| {
+                problem = format!("{} {seen}", server.name);
+                control.services().note_seen(|| problem.clone());
+            });
+            Ok::<_, ClusterError>(value.ok())
+        })?;
+
+        let seconds = self.timeout.as_secs();
+        value.ok_or(ClusterError::NotReady { seconds, problem })
     }
 
     fn agency(&self) -> Result<AgencyClient> {

@@ -9,6 +9,7 @@ use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use agencysh_os::poll;
 use nix::sys::signal::Signal;
 
 use super::core_file;
@@ -24,7 +25,6 @@ const ANALYSIS_TIMEOUT: Duration = Duration::from_secs(180);
 const DEBUGGER_TIMEOUT: Duration = Duration::from_secs(90);
 /// Time for a process to write its core file.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// A server counts as hung if it does not respond in this time.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -343,14 +343,13 @@ fn processes(cluster: &Cluster) -> Vec<Server> {
 /// Like [`processes`], but waits for those that are about to end: their crash belongs to the test that has just run.
 fn settled_processes(cluster: &Cluster, limit: AnalysisDeadline<'_>) -> Vec<Server> {
     let limit = limit.at_most(EXIT_TIMEOUT);
-    loop {
-        let servers = processes(cluster);
+    let mut servers = Vec::new();
+    poll::until(poll::FOREVER, || {
+        servers = processes(cluster);
         let mut running = servers.iter().filter(|server| server.state == State::Running);
-        if limit.has_ended() || !running.any(|server| server.process_id().is_some_and(is_ending)) {
-            return servers;
-        }
-        std::thread::sleep(POLL_INTERVAL);
-    }
+        limit.has_ended() || !running.any(|server| server.process_id().is_some_and(is_ending))
+    });
+    servers
 }
 
 /// The cluster with a new `RunControl`, because the deadline of the test may have passed.

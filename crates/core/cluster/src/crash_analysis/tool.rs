@@ -8,12 +8,11 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use agencysh_os::atomic_file;
+use agencysh_os::poll;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
 use super::error::AnalysisError;
-
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A tool that writes more is killed.
 const MAX_OUTPUT_BYTES: u64 = 32 << 20;
@@ -58,11 +57,17 @@ pub(super) fn run(command: &mut Command, output: &File, limit: AnalysisDeadline<
         .process_group(0)
         .spawn()?;
 
-    while !limit.has_ended() && output.metadata().is_ok_and(|file| file.len() < MAX_OUTPUT_BYTES) {
-        if let Some(status) = child.try_wait()? {
-            return Ok(Some(status));
+    let has_room = || output.metadata().is_ok_and(|file| file.len() < MAX_OUTPUT_BYTES);
+    let mut status = Ok(None);
+    poll::until(poll::FOREVER, || {
+        if limit.has_ended() || !has_room() {
+            return true;
         }
-        std::thread::sleep(POLL_INTERVAL);
+        status = child.try_wait();
+        !matches!(status, Ok(None))
+    });
+    if let Some(status) = status? {
+        return Ok(Some(status));
     }
 
     // This fails if the process has just ended.

@@ -3,9 +3,11 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use super::{LaunchOptions, POLL_INTERVAL, ProcessClusterError, Result, Role};
+use agencysh_os::poll;
+
+use super::{LaunchOptions, ProcessClusterError, Result, Role};
 use crate::tool::ToolProcess;
 use crate::{layout, version_cache};
 
@@ -170,22 +172,11 @@ fn version_output(program: &Path, mut command: Command, run: &RunControl) -> Res
     command.args(["--version", "--log.force-direct=true"]);
     let mut process = ToolProcess::start(command).map_err(not_started)?;
 
-    let begin = Instant::now();
-    let exit = loop {
-        if let Some(exit) = process.exit().map_err(not_started)? {
-            break exit;
-        }
-        if run.check().is_err() {
-            return Err(ProcessClusterError::Interrupted);
-        }
-        if begin.elapsed() > VERSION_TIMEOUT {
-            return Err(failed(format!(
-                "it did not exit within {} s",
-                VERSION_TIMEOUT.as_secs()
-            )));
-        }
-        std::thread::sleep(POLL_INTERVAL / 5);
-    };
+    let exit = poll::until_some(VERSION_TIMEOUT, || match process.exit().map_err(not_started)? {
+        None if run.check().is_err() => Err(ProcessClusterError::Interrupted),
+        exit => Ok(exit),
+    })?;
+    let exit = exit.ok_or_else(|| failed(format!("it did not exit within {} s", VERSION_TIMEOUT.as_secs())))?;
 
     let output = process.output().map_err(not_started)?;
     if exit.code != Some(0) {

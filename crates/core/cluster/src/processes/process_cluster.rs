@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use agencysh_control::RunControl;
 use agencysh_os::atomic_file;
 use agencysh_os::directory_lock::DirectoryLock;
+use agencysh_os::poll;
 use nix::sys::signal::Signal;
 
 use super::control::{ControlRequest, ControlResponse, ControlSocket, PendingRequest, ServerStatus};
@@ -12,7 +13,7 @@ use super::options::{ClusterOptions, server_name};
 use super::server::{ServerProcess, UnexpectedExit};
 use super::startup::START_TIMEOUT;
 use super::topology::TOPOLOGY_FILE;
-use super::{Installation, POLL_INTERVAL, ProcessClusterError, Result, ports};
+use super::{Installation, ProcessClusterError, Result, ports};
 use crate::backend::no_faults;
 use crate::{Action, ClusterError, Role, State, Topology, TopologyServer};
 
@@ -291,14 +292,10 @@ fn stop(mut processes: Vec<&mut ServerProcess>, timeout: Duration) {
 
     let begin = Instant::now();
     for process in &mut processes {
-        while !process.poll_stopped() {
-            if begin.elapsed() > timeout {
-                process.status.was_killed = true;
-                process.signal(Signal::SIGKILL);
-                process.wait_stopped();
-                break;
-            }
-            std::thread::sleep(POLL_INTERVAL / 5);
+        if !poll::until(timeout.saturating_sub(begin.elapsed()), || process.poll_stopped()) {
+            process.status.was_killed = true;
+            process.signal(Signal::SIGKILL);
+            process.wait_stopped();
         }
     }
 }

@@ -10,8 +10,9 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use agencysh_os::poll;
 use agencysh_os::port_reservation::PortReservation;
 use nix::sys::signal::{Signal, kill};
 #[cfg(target_os = "linux")]
@@ -29,9 +30,6 @@ const LOG_TAIL_BYTES: u64 = 4096;
 
 /// Maximum wait for a process to stop after SIGSTOP. A thread that is blocked on disk I/O stops only once the I/O ends.
 const SUSPEND_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Time between two checks whether it has stopped.
-const SUSPEND_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Shorter reports of sanitizers are empty apart from a header.
 const MIN_REPORT_BYTES: u64 = 10;
@@ -169,14 +167,11 @@ impl ServerProcess {
     /// Sends SIGSTOP, and waits until all threads have stopped. Until then the server can respond.
     pub(super) fn suspend(&mut self) {
         self.signal(Signal::SIGSTOP);
-        let end = Instant::now() + SUSPEND_TIMEOUT;
-        while cfg!(target_os = "linux")
-            && self.status.state == State::Running
-            && matches!(self.child.try_wait(), Ok(None))
-            && Instant::now() < end
-        {
-            std::thread::sleep(SUSPEND_POLL_INTERVAL);
-            self.detect_suspension();
+        if cfg!(target_os = "linux") {
+            poll::until(SUSPEND_TIMEOUT, || {
+                self.detect_suspension();
+                self.status.state != State::Running || !matches!(self.child.try_wait(), Ok(None))
+            });
         }
 
         self.status.state = State::Suspended;

@@ -15,6 +15,7 @@ use agencysh_control::RunControl;
 use agencysh_model::{copy, paths};
 use agencysh_os::atomic_file;
 use agencysh_os::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
+use agencysh_os::poll;
 use agencysh_os::port_reservation::PortReservation;
 use serde_json::Value;
 
@@ -459,13 +460,8 @@ fn check_topology_path(path: &Path) -> Result<()> {
 /// Locks the directory of a file. Gives up after a second, since other programs may lock it for their own purposes.
 fn lock_folder_of(path: &Path) -> Option<std::fs::File> {
     let folder = std::fs::File::open(agencysh_os::atomic_file::parent_folder(path)).ok()?;
-    for _ in 0..100 {
-        if folder.try_lock().is_ok() {
-            return Some(folder);
-        }
-        std::thread::sleep(Duration::from_millis(10));
-    }
-    None
+    let is_locked = poll::until(Duration::from_secs(1), || folder.try_lock().is_ok());
+    if is_locked { Some(folder) } else { None }
 }
 
 /// Explains why a server has ended during its start. A port in use has its own error, which allows a retry.

@@ -20,6 +20,7 @@ use agencysh_client::{AsyncTransport, BoxFuture, ClientAuth, finish};
 use agencysh_control::{RunControl, Stop};
 use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
+use agencysh_os::poll;
 use percent_encoding::utf8_percent_encode;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -357,9 +358,9 @@ impl Writer {
     /// Stops the workers, waits for the writes in flight, and returns the requests in the order in which they began.
     fn final_events(&self, control: &RunControl) -> Result<Vec<(String, RecordedRequest)>, Stop> {
         lock(&self.progress).is_stopped = true;
-        while lock(&self.progress).writes_in_flight > 0 {
-            control.sleep(STOP_POLL_INTERVAL)?;
-        }
+        control.poll_until(STOP_POLL_INTERVAL, poll::FOREVER, || {
+            lock(&self.progress).writes_in_flight == 0
+        })?;
         let mut events = lock(&self.progress).events.clone();
         events.sort_by_key(|(_, event)| event.number);
         Ok(events)

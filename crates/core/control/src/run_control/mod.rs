@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 use agencysh_os::detached::run_detached;
 use agencysh_os::fiber::{self, Waiter};
 use agencysh_os::memory::MemoryMeter;
-use agencysh_os::{LockGuard, POLL_INTERVAL, lock};
+use agencysh_os::{LockGuard, POLL_INTERVAL, lock, poll};
 
 use self::state::RunState;
 pub use self::tasks::Shield;
@@ -253,6 +253,35 @@ impl RunControl {
         drop(state);
         self.run_wait_hook();
         lock(&self.inner.state)
+    }
+
+    /// Calls `check` after each `interval` until it has a value. Returns `None` if the timeout has passed first.
+    ///
+    /// # Errors
+    /// The first error of `check`, or the reason why a pause was cut short.
+    pub fn poll<T, E: From<Stop>>(
+        &self,
+        interval: Duration,
+        timeout: Duration,
+        check: impl FnMut() -> Result<Option<T>, E>,
+    ) -> Result<Option<T>, E> {
+        let clock = self.environment();
+        let start = clock.now();
+        poll::with_pauses(timeout, || clock.since(start), |_| Ok(self.sleep(interval)?), check)
+    }
+
+    /// As [`Self::poll`], for a condition. Returns whether it holds.
+    ///
+    /// # Errors
+    /// The reason why a pause was cut short.
+    pub fn poll_until(
+        &self,
+        interval: Duration,
+        timeout: Duration,
+        mut is_done: impl FnMut() -> bool,
+    ) -> Result<bool, Stop> {
+        let result = self.poll(interval, timeout, || Ok::<_, Stop>(is_done().then_some(())))?;
+        Ok(result.is_some())
     }
 
     /// Runs `work` on its own thread; meant for work that does not check this control. After the deadline or an

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use agencysh_cluster::{ToolCall, ToolError, ToolProcess};
+use agencysh_os::{POLL_INTERVAL, poll};
 use agencysh_runtime::argument::as_integer;
 use agencysh_runtime::prelude::*;
 
@@ -15,7 +16,6 @@ use crate::kinds;
 use crate::system::env::child_environment;
 use crate::system::process::program_arguments::argument_strings;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Time between SIGINT and SIGKILL.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// Lines at the end of a tool's output that an error message shows.
@@ -94,14 +94,9 @@ impl RunningTool {
 
     /// Returns `None` if the tool is still running after the timeout.
     fn wait(&mut self, run: &Run, timeout: Option<Duration>) -> Result<Option<Exit>> {
-        let begin = Instant::now();
-        loop {
-            let exit = self.process.exit().map_err(io_error)?;
-            if exit.is_some() || timeout.is_some_and(|timeout| begin.elapsed() >= timeout) {
-                return Ok(exit);
-            }
-            run.control.sleep(POLL_INTERVAL)?;
-        }
+        let timeout = timeout.unwrap_or(poll::FOREVER);
+        run.control
+            .poll(POLL_INTERVAL, timeout, || self.process.exit().map_err(io_error))
     }
 
     /// Waits for the tool to end, and kills it after `timeout`. With `check`, anything but exit code 0 is an error.

@@ -1,11 +1,11 @@
 //! `--keep`: says how to connect to the clusters of failed files, and keeps them running.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
+
+use agencysh_os::poll;
 
 use crate::console::{interrupt, output};
 use crate::parts::testing::{KeptCluster, TestRun};
-
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Waits until Ctrl-C or `ends_at`. Returns immediately if no cluster was kept.
 pub(super) fn wait(run: &TestRun, ends_at: Option<Instant>) {
@@ -20,9 +20,7 @@ pub(super) fn wait(run: &TestRun, ends_at: Option<Instant>) {
     }
 
     output::eprintln(&format!("{text}\nCtrl-C stops the servers"));
-    while !is_over() {
-        std::thread::sleep(POLL_INTERVAL);
-    }
+    poll::until(poll::FOREVER, is_over);
 }
 
 fn instructions(file: &str, kept: &KeptCluster) -> String {

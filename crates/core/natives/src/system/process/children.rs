@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{PipeReader, PipeWriter};
 use std::sync::{Arc, Condvar, Mutex};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use agencysh_control::RunControl;
 use agencysh_os::termination::Termination;
-use agencysh_os::{LockGuard, POLL_INTERVAL, fiber};
+use agencysh_os::{LockGuard, fiber, poll};
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
@@ -272,10 +272,9 @@ impl Children {
         }
 
         // The task that has taken ours cannot go on if this one is pinned.
-        let end = Instant::now() + TERMINATION_GRACE * 2;
-        while Instant::now() < end && pids.iter().any(|pid| self.lock().terminating.contains(pid)) {
-            fiber::sleep(POLL_INTERVAL);
-        }
+        poll::until(TERMINATION_GRACE * 2, || {
+            !pids.iter().any(|pid| self.lock().terminating.contains(pid))
+        });
     }
 
     /// Checks a run that is waiting for a child, and ends the child if the run has to end.
@@ -365,9 +364,7 @@ pub(crate) fn end_children(run: &Run) -> Vec<String> {
     }
     Termination::begin(&pids).finish(TERMINATION_GRACE);
 
-    while table.update_states() {
-        std::thread::sleep(POLL_INTERVAL);
-    }
+    poll::until(poll::FOREVER, || !table.update_states());
     killed
 }
 

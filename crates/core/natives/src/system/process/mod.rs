@@ -22,9 +22,7 @@ mod status;
 use children::{Child, ChildState, Children};
 use pipes::{OutputPipe, write_available};
 use signals::{parse_pid, send_signal};
-use status::{
-    Communication, child_status_map, poll_interval, status_map, unknown_child_status, unknown_process_status,
-};
+use status::{Communication, child_status_map, status_map, unknown_child_status, unknown_process_status};
 
 use agencysh_os::proc_stat::{ProcessStat, physical_memory};
 use nix::sys::signal::Signal;

@@ -13,6 +13,7 @@ use agencysh_client::connection::ConnectionOptions;
 use agencysh_client::http::{Endpoint, Routing};
 use agencysh_client::{ClientOptions, ClusterMembers, Membership, ServerIdentity, membership};
 use agencysh_cluster::{Attachment, program_from_environment};
+use agencysh_os::{POLL_INTERVAL, poll};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::run_target::rules;
 use serde::{Deserialize, Serialize};
@@ -124,11 +125,10 @@ impl TargetFile {
     /// Waits until the child has taken the file, or has ended. This run may end right afterwards, before its child.
     pub(super) fn hand_over(self, run: &Run, pid: INT) -> Result<()> {
         let children = run.extension::<Children>();
-        while self.path.exists() && children.with_child(pid, |child| child.state.has_ended()) == Some(false) {
-            run.control
-                .sleep(agencysh_os::POLL_INTERVAL)
-                .inspect_err(|_| children.terminate(&[pid]))?;
-        }
+        let is_done =
+            || !self.path.exists() || children.with_child(pid, |child| child.state.has_ended()) != Some(false);
+        let waited = run.control.poll_until(POLL_INTERVAL, poll::FOREVER, is_done);
+        waited.inspect_err(|_| children.terminate(&[pid]))?;
         Ok(())
     }
 }
@@ -337,9 +337,9 @@ pub fn end_scripts(run: &Run, owner: ScriptOwner) -> EndedScripts {
 
     children.terminate(&running);
     for pid in running {
-        while children.with_child(pid, |child| child.state.has_ended()) == Some(false) {
-            std::thread::sleep(agencysh_os::POLL_INTERVAL);
-        }
+        poll::until(poll::FOREVER, || {
+            children.with_child(pid, |child| child.state.has_ended()) != Some(false)
+        });
     }
     ended
 }

@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 
 use agencysh_os::fiber;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
+use agencysh_os::poll;
 use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
-use super::{Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid};
+use super::{Child, ChildState, Children, status_map, unknown_process_status, with_pid};
 use crate::activity::{Activity, ClusterChange};
 use crate::kinds;
 use crate::with_errno;
@@ -178,7 +179,7 @@ impl SignalTarget {
                 break;
             }
             let next_action = grace.unwrap_or(timeout).min(timeout);
-            fiber::sleep(next_action.saturating_sub(elapsed).min(poll_interval(started)));
+            fiber::sleep(next_action.saturating_sub(elapsed).min(poll::interval(elapsed)));
         }
 
         Ok(())
@@ -193,14 +194,10 @@ impl SignalTarget {
         };
         let Self::Child(children, pid) = self else { return };
 
-        let started = Instant::now();
-        while started.elapsed() < STATE_CHANGE_TIMEOUT {
+        poll::until(STATE_CHANGE_TIMEOUT, || {
             let state = children.with_child(*pid, |child| child.state);
-            if state.is_none_or(|state| state == expected || state.has_ended()) {
-                return;
-            }
-            fiber::sleep(poll_interval(started));
-        }
+            state.is_none_or(|state| state == expected || state.has_ended())
+        });
     }
 }
 

@@ -4,7 +4,7 @@ use std::io::PipeReader;
 use std::os::fd::AsFd;
 use std::time::{Duration, Instant};
 
-use agencysh_os::{POLL_INTERVAL, fiber};
+use agencysh_os::{POLL_INTERVAL, fiber, poll};
 use agencysh_runtime::prelude::*;
 use nix::poll::{PollFd, PollFlags};
 
@@ -12,13 +12,6 @@ use super::pipes::{MAX_PIPE_CAPACITY, read_available};
 use super::start::StdioPipes;
 use super::{ChildState, Children, write_available};
 use crate::kinds;
-
-const MIN_POLL_INTERVAL: Duration = Duration::from_millis(1);
-
-/// Time until the next check of a process: a quarter of the time since `started`, within limits.
-pub(super) fn poll_interval(started: Instant) -> Duration {
-    (started.elapsed() / 4).clamp(MIN_POLL_INTERVAL, POLL_INTERVAL)
-}
 
 /// A status as scripts see it, with one more member if `detail` is given.
 pub(super) fn status_map(pid: INT, status: &str, detail: Option<(&str, Dynamic)>) -> Map {
@@ -116,7 +109,7 @@ impl Communication {
             let wait = run.control.clamp(remaining.unwrap_or(POLL_INTERVAL).min(POLL_INTERVAL));
             if !self.poll_pipes(wait) {
                 // An expired deadline is noticed by the next check.
-                let _ = run.control.sleep(wait.min(poll_interval(started)));
+                let _ = run.control.sleep(wait.min(poll::interval(started.elapsed())));
             }
         }
     }
