@@ -9,7 +9,7 @@ pub use {
     agencysh_client::{AgencyClient, ClientError, ConnectionSettings, Transaction, json_excerpt},
     agencysh_cluster::{BackendKind, Cluster, Crash, ServerWatch},
     agencysh_control::{
-        Environment, OnCancel, RunControl, RunGuard, RunLock, WitnessSlot, is_work_cancelled, positive_seconds,
+        Environment, OnCancel, RecorderSlot, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds,
         random_seed,
     },
     agencysh_natives::{

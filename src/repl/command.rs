@@ -389,13 +389,13 @@ impl EntryRunner<'_> {
         let former = std::mem::replace(&mut session.language, language);
 
         let mut converted = Vec::new();
-        let mut left_behind = Vec::new();
+        let mut dropped_names = Vec::new();
         for (name, value) in variables {
             let in_rhai = session.rhai_variable(&name);
             let code = language.assignment(&session, &name, &former.expression(&session, &name, &value));
             // The code fails for a name such as `match`, which Rhai reserves.
             if !rhai::is_valid_identifier(&name) || session.eval_aside(&code).is_err() {
-                left_behind.push(natives::escape_control_characters(&name).to_string());
+                dropped_names.push(natives::escape_control_characters(&name).to_string());
                 continue;
             }
 
@@ -412,8 +412,8 @@ impl EntryRunner<'_> {
         if !converted.is_empty() {
             output::note(&format!("note: converted {}", converted.join(", ")));
         }
-        if !left_behind.is_empty() {
-            let names = left_behind.join(", ");
+        if !dropped_names.is_empty() {
+            let names = dropped_names.join(", ");
             output::note(&format!("note: not available in this language: {names}"));
         }
     }

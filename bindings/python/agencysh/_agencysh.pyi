@@ -24,7 +24,7 @@ __all__ = [
     "SharedServers",
     "Shell",
     "TestRun",
-    "TestWitness",
+    "TimelineRecorder",
     "__version__",
     "check_launch",
     "choose_target",
@@ -46,8 +46,8 @@ class ServerWatch:
     def end_announcements(self) -> None: ...
 
 @final
-class TestWitness:
-    def __new__(cls, shell: Shell) -> TestWitness: ...
+class TimelineRecorder:
+    def __new__(cls, shell: Shell) -> TimelineRecorder: ...
     def explain_failure(
         self, name: str, file: PathLike[str], line: int | None, folder: PathLike[str]
     ) -> dict[str, Any]: ...

@@ -258,16 +258,16 @@ def _watch_servers(item: pytest.Item, of_test: dict[int, ServerWatch]) -> None:
         watches.begin_test(item, of_test)
 
 
-def _is_witnessed(item: pytest.Item) -> bool:
+def _is_recorded(item: pytest.Item) -> bool:
     # not loaded means not used, and the runner has its own hosts for a script
     return "agencysh._cluster" in sys.modules and item.path.suffix not in _SCRIPT_SUFFIXES
 
 
-def _witness(item: pytest.Item, new_value: object = None) -> None:
-    if _is_witnessed(item):
-        from agencysh._pytest import witnesses
+def _record(item: pytest.Item, new_value: object = None) -> None:
+    if _is_recorded(item):
+        from agencysh._pytest import recorders
 
-        witnesses.watch(item, new_value)
+        recorders.watch(item, new_value)
 
 
 def _report_lost_servers(item: pytest.Item, of_test: dict[int, ServerWatch], outcome: Any) -> None:
@@ -294,7 +294,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
 
     def watch_new_fixture() -> None:
         _watch_servers(item, of_test)
-        _witness(item)
+        _record(item)
 
     with private_api.after_getfixturevalue(item, watch_new_fixture):
         outcome = yield
@@ -304,10 +304,10 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
 @pytest.hookimpl(tryfirst=True, specname="pytest_runtest_call")
 def pytest_runtest_call_begin(item: pytest.Item) -> None:
     # not loaded means not used
-    witnesses = sys.modules.get("agencysh._pytest.witnesses")
-    if witnesses is not None:
-        witnesses.skip_if_broken(item, is_script=item.path.suffix in _SCRIPT_SUFFIXES)
-    _witness(item)
+    recorders = sys.modules.get("agencysh._pytest.recorders")
+    if recorders is not None:
+        recorders.skip_if_broken(item, is_script=item.path.suffix in _SCRIPT_SUFFIXES)
+    _record(item)
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -337,20 +337,20 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
 
     # not loaded means not used
     if "agencysh._cluster" in sys.modules:
-        from agencysh._pytest import witnesses
+        from agencysh._pytest import recorders
 
-        witnesses.complete(item, call, outcome.get_result())
+        recorders.complete(item, call, outcome.get_result())
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
     if request.scope == "function":
-        _witness(request.node)
+        _record(request.node)
     with contextlib.ExitStack() as stack:
-        if request.scope == "function" and _is_witnessed(request.node):
-            from agencysh._pytest import witnesses
+        if request.scope == "function" and _is_recorded(request.node):
+            from agencysh._pytest import recorders
 
-            stack.enter_context(private_api.watch_finalizers(fixturedef, partial(witnesses.note_failure, request.node)))
+            stack.enter_context(private_api.watch_finalizers(fixturedef, partial(recorders.note_failure, request.node)))
         outcome = yield
     if request.fixturename == "agency_cluster" and fixturedef.func.__module__ != __name__ and outcome.excinfo is None:
         from agencysh._pytest import harnesses
@@ -360,12 +360,12 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
 
     # not loaded means not used
     if "agencysh._cluster" in sys.modules and outcome.excinfo is None:
-        from agencysh._pytest import watches, witnesses
+        from agencysh._pytest import watches, recorders
 
         watches.begin_fixture(request, outcome.get_result())
-        witnesses.heal_before_end_of(request, outcome.get_result())
+        recorders.heal_before_end_of(request, outcome.get_result())
         if request.scope == "function":
-            _witness(request.node, outcome.get_result())
+            _record(request.node, outcome.get_result())
 
     # not loaded means not used
     scripts = sys.modules.get("agencysh._pytest.scripts")
@@ -387,7 +387,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     unsupported.require_a_pass(session)
 
     # not loaded means not used
-    for name in ("witnesses", "session"):
+    for name in ("recorders", "session"):
         module = sys.modules.get(f"agencysh._pytest.{name}")
         if module is not None:
             module.close(session.config)

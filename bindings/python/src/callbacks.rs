@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh::unstable::kinds;
-use agencysh::unstable::{NativeError, RunControl, WitnessSlot, lock};
+use agencysh::unstable::{NativeError, RecorderSlot, RunControl, lock};
 use agencysh::{HostError, InterruptHandle, Stop};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -49,14 +49,14 @@ struct Exceptions {
 }
 
 impl Callbacks {
-    pub(crate) fn new(witness: Arc<WitnessSlot>) -> Self {
+    pub(crate) fn new(recorder: Arc<RecorderSlot>) -> Self {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         Self {
             shell: NEXT.fetch_add(1, Ordering::Relaxed),
             interrupts: OnceLock::new(),
             exceptions: Mutex::default(),
             functions: Mutex::default(),
-            handles: Handles::new(witness),
+            handles: Handles::new(recorder),
         }
     }
 

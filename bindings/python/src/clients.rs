@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-use agencysh::unstable::{AgencyClient, Cluster, Environment, OwnerProcess, RunControl, WitnessSlot, lock};
+use agencysh::unstable::{AgencyClient, Cluster, Environment, OwnerProcess, RecorderSlot, RunControl, lock};
 
 use crate::signals::drop_detached;
 
@@ -13,7 +13,7 @@ pub(crate) struct ClientPool {
     base: AgencyClient,
     /// Keeps the servers running, as a program may drop their shell or cluster and keep the agency.
     servers: Mutex<Option<Cluster>>,
-    witness: Arc<WitnessSlot>,
+    recorder: Arc<RecorderSlot>,
     state: Mutex<PoolState>,
     closed: AtomicBool,
 }
@@ -44,12 +44,12 @@ impl Drop for ClientPool {
 
 impl ClientPool {
     /// Creates a pool of copies of `base`. If `servers` are given, the pool keeps them running.
-    pub(crate) fn new(base: AgencyClient, servers: Option<Cluster>, witness: Arc<WitnessSlot>) -> Self {
+    pub(crate) fn new(base: AgencyClient, servers: Option<Cluster>, recorder: Arc<RecorderSlot>) -> Self {
         Self {
             owner: OwnerProcess::default(),
             base,
             servers: Mutex::new(servers),
-            witness,
+            recorder,
             state: Mutex::default(),
             closed: AtomicBool::new(false),
         }
@@ -84,7 +84,7 @@ impl ClientPool {
         client
             .control()
             .obey_cancellation(agencysh::unstable::OnCancel::FailCall);
-        client.control().services().report_to(&self.witness);
+        client.control().services().report_to(&self.recorder);
         let number = state.next_lease_number;
         state.next_lease_number += 1;
         state.active.push((number, client.control().clone()));

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Instant;
 
 use agencysh::unstable::handle::{self, HandleType};
-use agencysh::unstable::{AgencyClient, Cluster, WitnessSlot, cluster_of_scripts, lock, rebind_handle};
+use agencysh::unstable::{AgencyClient, Cluster, RecorderSlot, cluster_of_scripts, lock, rebind_handle};
 use pyo3::exceptions::{PyTypeError, PyValueError};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -26,16 +26,16 @@ type Slot = Mutex<Option<Dynamic>>;
 /// The handles and agencies that one shell has passed to Python.
 pub(crate) struct Handles {
     /// Shared by all shells on the same servers.
-    pub(crate) witness: Arc<WitnessSlot>,
+    pub(crate) recorder: Arc<RecorderSlot>,
     shell: OnceLock<Py<PyWeakrefReference>>,
     slots: Mutex<Vec<Weak<Slot>>>,
     pools: Mutex<Vec<Weak<ClientPool>>>,
 }
 
 impl Handles {
-    pub(crate) fn new(witness: Arc<WitnessSlot>) -> Self {
+    pub(crate) fn new(recorder: Arc<RecorderSlot>) -> Self {
         Self {
-            witness,
+            recorder,
             shell: OnceLock::new(),
             slots: Mutex::default(),
             pools: Mutex::default(),
@@ -125,7 +125,10 @@ impl Handles {
 
     /// Creates the clients of an agency, which are interrupted and closed with the shell.
     pub(crate) fn new_pool(&self, client: AgencyClient, servers: Option<Cluster>) -> Arc<ClientPool> {
-        track(&self.pools, ClientPool::new(client, servers, Arc::clone(&self.witness)))
+        track(
+            &self.pools,
+            ClientPool::new(client, servers, Arc::clone(&self.recorder)),
+        )
     }
 
     /// The clients of all agencies that are in use.

@@ -3,7 +3,7 @@
 //! * `shell`, `open_shell`, `settings`, `test_run`: `Shell`
 //! * `agency`, `transactions`, `changes`, `clients`: `Agency`
 //! * `handles`, `reference`: the handles of scripts and the agency manager, whose classes are written in Python
-//! * `harness`: servers that an external harness controls; `witness`: the runner's services for tests in Python
+//! * `harness`: servers that an external harness controls; `recorder`: the runner's services for tests in Python
 //! * `cancellation`: `CancelToken`
 //! * `signals`: blocking calls without the GIL that Ctrl-C can interrupt
 //! * `callbacks`, `functions`, `sinks`: Python functions that scripts call
@@ -24,6 +24,7 @@ mod handles;
 mod harness;
 mod open_shell;
 mod program;
+mod recorder;
 mod reference;
 mod settings;
 mod shell;
@@ -33,7 +34,6 @@ mod test_run;
 mod timeouts;
 mod transactions;
 mod values;
-mod witness;
 
 use pyo3::prelude::*;
 
@@ -55,7 +55,7 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<harness::SharedServers>()?;
     module.add_class::<shell::Shell>()?;
     module.add_class::<test_run::TestRun>()?;
-    module.add_class::<witness::TestWitness>()?;
+    module.add_class::<recorder::TimelineRecorder>()?;
 
     module.add_function(wrap_pyfunction!(settings::check_launch, module)?)?;
     module.add_function(wrap_pyfunction!(settings::choose_target, module)?)?;

@@ -52,7 +52,7 @@ impl Drop for OpenShell {
 
 impl OpenShell {
     pub(crate) fn new(host: Host, callbacks: Arc<Callbacks>, deadline: Option<Duration>) -> Self {
-        agencysh::unstable::report_to_witness(&host, &callbacks.handles.witness);
+        agencysh::unstable::report_to_recorder(&host, &callbacks.handles.recorder);
         let interrupts = host.interrupt_handle();
         callbacks.interrupt_with(interrupts.clone());
         Self {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use agencysh::unstable::target_choice::{self, RunKind, TargetSetting};
-use agencysh::unstable::{ConnectionSettings, WitnessSlot, decode_document, share_cluster, with_project_modules};
+use agencysh::unstable::{ConnectionSettings, RecorderSlot, decode_document, share_cluster, with_project_modules};
 use agencysh::{HostBuilder, LaunchOptions};
 use pyo3::exceptions::{PyTypeError, PyValueError};
 use pyo3::prelude::*;
@@ -71,8 +71,8 @@ impl<'py> ShellSettings<'py> {
         self.0.get(name).filter(|value| !value.is_none()).cloned()
     }
 
-    /// Returns the slot for a witness that the shell shares with the one whose servers it gets, or else a new one.
-    pub(crate) fn witness_slot(&self, py: Python<'py>) -> PyResult<Arc<WitnessSlot>> {
+    /// Returns the slot for a recorder that the shell shares with the one whose servers it gets, or else a new one.
+    pub(crate) fn recorder_slot(&self, py: Python<'py>) -> PyResult<Arc<RecorderSlot>> {
         let _guard = ExitGuard::new()?;
         let mut other = self.get("_cluster_of");
         if let Some(cluster) = self.get("cluster")
@@ -82,7 +82,7 @@ impl<'py> ShellSettings<'py> {
         }
         match other {
             Some(other) => Ok(Arc::clone(
-                &other.cast::<Shell>()?.get().open(py)?.callbacks.handles.witness,
+                &other.cast::<Shell>()?.get().open(py)?.callbacks.handles.recorder,
             )),
             None => Ok(Arc::default()),
         }

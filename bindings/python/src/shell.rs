@@ -52,7 +52,7 @@ impl Shell {
         };
 
         let spare = Bound::new(py, Self::default())?;
-        let callbacks = Arc::new(Callbacks::new(Arc::clone(&open.callbacks.handles.witness)));
+        let callbacks = Arc::new(Callbacks::new(Arc::clone(&open.callbacks.handles.recorder)));
         callbacks.handles.set_shell(&spare)?;
         let host = py
             .detach(|| builder.build())
@@ -106,7 +106,7 @@ impl Shell {
         let seconds = settings.get("deadline").and_then(|seconds| seconds.extract().ok());
         let run_timeout = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
 
-        let callbacks = Arc::new(Callbacks::new(settings.witness_slot(py)?));
+        let callbacks = Arc::new(Callbacks::new(settings.recorder_slot(py)?));
         callbacks.handles.set_shell(slf)?;
         let builder = settings.builder(py, &callbacks)?;
         let host = py
@@ -422,7 +422,7 @@ impl Shell {
     /// For the pytest plugin: a number that all shells on the same servers have; None if the shell is closed.
     #[pyo3(name = "_servers_key")]
     fn servers_key(&self, py: Python<'_>) -> Option<usize> {
-        Some(Arc::as_ptr(&self.open(py).ok()?.callbacks.handles.witness).addr())
+        Some(Arc::as_ptr(&self.open(py).ok()?.callbacks.handles.recorder).addr())
     }
 
     /// For the pytest plugin: interrupts the running test, but not its run.

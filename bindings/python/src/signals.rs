@@ -97,7 +97,7 @@ pub(crate) fn run_interruptible<T: Send>(
     interrupt: impl Fn() + Send + Sync + 'static,
     work: impl FnOnce() -> T + Send,
 ) -> PyResult<T> {
-    crate::witness::note_caller(py);
+    crate::recorder::note_caller(py);
     if !is_main(py)? {
         return Ok(py.detach(work));
     }

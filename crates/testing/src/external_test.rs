@@ -1,7 +1,7 @@
 //! The runner's services for a test that another framework runs, such as pytest: its timeline, its dump, and healing.
 //!
-//! Such a test does not run in a host of the runner. A host on the same servers is its witness instead (see
-//! `agencysh_control::WitnessSlot`), and is passed to each step here.
+//! Such a test does not run in a host of the runner. A host on the same servers is its recorder instead (see
+//! `agencysh_control::RecorderSlot`), and is passed to each step here.
 
 use std::path::Path;
 use std::rc::Rc;

@@ -229,12 +229,12 @@ impl StateSnapshot {
 
         by_check
             .into_iter()
-            .map(|(check, objects)| left_behind_failure(check, &objects, first_seen))
+            .map(|(check, objects)| leftovers_failure(check, &objects, first_seen))
             .collect()
     }
 }
 
-fn left_behind_failure(check: &str, objects: &[&String], first_seen: &BTreeMap<String, String>) -> Failure {
+fn leftovers_failure(check: &str, objects: &[&String], first_seen: &BTreeMap<String, String>) -> Failure {
     let listed: Vec<String> = objects
         .iter()
         .map(|object| match first_seen.get(*object) {

@@ -5,7 +5,7 @@
 //! * `api`: its public types; `commands`: `test` and `init`; `project`: `agencysh.toml`
 //! * `runs`, `runner`, `hosts`: a run and its hosts
 //! * `cluster_source`, `launch_overrides`: the cluster that a file gets
-//! * `services`: tests that a script runs; `witness`: tests that another framework runs
+//! * `services`: tests that a script runs; `recorder`: tests that another framework runs
 //! * `harness`, `harness_options`: test programs for `cargo test`
 
 pub(crate) mod api;
@@ -18,11 +18,11 @@ mod harness_options;
 mod hosts;
 mod launch_overrides;
 pub(crate) mod project;
+mod recorder;
 mod runner;
 mod runs;
 pub(super) mod services;
 pub(crate) mod unstable;
-mod witness;
 
 pub(crate) use agencysh_testing::{
     CheckNameError, Failure, FileResult, FileTags, Glob, KeptCluster, Observer, Selection, StopReason, TestEvent,

@@ -2,7 +2,7 @@
 
 pub use {
     super::project::with_project_modules,
-    super::witness::{TestWitness, report_to_witness},
+    super::recorder::{TimelineRecorder, report_to_recorder},
     super::{check_test_run, find_tests, interrupt_running_tests, list_tests, run_tests},
     agencysh_runtime::script::file_kind::classify_file,
     agencysh_testing::{

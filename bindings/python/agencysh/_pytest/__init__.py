@@ -3,7 +3,7 @@
 * ``options``: command line, environment and configuration file
 * ``session``, ``servers``: the servers that tests use; ``agencies``, ``clusters``: the fixtures
 * ``harnesses``: the servers of a harness; ``private_api``: all uses of pytest's internals
-* ``watches``, ``witnesses``, ``dumps``: crashes; timeline, dump and healing of a failed test; its report
+* ``watches``, ``recorders``, ``dumps``: crashes; timeline, dump and healing of a failed test; its report
 * ``unsupported``: the outcome of tests that need a real server
 * ``scripts``, ``file_runs``, ``failures``: tests in scripts as pytest items
 

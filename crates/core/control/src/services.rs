@@ -8,7 +8,7 @@ use agencysh_logging::credentials::Credentials;
 use agencysh_logging::queue::LogQueue;
 use agencysh_os::lock;
 
-use crate::{Backoff, RunControl, WaitGuard, Waits, WitnessSlot};
+use crate::{Backoff, RecorderSlot, RunControl, WaitGuard, Waits};
 
 /// The log, the credentials, the backoff policy, the displayed waits and the extensions of a run. Whoever has its
 /// control gets them from [`RunControl::services`](crate::RunControl::services).
@@ -18,7 +18,7 @@ pub struct RunServices {
     credentials: OnceLock<Credentials>,
     backoff: Mutex<Backoff>,
     waits: OnceLock<&'static Waits>,
-    witness: OnceLock<Arc<WitnessSlot>>,
+    recorder: OnceLock<Arc<RecorderSlot>>,
     extensions: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
 }
 
@@ -88,15 +88,15 @@ impl RunServices {
         }
     }
 
-    /// Reports the requests and faults of this run to the witness in a slot, whenever it has one; a second slot is
+    /// Reports the requests and faults of this run to the recorder in a slot, whenever it has one; a second slot is
     /// ignored. An [independent](crate::RunControl::independent) control does not inherit this.
-    pub fn report_to(&self, slot: &Arc<WitnessSlot>) {
-        self.witness.get_or_init(|| Arc::clone(slot));
+    pub fn report_to(&self, slot: &Arc<RecorderSlot>) {
+        self.recorder.get_or_init(|| Arc::clone(slot));
     }
 
     /// The run that records what this one does, if that is another one.
-    pub fn witness(&self) -> Option<RunControl> {
-        self.witness.get()?.witness_of(self.credentials())
+    pub fn recorder(&self) -> Option<RunControl> {
+        self.recorder.get()?.recorder_of(self.credentials())
     }
 
     /// Returns the state of type `T` that a higher layer keeps for this run, and creates it on first use. An

@@ -295,7 +295,7 @@ impl Snapshot {
     }
 
     /// Returns whether the cluster is in its first start, which ends when a coordinator has created the system
-    /// collections. A start that takes too long does not count, so that its obstacles are reported.
+    /// collections. A start that takes too long does not count, so that its blockers are reported.
     pub fn is_starting(&self) -> bool {
         let tree = &self.tree;
         let has_only_initial_data = !tree.is_excerpt()

@@ -16,7 +16,7 @@ pub struct Comparison {
     /// after its followers, so that write may still be in flight, and they do not count as diverged.
     pub ahead: Vec<String>,
     /// The reason why at least one follower could not be compared.
-    pub obstacle: Option<String>,
+    pub blocker: Option<String>,
 }
 
 /// The document count and checksum that a DB-server reports for its replica of a shard.

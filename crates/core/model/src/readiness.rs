@@ -15,7 +15,7 @@ impl Tree {
     /// Returns why a log could not become ready with this Target, as a clause for a message. It need not be planned.
     ///
     /// `appointed` is a server that the change is to make the leader. A leader that the Target merely names is no
-    /// obstacle, because another one leads as long as it cannot.
+    /// blocker, because another one leads as long as it cannot.
     pub fn target_problem(&self, database: &str, target: &Node<'_>, appointed: Option<&str>) -> Option<String> {
         let all = target.at("participants").keys();
         let flags = |id: &str| ParticipantFlags::read(&target.at("participants").child(id));

@@ -24,4 +24,4 @@ pub use overview::{
     CollectionHealth, DatedFinding, JobSummary, Overview, ReplicaCounts, ReplicaHealth, ReplicaState, ServerHealth,
     ShardHealth, Subtree, TreeSize, job_summaries, overview, overview_without_jobs, server_health, tree_size,
 };
-pub use restart::{RestartObstacle, RestartVerdict, can_restart};
+pub use restart::{RestartBlocker, RestartVerdict, can_restart};

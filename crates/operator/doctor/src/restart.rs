@@ -1,8 +1,8 @@
 //! Whether servers can go down together without an outage that outlasts a failover.
 //!
-//! The answer is found by assuming that the servers are down and collecting *obstacles*. The agency has to keep a
+//! The answer is found by assuming that the servers are down and collecting *blockers*. The agency has to keep a
 //! majority, a coordinator has to remain, and each affected shard group or log needs a leader and enough replicas for
-//! its write concern. Anything that makes a failover uncertain, such as a job on the shard, is an obstacle too.
+//! its write concern. Anything that makes a failover uncertain, such as a job on the shard, is a blocker too.
 
 use std::collections::{HashMap, HashSet};
 
@@ -28,14 +28,14 @@ pub enum RestartVerdict {
     /// Every shard and log on these servers keeps its leader or gets a new one, and remains writable.
     Yes,
     /// There would be an outage.
-    No(Vec<RestartObstacle>),
+    No(Vec<RestartBlocker>),
     /// There is not enough data for an answer. The message says what is missing.
     Unknown(Advice),
 }
 
 /// Something that would not work during a restart.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct RestartObstacle {
+pub struct RestartBlocker {
     /// The entry in the agency, relative to `/arango` unless it begins with a slash.
     pub path: String,
     /// The consequence of the restart, and its cause.
@@ -57,13 +57,13 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> RestartVerdict {
     let mut members = restarting.to_vec();
     members.retain(|id| agents.iter().all(|agent| agent.id != *id));
 
-    let mut obstacles = Vec::from_iter(downtime.agency_obstacle());
-    // An obstacle in the agency settles the answer, however little is known about the other servers.
+    let mut blockers = Vec::from_iter(downtime.agency_blocker());
+    // A blocker in the agency settles the answer, however little is known about the other servers.
     if let Some(reason) = lack_of_data(snapshot, &members) {
-        return if obstacles.is_empty() {
+        return if blockers.is_empty() {
             RestartVerdict::Unknown(reason)
         } else {
-            RestartVerdict::No(obstacles)
+            RestartVerdict::No(blockers)
         };
     }
 
@@ -71,16 +71,16 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> RestartVerdict {
         .iter()
         .any(|id| tree.server(id).role() == Some(Role::Coordinator))
     {
-        obstacles.extend(downtime.coordinator_obstacle());
+        blockers.extend(downtime.coordinator_blocker());
     }
 
-    obstacles.extend(downtime.shard_obstacles());
-    obstacles.extend(downtime.log_obstacles());
+    blockers.extend(downtime.shard_blockers());
+    blockers.extend(downtime.log_blockers());
 
-    if obstacles.is_empty() {
+    if blockers.is_empty() {
         RestartVerdict::Yes
     } else {
-        RestartVerdict::No(obstacles)
+        RestartVerdict::No(blockers)
     }
 }
 
@@ -93,8 +93,8 @@ fn lacks_leader(outage: Option<Outage>) -> bool {
     outage.is_some_and(|outage| !outage.allows_reads())
 }
 
-fn shard_obstacle(group: &ShardGroup<'_>, reason: impl Into<Advice>) -> RestartObstacle {
-    RestartObstacle {
+fn shard_blocker(group: &ShardGroup<'_>, reason: impl Into<Advice>) -> RestartBlocker {
+    RestartBlocker {
         path: group.prototype().plan().short_path(),
         explanation: advice![describe(group), ": ", reason],
     }
@@ -129,8 +129,8 @@ struct Downtime<'a> {
     restarting: &'a [&'a str],
     /// The ids of jobs that the supervision may start at any moment, by the shard or server that they concern.
     queued_jobs: HashMap<&'a str, &'a str>,
-    /// The results of `leader_obstacle`, by server id.
-    leader_obstacles: Cached<Option<Advice>>,
+    /// The results of `leader_blocker`, by server id.
+    leader_blockers: Cached<Option<Advice>>,
 }
 
 impl<'a> Downtime<'a> {
@@ -145,7 +145,7 @@ impl<'a> Downtime<'a> {
             snapshot,
             restarting,
             queued_jobs,
-            leader_obstacles: Cached::default(),
+            leader_blockers: Cached::default(),
         }
     }
 
@@ -161,34 +161,34 @@ impl<'a> Downtime<'a> {
             && self.snapshot.restart_loop(id).is_none()
     }
 
-    /// At most one obstacle for each group of shards, as they fail over together.
-    fn shard_obstacles(&self) -> Vec<RestartObstacle> {
-        let failover_obstacle = self.failover_obstacle();
+    /// At most one blocker for each group of shards, as they fail over together.
+    fn shard_blockers(&self) -> Vec<RestartBlocker> {
+        let failover_blocker = self.failover_blocker();
         let shards = self.snapshot.tree.shards();
 
-        let mut obstacles = Vec::new();
+        let mut blockers = Vec::new();
         let mut seen = HashSet::new();
         let mut missing_logs = HashMap::new();
         for shard in shards.filter(|shard| self.affects(&shard.planned()) || self.affects(&shard.in_sync())) {
             if shard.collection.has_logs() {
-                // `log_obstacles` covers these shards, unless their log is missing
+                // `log_blockers` covers these shards, unless their log is missing
                 if shard.log().is_none() && !shard.collection.is_building() {
-                    let obstacle = missing_logs
+                    let blocker = missing_logs
                         .entry(shard.prototype().name)
-                        .or_insert_with(|| shard_obstacle(&shard.group(), "its replicated log does not exist"));
-                    obstacles.push(obstacle.clone());
+                        .or_insert_with(|| shard_blocker(&shard.group(), "its replicated log does not exist"));
+                    blockers.push(blocker.clone());
                 }
             } else if seen.insert(shard.prototype().name) {
                 let group = shard.group();
-                let reason = self.reason_for_shards(&group, failover_obstacle.as_deref());
-                obstacles.extend(reason.map(|reason| shard_obstacle(&group, reason)));
+                let reason = self.reason_for_shards(&group, failover_blocker.as_deref());
+                blockers.extend(reason.map(|reason| shard_blocker(&group, reason)));
             }
         }
-        obstacles
+        blockers
     }
 
-    fn log_obstacles(&self) -> Vec<RestartObstacle> {
-        let mut obstacles = Vec::new();
+    fn log_blockers(&self) -> Vec<RestartBlocker> {
+        let mut blockers = Vec::new();
         for log in self
             .snapshot
             .tree
@@ -196,16 +196,16 @@ impl<'a> Downtime<'a> {
             .filter(|log| self.affects(&log.participants()))
         {
             if let Some(reason) = self.reason_for_log(&log) {
-                obstacles.push(RestartObstacle {
+                blockers.push(RestartBlocker {
                     path: log.plan.short_path(),
                     explanation: format!("replicated log {}/{}: {reason}", log.database, log.id).into(),
                 });
             }
         }
-        obstacles
+        blockers
     }
 
-    fn agency_obstacle(&self) -> Option<RestartObstacle> {
+    fn agency_blocker(&self) -> Option<RestartBlocker> {
         let agents = &self.snapshot.agents;
         let following = agents
             .agents
@@ -223,13 +223,13 @@ impl<'a> Downtime<'a> {
         } else {
             return None;
         };
-        Some(RestartObstacle {
+        Some(RestartBlocker {
             path: "/.agency".to_owned(),
             explanation: explanation.into(),
         })
     }
 
-    fn coordinator_obstacle(&self) -> Option<RestartObstacle> {
+    fn coordinator_blocker(&self) -> Option<RestartBlocker> {
         let tree = &self.snapshot.tree;
         let is_cut_off = |id: &str| tree.liveness().unreachable.values().any(|from| from.contains(id));
         let has_other = tree
@@ -240,14 +240,14 @@ impl<'a> Downtime<'a> {
         }
 
         let explanation = "no working coordinator would be left: clients could not use the cluster".into();
-        Some(RestartObstacle {
+        Some(RestartBlocker {
             path: "Plan/Coordinators".to_owned(),
             explanation,
         })
     }
 
     /// The reason why the supervision does nothing at all.
-    fn supervision_obstacle(&self) -> Option<String> {
+    fn supervision_blocker(&self) -> Option<String> {
         let Snapshot { tree, now, agents, .. } = self.snapshot;
         if agents.is_supervision_disabled() {
             return Some("the supervision is disabled".to_owned());
@@ -264,15 +264,15 @@ impl<'a> Downtime<'a> {
     }
 
     /// The reason why no job can replace a leader.
-    fn failover_obstacle(&self) -> Option<String> {
-        self.supervision_obstacle().or_else(|| {
+    fn failover_blocker(&self) -> Option<String> {
+        self.supervision_blocker().or_else(|| {
             let job = Job::all_open(&self.snapshot.tree).find(Job::blocks_all_jobs)?;
             Some(format!("the malformed job {} stops all jobs", job.id))
         })
     }
 
     /// The reason why the failure of a DB-server would start no failover.
-    fn leader_obstacle(&self, id: &str) -> Option<Advice> {
+    fn leader_blocker(&self, id: &str) -> Option<Advice> {
         let tree = &self.snapshot.tree;
         let server = tree.server(id);
         let name = server.name();
@@ -302,8 +302,8 @@ impl<'a> Downtime<'a> {
     }
 
     /// The first reason why a group of shards would not stay usable. It has to be in order now, keep or replace its
-    /// leader, and accept writes afterwards. `failover_obstacle` is the same for all groups, so the caller computes it.
-    fn reason_for_shards(&self, group: &ShardGroup<'_>, failover_obstacle: Option<&str>) -> Option<Advice> {
+    /// leader, and accept writes afterwards. `failover_blocker` is the same for all groups, so the caller computes it.
+    fn reason_for_shards(&self, group: &ShardGroup<'_>, failover_blocker: Option<&str>) -> Option<Advice> {
         if group.visible_shards().next().is_none() {
             return Some("it is being created, which would fail".into());
         }
@@ -317,7 +317,7 @@ impl<'a> Downtime<'a> {
             );
         }
 
-        if let Some(reason) = group.visible_shards().find_map(|shard| self.existing_obstacle(shard)) {
+        if let Some(reason) = group.visible_shards().find_map(|shard| self.existing_blocker(shard)) {
             return Some(reason.into());
         }
 
@@ -333,19 +333,19 @@ impl<'a> Downtime<'a> {
         }
 
         if !self.is_up(leader)
-            && let Some(reason) = self.takeover_obstacle(group, leader, failover_obstacle)
+            && let Some(reason) = self.takeover_blocker(group, leader, failover_blocker)
         {
             return Some(reason);
         }
 
         group
             .visible_shards()
-            .find_map(|shard| self.write_obstacle(shard, self.is_up(leader)))
+            .find_map(|shard| self.write_blocker(shard, self.is_up(leader)))
             .map(Advice::from)
     }
 
     /// The reason why a shard cannot be relied on even before any server goes down.
-    fn existing_obstacle(&self, shard: &Shard<'_>) -> Option<String> {
+    fn existing_blocker(&self, shard: &Shard<'_>) -> Option<String> {
         let name = shard.name;
         if shard.complete_copies().is_empty() {
             return Some(format!("Current does not say who has the data of {name}"));
@@ -362,31 +362,26 @@ impl<'a> Downtime<'a> {
     }
 
     /// The reason why no follower would take over a group from its `leader`.
-    fn takeover_obstacle(
-        &self,
-        group: &ShardGroup<'_>,
-        leader: &str,
-        failover_obstacle: Option<&str>,
-    ) -> Option<Advice> {
+    fn takeover_blocker(&self, group: &ShardGroup<'_>, leader: &str, failover_blocker: Option<&str>) -> Option<Advice> {
         if !group.successors().iter().any(|id| self.can_succeed(id)) {
             return Some("no running copy with all writes could take over: reads and writes would fail".into());
         }
 
-        let of_leader = || self.leader_obstacle(leader);
-        let obstacle = if let Some(obstacle) = failover_obstacle {
-            obstacle.into()
-        } else if let Some(obstacle) = self.leader_obstacles.get_for(&self.snapshot.tree, leader, of_leader) {
-            obstacle
+        let of_leader = || self.leader_blocker(leader);
+        let blocker = if let Some(blocker) = failover_blocker {
+            blocker.into()
+        } else if let Some(blocker) = self.leader_blockers.get_for(&self.snapshot.tree, leader, of_leader) {
+            blocker
         } else if !group.has_failover() {
             "its replicationFactor or prototype allows none".into()
         } else {
             return None;
         };
-        Some(advice!["there would be no failover, as ", obstacle])
+        Some(advice!["there would be no failover, as ", blocker])
     }
 
     /// The reason why a shard would not accept writes, although it keeps its leader or gets a new one.
-    fn write_obstacle(&self, shard: &Shard<'_>, keeps_leader: bool) -> Option<String> {
+    fn write_blocker(&self, shard: &Shard<'_>, keeps_leader: bool) -> Option<String> {
         // If a follower blocks writes, restarting it is the fix, so only the other servers count here.
         let mut stays_down = |id: &str| !self.restarting.contains(&id) && self.snapshot.tree.server(id).is_down();
         if let Some(Outage::WaitsForFollowers(ids)) = shard.outage_if(&mut stays_down) {
@@ -438,22 +433,22 @@ impl<'a> Downtime<'a> {
         let keeps_leader = log.leader().is_some_and(|leader| self.is_up(leader));
         let needs_supervision =
             !keeps_leader || log.effective_write_concern().is_some_and(|effective| effective > left);
-        if let Some(obstacle) = self.supervision_obstacle()
+        if let Some(blocker) = self.supervision_blocker()
             && needs_supervision
         {
             return Some(format!(
-                "it would get no new leader or lower write concern, as {obstacle}"
+                "it would get no new leader or lower write concern, as {blocker}"
             ));
         }
 
         if keeps_leader {
             return None;
         }
-        self.election_obstacle(log)
+        self.election_blocker(log)
     }
 
     /// The reason why the participants that stay up could not elect a new leader of a log.
-    fn election_obstacle(&self, log: &Log<'_>) -> Option<String> {
+    fn election_blocker(&self, log: &Log<'_>) -> Option<String> {
         let votes = log.voters().iter().filter(|id| self.is_up(id)).count() as u64;
         let needed = log.required_votes();
         let can_elect = needed > 0 && votes >= needed;

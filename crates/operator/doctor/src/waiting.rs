@@ -3,9 +3,9 @@
 //! The supervision does not record why a job waits, so this module checks the job's preconditions against the tree, as
 //! the supervision does. Reasons do not name the job's own shard, so that equal reasons of sub-jobs can be merged.
 //!
-//! An *obstacle* is looked for at three levels: the supervision as a whole, the job itself, and a failover that is
+//! A *blocker* is looked for at three levels: the supervision as a whole, the job itself, and a failover that is
 //! queued ahead of it. Nothing here blocks: a `wait_for_*` function describes what a job waits for, and returns `None`
-//! if the tree shows no such obstacle.
+//! if the tree shows no such blocker.
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -49,12 +49,12 @@ pub(crate) fn has_no_leader(snapshot: &Snapshot) -> bool {
 
 /// Explains a job in `ToDo` or `Pending`. The snapshot has to be [watched](crate::cache::watched).
 pub(crate) fn why_waiting(snapshot: &CachedSnapshot<'_>, job: &Job) -> WaitReason {
-    if let (Some(wait), _) = with_uncertainty(&snapshot.tree, || supervision_obstacle(snapshot)) {
+    if let (Some(wait), _) = with_uncertainty(&snapshot.tree, || supervision_blocker(snapshot)) {
         return wait;
     }
 
-    // In an excerpt, the job's own obstacle counts only if the excerpt covers everything that it is based on.
-    let (wait, is_uncertain) = with_uncertainty(&snapshot.tree, || obstacle(snapshot, job));
+    // In an excerpt, the job's own blocker counts only if the excerpt covers everything that it is based on.
+    let (wait, is_uncertain) = with_uncertainty(&snapshot.tree, || blocker(snapshot, job));
     if is_uncertain {
         return WaitReason::new("unknown, as only a part of the tree was read");
     }
@@ -73,8 +73,8 @@ pub(crate) fn stopped_by(unreadable: &Job) -> WaitReason {
     .next(fix_command("job-malformed"))
 }
 
-/// The obstacle that keeps all jobs from running.
-fn supervision_obstacle(snapshot: &Snapshot) -> Option<WaitReason> {
+/// The blocker that keeps all jobs from running.
+fn supervision_blocker(snapshot: &Snapshot) -> Option<WaitReason> {
     let tree = &snapshot.tree;
     if has_no_leader(snapshot) {
         return Some(WaitReason::new("the agency has no leader").next("start the missing agents"));
@@ -99,8 +99,8 @@ fn supervision_obstacle(snapshot: &Snapshot) -> Option<WaitReason> {
     Some(wait.next(Advice::explanation("supervision-stopped")))
 }
 
-fn obstacle(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
-    match (own_obstacle(snapshot, job), failover_ahead(snapshot, job)) {
+fn blocker(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
+    match (own_blocker(snapshot, job), failover_ahead(snapshot, job)) {
         (Some(own), Some(failover)) => Some(WaitReason {
             reason: format!("{}; also, {}", own.reason, failover.reason),
             next_step: own.next_step.or(failover.next_step),
@@ -133,14 +133,14 @@ fn first_failover(snapshot: &CachedSnapshot<'_>) -> Option<WaitReason> {
         failover.id,
         failover.type_name()
     );
-    if let Some(wait) = own_obstacle(snapshot, &failover) {
+    if let Some(wait) = own_blocker(snapshot, &failover) {
         reason = format!("{reason}: {}", wait.reason);
     }
     Some(WaitReason::new(reason).next(show_command(&failover.id)))
 }
 
-/// The obstacle in the job itself: it is malformed, is being aborted, or has an unmet precondition.
-fn own_obstacle(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
+/// The blocker in the job itself: it is malformed, is being aborted, or has an unmet precondition.
+fn own_blocker(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
     if let Err(error) = job.check() {
         return Some(WaitReason::new(error).next(Advice::inspection("doctor --only job-malformed")));
     }
@@ -155,11 +155,11 @@ fn own_obstacle(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> 
         )));
     };
 
-    obstacle_of_kind(snapshot, job, kind)
+    blocker_of_kind(snapshot, job, kind)
 }
 
 /// The first unmet precondition of a job's next step, which depends on its kind and on whether it has started.
-fn obstacle_of_kind(snapshot: &CachedSnapshot<'_>, job: &Job, kind: JobKind) -> Option<WaitReason> {
+fn blocker_of_kind(snapshot: &CachedSnapshot<'_>, job: &Job, kind: JobKind) -> Option<WaitReason> {
     let is_queued = job.state == JobState::ToDo;
     match kind {
         JobKind::CleanOutServer | JobKind::ResignLeadership | JobKind::FailedServer if !is_queued => {
@@ -224,7 +224,7 @@ fn wait_for_good_server(snapshot: &Snapshot, id: &str) -> Option<WaitReason> {
     Some(WaitReason::new(format!("it needs {}", server_with_state(snapshot, id))).next(bring_back(snapshot, &[id])))
 }
 
-/// Explains a job that waits for its sub-jobs, with the obstacle of one of them as an example.
+/// Explains a job that waits for its sub-jobs, with the blocker of one of them as an example.
 fn open_subjobs(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> {
     if let Some(deadlock) = deadlock_of(snapshot, job) {
         let reason = format!("jobs {} wait for each other's locks", deadlock.ids);
@@ -249,7 +249,7 @@ fn open_subjobs(snapshot: &CachedSnapshot<'_>, job: &Job) -> Option<WaitReason> 
     // A sub-job has no sub-jobs, unless the tree is corrupt. This check keeps such a tree from recursing endlessly.
     let has_subject = example.get("shard").or_else(|| example.get("logId")).is_some();
     let is_leaf = has_subject && example.get("server").is_none() && job.parent().is_none();
-    let wait = if is_leaf { obstacle(snapshot, example) } else { None };
+    let wait = if is_leaf { blocker(snapshot, example) } else { None };
     Some(match wait {
         Some(wait) => WaitReason {
             reason: format!("{reason}: {}", wait.reason),

@@ -27,8 +27,8 @@ impl FileRun<'_> {
     pub(super) fn finish_host(&mut self, host: &mut FileHost<'_>) {
         self.is_in_doubt = host.context().target.connections.is_in_doubt();
         self.report_other_processes(host);
-        let left_behind = self.check_leftovers(host);
-        self.result.failures.extend(left_behind);
+        let leftovers = self.check_leftovers(host);
+        self.result.failures.extend(leftovers);
         self.result.output += &host.take_output();
 
         if !self.result.failures.is_empty() {

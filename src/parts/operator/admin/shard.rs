@@ -229,13 +229,13 @@ fn check_replacement(
     let comparison = compare(client, name)?;
     let verdict = if !comparison.diverged.is_empty() {
         advice![format!("a follower of {name} still differs; see `"), checksums, "`"]
-    } else if let Some(obstacle) = &comparison.obstacle {
-        format!("the replicas of {name} were not compared again: {obstacle}").into()
+    } else if let Some(blocker) = &comparison.blocker {
+        format!("the replicas of {name} were not compared again: {blocker}").into()
     } else {
         format!("the replicas of {name} are equal now").into()
     };
     context.note(verdict);
-    Ok(comparison.obstacle.is_none() && comparison.diverged.iter().all(|id| id != removed))
+    Ok(comparison.blocker.is_none() && comparison.diverged.iter().all(|id| id != removed))
 }
 
 fn describe_stale_followers(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {

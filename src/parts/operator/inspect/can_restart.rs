@@ -218,13 +218,13 @@ fn report(context: &CommandContext<'_>, subject: &str, ids: &[&str], verdict: &R
         json!({ "servers": ids, "can_restart": *verdict == RestartVerdict::Yes, "losses": [], "unknown": null });
     match verdict {
         RestartVerdict::Yes => context.say(format!("{subject} can restart")),
-        RestartVerdict::No(obstacles) => {
+        RestartVerdict::No(blockers) => {
             context.say(format!("{subject} cannot restart without an outage:"));
             context.say_some(
-                obstacles.iter().map(|obstacle| advice!["  ", &obstacle.explanation]),
+                blockers.iter().map(|blocker| advice!["  ", &blocker.explanation]),
                 "obstacles",
             );
-            result["losses"] = json!(obstacles);
+            result["losses"] = json!(blockers);
         }
 
         RestartVerdict::Unknown(reason) => {

@@ -97,7 +97,7 @@ enum ChecksumVerdict {
 fn verdict(comparison: &Comparison) -> ChecksumVerdict {
     if !comparison.diverged.is_empty() {
         ChecksumVerdict::Diverged
-    } else if comparison.obstacle.is_some() {
+    } else if comparison.blocker.is_some() {
         ChecksumVerdict::Unknown
     } else if comparison.replicas.len() == 1 {
         ChecksumVerdict::Single
@@ -363,7 +363,7 @@ impl Listing<'_> {
         if let Some(comparison) = self.comparisons.get(&shard.name) {
             record["checksums"] = json!({
                 "verdict": verdict(comparison), "replicas": comparison.replicas, "diverged": comparison.diverged,
-                "reason": comparison.obstacle,
+                "reason": comparison.blocker,
             });
         }
         record
@@ -375,7 +375,7 @@ impl Listing<'_> {
 
     /// Prints the followers that differ, and why shards were not compared.
     fn explain_comparisons(&self) {
-        let mut obstacles: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        let mut blockers: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (shard, comparison) in self.comparisons {
             for (leader, follower) in comparison.diverged.iter().filter_map(|id| comparison.difference(id)) {
                 self.context.say(format!(
@@ -389,14 +389,14 @@ impl Listing<'_> {
                 self.context
                     .say(advice!["  if the leader has the better copy: ", command]);
             }
-            if let Some(obstacle) = &comparison.obstacle {
-                obstacles.entry(obstacle).or_default().push(shard);
+            if let Some(blocker) = &comparison.blocker {
+                blockers.entry(blocker).or_default().push(shard);
             }
         }
 
-        for (obstacle, shards) in obstacles {
+        for (blocker, shards) in blockers {
             self.context
-                .note(format!("cannot compare {}: {obstacle}", listed(shards)));
+                .note(format!("cannot compare {}: {blocker}", listed(shards)));
         }
     }
 

@@ -4,8 +4,7 @@
 //! neither they nor the shard's servers change for a while. A write can be held up for much longer than that. However,
 //! a leader commits a write after its followers, so such a write shows as a follower with a later revision.
 //!
-//! Whatever prevents a verdict on a shard is called an *obstacle*. The comparison makes passes over the shards that
-//! still have one, until none is left or the time is up.
+//! The comparison makes passes over the shards that have no verdict yet, until none is left or the time is up.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
@@ -62,7 +61,7 @@ impl AgencyClient {
     /// `collection` is the database and id of their collection, if they have the same; that saves a search.
     ///
     /// # Errors
-    /// The agency cannot be read, or the run was stopped. Trouble with a DB-server is a [`Comparison::obstacle`].
+    /// The agency cannot be read, or the run was stopped. Trouble with a DB-server is a [`Comparison::blocker`].
     pub fn compare_replicas(
         &self,
         shards: &[&str],
@@ -103,7 +102,7 @@ impl AgencyClient {
         }
     }
 
-    /// Makes one pass, which updates the results that have an obstacle. Returns whether each shard that it has compared
+    /// Makes one pass, which updates the results that have a blocker. Returns whether each shard that it has compared
     /// now has a verdict.
     fn compare_undecided_shards(
         &self,
@@ -117,7 +116,7 @@ impl AgencyClient {
             let Some(result) = results.get_mut(shard.name) else {
                 continue;
             };
-            if result.obstacle.is_none() {
+            if result.blocker.is_none() {
                 // An earlier pass has already reached a verdict.
                 continue;
             }
@@ -130,7 +129,7 @@ impl AgencyClient {
             };
             let is_settled = pass_began.saturating_duration_since(unchanged_since) >= SETTLE_TIME;
             *result = compare_with_leader(&readings, is_settled);
-            is_complete &= result.obstacle.is_none();
+            is_complete &= result.blocker.is_none();
 
             let latest = ShardReadings {
                 readings,
@@ -276,9 +275,9 @@ fn in_sync_replicas<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     [vec![leader], followers].concat()
 }
 
-fn inconclusive(obstacle: &str) -> Comparison {
+fn inconclusive(blocker: &str) -> Comparison {
     Comparison {
-        obstacle: Some(obstacle.to_owned()),
+        blocker: Some(blocker.to_owned()),
         ..Comparison::default()
     }
 }
@@ -293,7 +292,7 @@ fn compare_with_leader(readings: &[ReplicaReading], is_settled: bool) -> Compari
 
     let mut comparison = Comparison {
         replicas: readings.iter().flatten().map(|state| state.content.clone()).collect(),
-        obstacle: followers.iter().find_map(|reading| reading.as_ref().err()).cloned(),
+        blocker: followers.iter().find_map(|reading| reading.as_ref().err()).cloned(),
         ..Comparison::default()
     };
     for follower in followers.iter().flatten() {
@@ -304,7 +303,7 @@ fn compare_with_leader(readings: &[ReplicaReading], is_settled: bool) -> Compari
             continue;
         }
 
-        let obstacle = if !is_settled {
+        let blocker = if !is_settled {
             let seconds = SETTLE_TIME.as_secs();
             format!("it kept changing for {seconds} s; pause the writes and try again")
         } else if follower.commit_index != leader.commit_index {
@@ -316,7 +315,7 @@ fn compare_with_leader(readings: &[ReplicaReading], is_settled: bool) -> Compari
             comparison.diverged.push(id.clone());
             continue;
         };
-        comparison.obstacle.get_or_insert(obstacle);
+        comparison.blocker.get_or_insert(blocker);
     }
     comparison
 }

@@ -425,15 +425,15 @@ pub fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
 
 /// All members of the agency, based on what the reachable agents know about the others.
 fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
-    // The witness is the agent with the most recent knowledge: it has the highest term, and within that term a leader
+    // The agent with the most recent knowledge has the highest term, and within that term a leader
     // is preferred. So if both an old and a new leader respond, the new one counts.
-    let witness = contacts
+    let best_informed = contacts
         .iter()
         .max_by_key(|contact| (contact.number("term"), contact.is_leader()));
-    let leader = witness
+    let leader = best_informed
         .and_then(|contact| leader_id(&contact.config))
         .map(str::to_owned);
-    let leader_contact = witness.filter(|contact| contact.is_leader());
+    let leader_contact = best_informed.filter(|contact| contact.is_leader());
 
     let states = members.into_iter().map(|Agent { id, endpoint, .. }| {
         if let Some(contact) = find_contact(contacts, &id, &endpoint) {

@@ -280,10 +280,10 @@ pub fn resync(snapshot: &Snapshot, shard: &str, server: &str, comparison: &Compa
     }
 
     require_working_leader(snapshot, &group)?;
-    let step = match (comparison.difference(server.id), &comparison.obstacle) {
+    let step = match (comparison.difference(server.id), &comparison.blocker) {
         (Some((leader, follower)), _) => diverged_removal(&shard, &group, leader, follower)?,
-        (None, Some(obstacle)) if shard.is_in_sync(server.id) => refuse!(
-            "{} counts as in sync, and the replicas of {} cannot be compared: {obstacle}",
+        (None, Some(blocker)) if shard.is_in_sync(server.id) => refuse!(
+            "{} counts as in sync, and the replicas of {} cannot be compared: {blocker}",
             server.name(),
             shard.name
         ),

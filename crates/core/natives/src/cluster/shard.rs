@@ -46,8 +46,8 @@ pub(super) fn keep_diverged(agency: &AgencyClient, shards: Vec<Shard>) -> Result
         .partition(|shard| comparisons[&shard.name].diverged.is_empty());
 
     for shard in others {
-        if let Some(obstacle) = &comparisons[&shard.name].obstacle {
-            let mut parts = vec![format!("cannot compare the replicas of {shard}: {obstacle}")];
+        if let Some(blocker) = &comparisons[&shard.name].blocker {
+            let mut parts = vec![format!("cannot compare the replicas of {shard}: {blocker}")];
             parts.extend(diverged.iter().map(|shard| format!("{shard} has diverged")));
             return Err(NativeError::arango(
                 kinds::CLUSTER_NOT_COMPARED,

@@ -29,12 +29,12 @@ fn with_silent(snapshot: &Snapshot, id: &str) -> Snapshot {
 
 #[track_caller]
 fn assert_no(verdict: RestartVerdict, reason: &str) {
-    let RestartVerdict::No(obstacles) = &verdict else {
+    let RestartVerdict::No(blockers) = &verdict else {
         panic!("expected '{reason}': {verdict:?}")
     };
-    let has_reason = obstacles
+    let has_reason = blockers
         .iter()
-        .any(|obstacle| obstacle.explanation.without_target().contains(reason));
+        .any(|blocker| blocker.explanation.without_target().contains(reason));
     assert!(has_reason, "expected '{reason}': {verdict:?}");
 }
 

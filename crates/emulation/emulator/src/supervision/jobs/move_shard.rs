@@ -116,7 +116,7 @@ pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> 
     vec![failed]
 }
 
-/// Checks whether the job can start. It waits for obstacles that may pass, such as a lock or a `BAD` server, and fails
+/// Checks whether the job can start. It waits for blockers that may pass, such as a lock or a `BAD` server, and fails
 /// for the others.
 fn check_start(tree: &Tree, parameters: &MoveShard) -> Result<(), EarlyExit> {
     let to = tree.server(&parameters.to_server);

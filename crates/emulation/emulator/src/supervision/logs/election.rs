@@ -47,7 +47,7 @@ struct ElectionVerdict {
 const ELECTABLE: u8 = 0;
 
 impl ElectionVerdict {
-    /// `status` is the participant's report in the term of the election. The first obstacle decides.
+    /// `status` is the participant's report in the term of the election. The first blocker decides.
     fn new(is_healthy: bool, flags: ParticipantFlags, status: Option<&LocalStatus>) -> Self {
         let (code, message) = if !is_healthy {
             (1, "the server has failed")
@@ -219,7 +219,7 @@ fn force_one_of(log: &mut LogContext<'_>, candidates: &[(&ServerId, ParticipantF
         .copied()
         .or_else(|| candidates.choose(log.random));
     let Some((id, flags)) = chosen else {
-        return report_obstacle(log, StatusReport::SwitchLeaderFailed);
+        return report_blocker(log, StatusReport::SwitchLeaderFailed);
     };
     Some(force(id, *flags))
 }
@@ -231,19 +231,19 @@ pub(super) fn switch_to_requested_leader(log: &mut LogContext<'_>) -> Option<Log
     log.current?;
 
     let Some(flags) = log.planned_flags(requested) else {
-        return report_obstacle(log, StatusReport::TargetLeaderInvalid);
+        return report_blocker(log, StatusReport::TargetLeaderInvalid);
     };
     if !log.health.is_ok(requested) {
-        return report_obstacle(log, StatusReport::TargetLeaderFailed);
+        return report_blocker(log, StatusReport::TargetLeaderFailed);
     }
     if log.plan.leader()?.server_id == *requested {
         return None;
     }
     if !log.has_snapshot(requested) {
-        return report_obstacle(log, StatusReport::TargetLeaderSnapshotMissing);
+        return report_blocker(log, StatusReport::TargetLeaderSnapshotMissing);
     }
     if !flags.allowed_as_leader {
-        return report_obstacle(log, StatusReport::TargetLeaderExcluded);
+        return report_blocker(log, StatusReport::TargetLeaderExcluded);
     }
 
     // The switch takes several rounds: force the participant, wait for the commit, then begin its term.
@@ -255,13 +255,13 @@ pub(super) fn switch_to_requested_leader(log: &mut LogContext<'_>) -> Option<Log
     }
     match log.health.reboot_id(requested) {
         Some(reboot_id) => switch(log, requested, reboot_id),
-        None => report_obstacle(log, StatusReport::TargetLeaderInvalid),
+        None => report_blocker(log, StatusReport::TargetLeaderInvalid),
     }
 }
 
 /// Reports why the leader cannot change. Unlike `LogContext::wait`, this lets the remaining checks run.
-fn report_obstacle(log: &mut LogContext<'_>, obstacle: StatusReport) -> Option<LogAction> {
-    log.reports.push(obstacle);
+fn report_blocker(log: &mut LogContext<'_>, blocker: StatusReport) -> Option<LogAction> {
+    log.reports.push(blocker);
     None
 }
 

@@ -16,7 +16,7 @@ from typing import Any, Optional
 import pytest
 
 from agencysh import AgencyshError, Cluster, Shell
-from agencysh._agencysh import TestWitness
+from agencysh._agencysh import TimelineRecorder
 
 from . import dumps, private_api, watches
 from .session import session_of
@@ -28,7 +28,7 @@ class _Watched:
 
     #: open for as long as later tests can use them
     shell: Shell
-    witness: TestWitness
+    recorder: TimelineRecorder
     test: str
 
 
@@ -79,7 +79,7 @@ def watch(item: pytest.Item, new_value: object = None) -> None:
     for key, shell in _shells_of(item, new_value).items():
         if key not in state.watched and key not in state.errors and key not in state.broken:
             try:
-                state.watched[key] = _Watched(shell, TestWitness(shell), item.nodeid)
+                state.watched[key] = _Watched(shell, TimelineRecorder(shell), item.nodeid)
             except AgencyshError as error:
                 state.errors[key] = error
 
@@ -95,9 +95,9 @@ def skip_if_broken(item: pytest.Item, is_script: bool) -> None:
     if is_script and not session.target.is_own:
         keys.add(session.given_settings()["_cluster_of"]._servers_key())
     for key in keys & set(broken):
-        if not broken[key].witness.has_recovered():
+        if not broken[key].recorder.has_recovered():
             pytest.skip(f"{broken[key].test} left the cluster unusable")
-        broken.pop(key).witness.close()
+        broken.pop(key).recorder.close()
 
 
 def heal_before_end_of(request: pytest.FixtureRequest, value: object) -> None:
@@ -119,11 +119,11 @@ def note_failure(item: pytest.Item, error: Optional[BaseException]) -> None:
     watch(item)
     state.explanations = []
     for number, key in enumerate(reversed(_shells_of(item)), 1):
-        witness = state.watched[key].witness if key in state.watched else None
-        if witness is not None and (number == 1 or witness.has_steps):
+        recorder = state.watched[key].recorder if key in state.watched else None
+        if recorder is not None and (number == 1 or recorder.has_steps):
             folder = dumps.folder_of(item.config, item.nodeid)
             target = folder if number == 1 else folder / f"cluster{number}"
-            state.explanations.append(witness.explain_failure(item.nodeid, item.path, _line_of(item, error), target))
+            state.explanations.append(recorder.explain_failure(item.nodeid, item.path, _line_of(item, error), target))
         elif number == 1 and key in state.errors:
             state.explanations.append(dumps.without_dump(state.errors[key]))
 
@@ -140,7 +140,7 @@ def complete(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.Test
         return
 
     # a cluster that has only attached to the servers of another one may be unable to bring them back
-    for key in sorted(state.watched, key=lambda key: state.watched[key].witness.is_attached):
+    for key in sorted(state.watched, key=lambda key: state.watched[key].recorder.is_attached):
         _release(item.config, key)
     if state.notes:
         dumps.attach_healing(item, report, state.notes)
@@ -151,7 +151,7 @@ def complete(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.Test
         report.outcome = "failed"
 
     for key in [key for key, servers in state.broken.items() if servers.shell._servers_key() is None]:
-        state.broken.pop(key).witness.close()
+        state.broken.pop(key).recorder.close()
     item.config.stash[_STATES][os.getpid()] = _State(broken=state.broken)
 
 
@@ -181,12 +181,12 @@ def _release(config: pytest.Config, key: int) -> None:
     if state.needs_healing and servers.shell._servers_key() is not None:
         # the healing would hide these, or leave them to the next test
         state.failures.extend(watches.lost_servers(config, key))
-        is_usable, notes = servers.witness.heal()
+        is_usable, notes = servers.recorder.heal()
         state.notes.extend(notes)
 
     del state.watched[key]
     if is_usable or session_of(config).discard_if_own(servers.shell):
-        servers.witness.close()
+        servers.recorder.close()
     else:
         state.broken[key] = servers
         # otherwise the run would pass without the remaining tests
@@ -198,4 +198,4 @@ def close(config: pytest.Config) -> None:
     """Ends all watches, even after Ctrl-C."""
     state = config.stash.get(_STATES, {}).pop(os.getpid(), _State())
     for servers in [*state.watched.values(), *state.broken.values()]:
-        servers.witness.close()
+        servers.recorder.close()

@@ -7,35 +7,35 @@ use agencysh_os::lock;
 
 use crate::RunControl;
 
-/// The place of a *witness*: a run that is told of the requests and faults of all runs that
+/// The place of a *recorder*: a run that is told of the requests and faults of all runs that
 /// [report](crate::RunServices::report_to) here, as if they were its own.
 ///
 /// A test of another framework acts through any number of hosts and clients, and yet needs one timeline.
 #[derive(Default)]
-pub struct WitnessSlot {
-    witness: Mutex<Option<RunControl>>,
-    /// Those of the runs that the witness has been told of. What it reports may contain them.
+pub struct RecorderSlot {
+    recorder: Mutex<Option<RunControl>>,
+    /// Those of the runs that the recorder has been told of. What it reports may contain them.
     credentials: Mutex<Vec<Credentials>>,
 }
 
-impl WitnessSlot {
-    /// Sets or removes the witness.
-    pub fn set(&self, witness: Option<RunControl>) {
+impl RecorderSlot {
+    /// Sets or removes the recorder.
+    pub fn set(&self, recorder: Option<RunControl>) {
         lock(&self.credentials).clear();
-        *lock(&self.witness) = witness;
+        *lock(&self.recorder) = recorder;
     }
 
-    /// The witness, for a run with these credentials that has something to report.
-    pub(crate) fn witness_of(&self, credentials: &Credentials) -> Option<RunControl> {
-        let witness = lock(&self.witness).clone()?;
+    /// The recorder, for a run with these credentials that has something to report.
+    pub(crate) fn recorder_of(&self, credentials: &Credentials) -> Option<RunControl> {
+        let recorder = lock(&self.recorder).clone()?;
         let mut known = lock(&self.credentials);
         if !known.iter().any(|known| known.is_same(credentials)) {
             known.push(credentials.clone());
         }
-        Some(witness)
+        Some(recorder)
     }
 
-    /// Makes `credentials` mask the secrets of all runs that have reported to the witness.
+    /// Makes `credentials` mask the secrets of all runs that have reported to the recorder.
     pub fn add_secrets_to(&self, credentials: &Credentials) {
         lock(&self.credentials)
             .iter()

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use agencysh_cluster::BackendKind;
-use agencysh_control::WitnessSlot;
+use agencysh_control::RecorderSlot;
 use agencysh_runtime::link::ScriptLine;
 use agencysh_testing::{ExternalTest, ScriptHost};
 
@@ -15,25 +15,25 @@ use crate::{Host, HostError, Permissions};
 
 /// Watches one test on the servers of a host, from [`Self::begin`] until [`Self::end`].
 #[derive(derive_more::Debug)]
-#[debug("TestWitness")]
-pub struct TestWitness {
+#[debug("TimelineRecorder")]
+pub struct TimelineRecorder {
     host: Arc<Host>,
-    slot: Arc<WitnessSlot>,
+    slot: Arc<RecorderSlot>,
     test: ExternalTest,
 }
 
-/// Makes the scripts and handles of a host report to the witness in a slot.
-pub fn report_to_witness(host: &Host, slot: &Arc<WitnessSlot>) {
+/// Makes the scripts and handles of a host report to the recorder in a slot.
+pub fn report_to_recorder(host: &Host, slot: &Arc<RecorderSlot>) {
     host.context.control.services().report_to(slot);
 }
 
-impl TestWitness {
-    /// Becomes the witness in `slot`, for a test on the servers of `host`. `line` returns the line of the test that is
+impl TimelineRecorder {
+    /// Becomes the recorder in `slot`, for a test on the servers of `host`. `line` returns the line of the test that is
     /// running on the calling thread.
     ///
     /// # Errors
     /// The servers are out of reach, or belong to another process.
-    pub fn begin(host: &Host, slot: Arc<WitnessSlot>, line: fn() -> Option<ScriptLine>) -> Result<Self, HostError> {
+    pub fn begin(host: &Host, slot: Arc<RecorderSlot>, line: fn() -> Option<ScriptLine>) -> Result<Self, HostError> {
         host.owner.check()?;
         let mut builder = host.builder.clone().permissions(Permissions::all());
         if let Ok(cluster) = host.cluster() {
@@ -84,7 +84,7 @@ impl TestWitness {
         self.slot.set(None);
     }
 
-    /// Returns a function that ends the waits of this witness for good.
+    /// Returns a function that ends the waits of this recorder for good.
     pub fn canceller(&self) -> impl Fn() + Send + Sync + use<> {
         let cancel = self.host.cancel.clone();
         move || cancel.cancel()
