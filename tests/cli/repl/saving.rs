@@ -173,6 +173,9 @@ fn a_failed_entry_is_left_out_only_if_it_has_done_nothing() {
         ("js", "db._useDatabase('staging'); db.ordres.count()", true),
         ("js", "db._useDatabase('staging') && db.ordres.count()", true),
         ("js", "db.orders.insert({}).no.member", true),
+        ("js", "n = db.ordres.count()", false),
+        ("js", "var name = 'b', n = db.ordres.count()", true),
+        ("js", "var i = 0\ndb['c' + i++].count()", true),
         ("js", "var a = 1\n[1].forEach(x => { a = 2; throw 1 })", true),
         ("js", "function f() { db.ordres.count() }\nf()", true),
     ] {

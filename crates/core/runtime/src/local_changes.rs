@@ -1,4 +1,4 @@
-//! Counts what the scripts of this process change without a request: files, programs and the servers of a cluster.
+//! Counts what the scripts of this process change without a request: files, the environment, programs and servers.
 //!
 //! A session compares the count before and after an entry that has failed, to learn whether it has done anything.
 

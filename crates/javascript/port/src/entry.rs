@@ -17,7 +17,7 @@ use crate::rhai::{self, js};
 use crate::scopes::Scopes;
 use crate::source::{JsSource, SourceEdit};
 use crate::syntax::{
-    Class, ExprKind, Function, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child, has_return,
+    Class, Expr, ExprKind, Function, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child, has_return,
 };
 use crate::walk::{self, Visitor};
 use crate::{Finding, SessionNames, TranslateError, parser, wrapper};
@@ -204,16 +204,25 @@ pub fn is_valid_script(text: &str) -> bool {
     parser::parse_script(text, None).is_ok()
 }
 
-/// Returns whether `text` is one expression, declaration of variables or `throw`, and has no function or class in it.
+/// Returns whether `text` is one expression, declaration or `throw` that cannot change a variable before its last step.
+/// It has no function or class in it, and at most one assignment, which is the whole statement.
 pub fn is_simple_statement(text: &str) -> bool {
-    struct HasBody(bool);
-    impl Visitor for HasBody {
+    #[derive(Default)]
+    struct Parts {
+        has_body: bool,
+        assignments: usize,
+    }
+    impl Visitor for Parts {
+        fn expr(&mut self, expr: &Expr) {
+            self.assignments += usize::from(is_assignment(expr));
+        }
+
         fn function(&mut self, _: &Function) {
-            self.0 = true;
+            self.has_body = true;
         }
 
         fn class(&mut self, _: &Class) {
-            self.0 = true;
+            self.has_body = true;
         }
     }
 
@@ -223,12 +232,22 @@ pub fn is_simple_statement(text: &str) -> bool {
         return false;
     };
 
-    let mut has_body = HasBody(false);
-    walk::stmt(stmt, &mut has_body);
+    let mut parts = Parts::default();
+    walk::stmt(stmt, &mut parts);
+    let outermost = match &stmt.kind {
+        StmtKind::Expr(expr) => usize::from(is_assignment(expr)),
+        StmtKind::Declare(_, declarators) if declarators.len() == 1 => 0,
+        StmtKind::Throw(_) => 0,
+        _ => return false,
+    };
+    !parts.has_body && parts.assignments == outermost
+}
+
+fn is_assignment(expr: &Expr) -> bool {
     matches!(
-        stmt.kind,
-        StmtKind::Expr(_) | StmtKind::Declare(..) | StmtKind::Throw(_)
-    ) && !has_body.0
+        expr.kind,
+        ExprKind::Assign { .. } | ExprKind::Compound { .. } | ExprKind::Update { .. }
+    )
 }
 
 /// Splits text after each line that ends a statement, as a shell reads it. Functions stay with the statement that

@@ -9,6 +9,7 @@ use std::sync::Mutex;
 
 use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::argument::wrong_type;
+use agencysh_runtime::local_changes::counted;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::read_secrets::remember_member;
 
@@ -163,7 +164,7 @@ pub(crate) mod natives {
         );
 
         run.extension::<EnvironmentVariables>().set(name, text);
-        Ok(())
+        counted(Ok(()))
     }
 
     /// Removes an environment variable from this run and the programs that it starts.
