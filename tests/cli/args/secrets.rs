@@ -147,10 +147,10 @@ fn assertions_of_javascript_mask_what_they_read_under_a_secret_name() {
     let folder = Folder::new();
     let script = r#"const { expect, assert } = require("chai");
         const { assertEqual, assertNull } = require("jsunity").jsUnity.assertions;
-        const user = { name: "ada", password: "hunter" + "2xyz" }, key = "password";
+        const user = { name: "ada", password: "hunter" + "2xyz" };
         for (const check of [
             () => assertEqual("", user.password),
-            () => assertNull(user[key]),
+            () => assertNull(user["password"]),
             () => expect(user.password).to.equal(""),
             () => expect("").to.equal(user.password),
             () => assert.equal(user.password, ""),

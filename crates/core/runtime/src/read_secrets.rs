@@ -20,6 +20,18 @@ pub fn remember_member(name: &str, value: &Dynamic) {
     }
 }
 
+/// Calls [`remember_member`] for the members at any depth of plain arrays and maps.
+pub(crate) fn remember_members(value: &Dynamic) {
+    if let Ok(elements) = value.as_array_ref() {
+        elements.iter().for_each(remember_members);
+    } else if let Ok(members) = value.as_map_ref() {
+        for (name, member) in members.iter() {
+            remember_member(name, member);
+            remember_members(member);
+        }
+    }
+}
+
 /// Remembers the strings at any depth of a value.
 pub fn remember_strings(value: &Dynamic) {
     remember_within(value, MAX_DEPTH);
@@ -58,7 +70,7 @@ fn remember_within(value: &Dynamic, levels: usize) {
     }
 }
 
-/// Returns a copy of a value in which each string is [`MASK`]; `None` if it has no strings, as a number does.
+/// Returns a copy of a value in which each string and map is [`MASK`]; `None` if it has no strings, as a number does.
 pub fn without_strings(value: &Dynamic) -> Option<Dynamic> {
     let mut copy = to_plain(value);
     if mask_strings(&mut copy, MAX_DEPTH) {
@@ -74,23 +86,21 @@ fn mask_strings(value: &mut Dynamic, levels: usize) -> bool {
     if value.is_shared() || of_tree(value).is_some() {
         *value = to_plain(value);
     }
-    if value.is_string() || value.is_char() || value.is_blob() || levels == 0 {
+    // The keys of a map are strings, too.
+    let has_keys = value.as_map_ref().is_ok_and(|members| !members.is_empty());
+    if value.is_string() || value.is_char() || value.is_blob() || has_keys || levels == 0 {
         *value = MASK.into();
         return true;
     }
 
-    let mask_part = |was_masked: bool, part: &mut Dynamic| mask_strings(part, levels - 1) || was_masked;
-    if value.is_array() {
-        let mut elements = value.take().cast::<Array>();
-        let is_masked = elements.iter_mut().fold(false, mask_part);
-        *value = elements.into();
-        is_masked
-    } else if value.is_map() {
-        let mut members = value.take().cast::<Map>();
-        let is_masked = members.values_mut().fold(false, mask_part);
-        *value = members.into();
-        is_masked
-    } else {
-        false
+    if !value.is_array() {
+        return false;
     }
+    let mut elements = value.take().cast::<Array>();
+    let mut is_masked = false;
+    for element in &mut elements {
+        is_masked |= mask_strings(element, levels - 1);
+    }
+    *value = elements.into();
+    is_masked
 }

@@ -39,8 +39,9 @@ impl Language for JavaScript {
     }
 
     fn is_assertion(&self, name: &str) -> bool {
-        // The first two are chai's. The prefix spares most names the search.
-        matches!(name, "assert" | "expect") || (name.starts_with("assert") && builtins::is_any_assertion(name))
+        // The first ones are chai's. The prefix spares most names the search.
+        matches!(name, "assert" | "expect" | "arangosh/chai/assert")
+            || (name.starts_with("assert") && builtins::is_any_assertion(name))
     }
 
     fn replace_nesting(&self, levels: usize) -> usize {

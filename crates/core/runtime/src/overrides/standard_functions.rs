@@ -16,6 +16,7 @@ use crate::decimals::fixed;
 use crate::dispatch::add_function;
 use crate::handle::HandleType;
 use crate::prelude::*;
+use crate::read_secrets::remember_members;
 use crate::tree::open_tree;
 use crate::tree_pattern::TreePattern;
 
@@ -31,6 +32,12 @@ pub fn module() -> Module {
         Box::new(bytes.map(|byte| Dynamic::from_int(byte.into())))
     });
     add_extract(&mut module);
+    // This is Rhai's function, which would not tell us of the secrets that it returns.
+    module.set_native_fn("parse_json", |text: &str| {
+        let value = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        remember_members(&value);
+        Ok::<Dynamic, _>(value)
+    });
     // Rhai's function for any value takes its result for the name of a type, and looks that up in every module.
     module.set_native_fn("to_string", |number: INT| Ok(ImmutableString::from(number.to_string())));
     module

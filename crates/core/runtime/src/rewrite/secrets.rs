@@ -52,7 +52,14 @@ fn is_assertion(chain: &mut Expr, is_name: &dyn Fn(&str) -> bool) -> bool {
 
 /// Returns whether translated JavaScript reaches a function or a member with this call, as in `js::invoke(f, …)`.
 fn is_indirect(call: &FnCallExpr) -> bool {
-    const FUNCTIONS: [&str; 5] = ["apply", "apply_method", "global_variable", "invoke", "property"];
+    const FUNCTIONS: [&str; 6] = [
+        "apply",
+        "apply_method",
+        "global_variable",
+        "invoke",
+        "property",
+        "require",
+    ];
     call.namespace.path.first().is_some_and(|module| module.name == "js") && FUNCTIONS.contains(&call.name.as_str())
 }
 
