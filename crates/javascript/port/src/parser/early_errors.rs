@@ -347,7 +347,7 @@ fn operator(node: FlatNode<'_>) -> Option<&'static str> {
 /// Checks the rules that need no more than a node and its children.
 fn check_form(node: FlatNode<'_>, source: &str) -> Checked {
     match node.kind() {
-        "binary_expression" => check_operands(node),
+        "binary_expression" | "unary_expression" => check_operands(node),
         "assignment_expression" | "augmented_assignment_expression" => check_target(node.child_by_field_name("left")),
         "update_expression" => check_target(node.child_by_field_name("argument")),
         "rest_pattern" => {
@@ -377,10 +377,14 @@ fn check_form(node: FlatNode<'_>, source: &str) -> Checked {
 }
 
 /// Checks the operators whose operands need parentheses.
-fn check_operands(binary: FlatNode<'_>) -> Checked {
-    let outer = operator(binary);
-    for operand in binary.children() {
+fn check_operands(node: FlatNode<'_>) -> Checked {
+    let outer = operator(node);
+    for operand in node.children() {
         match (outer, operand.kind(), operator(operand)) {
+            // JavaScript reads `a || b = 1` as an assignment to `a || b`.
+            (_, "assignment_expression" | "augmented_assignment_expression", _) => {
+                return error(node, "Invalid left-hand side in assignment");
+            }
             (Some("**"), "unary_expression", _) if operand.field_name() == "left" => {
                 return error(
                     operand,
@@ -389,10 +393,7 @@ fn check_operands(binary: FlatNode<'_>) -> Checked {
             }
             (Some("??"), "binary_expression", Some(other @ ("||" | "&&")))
             | (Some(other @ ("||" | "&&")), "binary_expression", Some("??")) => {
-                return error(
-                    binary,
-                    format!("'??' and '{other}' cannot be mixed without parentheses"),
-                );
+                return error(node, format!("'??' and '{other}' cannot be mixed without parentheses"));
             }
             _ => {}
         }
@@ -462,6 +463,8 @@ mod tests {
             ("(a + b) = 1", "left-hand side"),
             ("a?.b.c += 1", "left-hand side"),
             ("1++", "left-hand side"),
+            ("if (a === 1 || a = 2) ;", "left-hand side"),
+            ("!a = 1", "left-hand side"),
             ("(a, a) => 1", "Duplicate parameter"),
             ("function f(a, a) { 'use strict'; }", "Duplicate parameter"),
             ("function f(...a, b) {}", "Rest element"),
