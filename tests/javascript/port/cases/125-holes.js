@@ -40,3 +40,6 @@ shortened.length = 1;
 shortened.length = 3;
 shortened.unshift(0);
 show(shortened);
+
+const [, ...others] = Array(3);
+show(others);

@@ -15,3 +15,5 @@ for (const padding of ["", "é".repeat(200), "😀".repeat(100)]) {
 }
 print("😀".padStart(4, "-"), "x".padEnd(5, "😀"), Object.keys("a😀").join(), "a😀".split("", 1).join());
 print(String.fromCharCode("😀".charCodeAt(0), "😀".charCodeAt(1)));
+const { length } = ["a😀"].pop();
+print(length);

@@ -35,3 +35,10 @@ _.forOwn([7], (value, key) => show(key + 1));
 show(_.findKey([0, 1]), _.mapValues([7], (value, key) => key + 1), _.pickBy([7], (value, key) => key));
 show(_.partition([1, 2], (value, index) => index), _.find([1, 2, 3], (n) => n % 2, 1));
 show([[2, 1], [4, 3]].map(_.sortBy), _.map([[1, 2], [3, 4]], _.take), [{ a: 1 }, { b: 2 }].reduce(_.merge, {}));
+
+// Holes count as elements
+const sparse = [, 1];
+for (const copy of [_.flatten([sparse]), _.concat(sparse), _.flatMap([0], () => sparse), _.clone(sparse), _.cloneDeep(sparse)]) {
+  show(Object.keys(copy));
+}
+show(_.keys(sparse), _.toPairs(sparse).length, _.size("a😀"), _.toArray("a😀"));

@@ -5,6 +5,8 @@
 
 use rhai::Dynamic;
 
+use crate::objects::object::{JsObject, new_array};
+
 /// Differs from the tag with which the runtime marks a null in data.
 const HOLE_TAG: i32 = -2;
 
@@ -21,4 +23,10 @@ pub(crate) fn is_hole(slot: &Dynamic) -> bool {
 /// Returns what a script reads from a slot of an array.
 pub(crate) fn filled(slot: Dynamic) -> Dynamic {
     if is_hole(&slot) { Dynamic::UNIT } else { slot }
+}
+
+/// Returns a value as lodash sees it, for which each index of an array has an element.
+pub(crate) fn with_holes_filled(value: Dynamic) -> Dynamic {
+    let sparse = JsObject::of(&value).filter(JsObject::has_holes);
+    sparse.and_then(|array| array.elements()).map_or(value, new_array)
 }

@@ -11,7 +11,7 @@ use rhai::Dynamic;
 
 use crate::Result;
 use crate::collections::collection::Elements;
-use crate::objects::object::{JsObject, ObjectKind, new_array};
+use crate::objects::object::{JsObject, ObjectContent, ObjectKind, new_array};
 use crate::values::convert::from_len;
 
 /// The hidden property that holds the [`Remaining`] elements of an iterator.
@@ -44,6 +44,15 @@ impl Iterator for Remaining {
 
     fn next(&mut self) -> Option<Result> {
         lock(&self.0).next()
+    }
+}
+
+/// Turns an iterator into a plain list, since Rhai is about to change it as one. Returns what has been removed.
+pub(crate) fn detach(content: &mut ObjectContent) -> Option<Dynamic> {
+    if content.hidden.remove(REMAINING) {
+        content.properties.remove(REMAINING)
+    } else {
+        None
     }
 }
 

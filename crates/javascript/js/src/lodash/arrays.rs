@@ -6,6 +6,7 @@ use rhai::Dynamic;
 use super::arguments::{array_elements, list_elements, list_length};
 use crate::collections::collection;
 use crate::collections::entries::Entries;
+use crate::collections::holes::with_holes_filled;
 use crate::functions::function::call;
 use crate::lodash::iteratee::Iteratee;
 use crate::objects::methods::call_method;
@@ -261,7 +262,7 @@ pub mod natives {
     /// assert::equal(js::concat([1], 2, [3, 4]).len, 4);
     /// ```
     fn concat(values: Rest) -> Dynamic {
-        collection::concat(values.0)
+        with_holes_filled(collection::concat(values.0))
     }
 
     /// Concatenates the lists in a list.
@@ -274,7 +275,7 @@ pub mod natives {
     /// assert::equal(js::flatten([[1], [2, 3]]).len, 3);
     /// ```
     fn flatten(ctx: &Call, list: Dynamic) -> Result {
-        Ok(collection::concat(list_elements(ctx, &list)?))
+        Ok(with_holes_filled(collection::concat(list_elements(ctx, &list)?)))
     }
 
     /// Concatenates the lists in a list, at any depth.

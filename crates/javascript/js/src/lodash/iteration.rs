@@ -5,6 +5,7 @@ use rhai::{Dynamic, ImmutableString};
 
 use super::arguments::{Traversal, collection_values, list_length};
 use crate::collections::collection::{self, Accept, IterateeResult};
+use crate::collections::holes::with_holes_filled;
 use crate::functions::function::call;
 use crate::lodash::iteratee::Iteratee;
 use crate::objects::object::new_array;
@@ -130,7 +131,7 @@ pub mod natives {
     /// ```
     fn flat_map(ctx: &Call, collection: Dynamic, iteratee: Optional) -> Result {
         let results = map(ctx, collection, iteratee.unwrap_or_default())?;
-        Ok(collection::concat(elements_of(&results)))
+        Ok(with_holes_filled(collection::concat(elements_of(&results))))
     }
 
     /// Returns the elements that fulfil a predicate.

@@ -5,6 +5,7 @@ use rhai::{Dynamic, ImmutableString};
 
 use super::arguments::{Traversal, collection_values, list_elements, list_length};
 use crate::collections::collection::{self, Accept, concat, member, own_pairs, target_object};
+use crate::collections::holes::with_holes_filled;
 use crate::functions::function::call;
 use crate::functions::function_object;
 use crate::lodash::iteratee::Iteratee;
@@ -116,10 +117,6 @@ fn pick_by(ctx: &Call, object: &Dynamic, predicate: &Dynamic, accept: Accept) ->
 
 /// The number of elements of an array, `Set` or `Map`, or else the number of keys.
 fn size_of(value: &Dynamic) -> usize {
-    // Unlike `length`, lodash counts a surrogate pair once.
-    if let Ok(text) = value.as_immutable_string_ref() {
-        return text.chars().count();
-    }
     let count = JsObject::of(value).and_then(|object| object.element_count());
     count.unwrap_or_else(|| collection::keys(value).len())
 }
@@ -221,8 +218,8 @@ pub mod natives {
     /// ```
     fn entries_of(ctx: &Call, value: Dynamic) -> Result {
         match class_name(&value) {
-            "Set" | "Map" => call_method(ctx, &value, "entries", &[]),
-            _ => own_pairs(ctx, &value),
+            "Set" | "Map" => collection::iterate(ctx, &call_method(ctx, &value, "entries", &[])?).map(new_array),
+            _ => own_pairs(ctx, &with_holes_filled(value)),
         }
     }
 
@@ -343,6 +340,10 @@ pub mod natives {
     /// assert::equal(js::size(#{ a: 1, b: 2 }), 2);
     /// ```
     fn size(ctx: &Call, value: Dynamic) -> Result {
+        // Unlike `length`, lodash counts a surrogate pair once.
+        if let Ok(text) = value.as_immutable_string_ref() {
+            return Ok(from_len(text.chars().count()));
+        }
         Ok(from_len(list_length(ctx, &value)?.unwrap_or_else(|| size_of(&value))))
     }
 

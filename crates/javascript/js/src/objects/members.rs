@@ -7,6 +7,7 @@ use rhai::{Dynamic, ImmutableString};
 
 use crate::builtins::replacement;
 use crate::collections::collection::{self, member, own_entries, own_keys, own_pairs, target_object};
+use crate::functions::function::Function;
 use crate::functions::function_object::holder;
 use crate::loader::arangosh_module::{has_own_property, has_property};
 use crate::objects::class::class_name;
@@ -65,6 +66,23 @@ fn of_primitive(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
         own if own.is_unit() => properties::inherited(ctx, class_name(value), &name),
         own => Ok(own),
     }
+}
+
+/// The elements of a string as properties. Half of a surrogate pair aborts the run only when it is read.
+fn code_units(value: &Dynamic) -> Properties {
+    let text = value.as_immutable_string_ref();
+    let units = text.iter().flat_map(|text| text.encode_utf16());
+    let properties = units.enumerate().map(|(index, unit)| {
+        let element = match char::from_u32(unit.into()) {
+            Some(letter) => letter.to_string().into(),
+            None => Dynamic::from(Accessor {
+                getter: Some(Function::Missing("half of a surrogate pair".to_owned()).into_value()),
+                setter: None,
+            }),
+        };
+        (index.to_string().into(), element)
+    });
+    properties.collect()
 }
 
 /// A member of a property descriptor; `None` if it is `()`.
@@ -127,7 +145,7 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
 }
 
 fn check_definable(ctx: &Call, object: &JsObject, name: &str, descriptor: &Dynamic) -> Result<()> {
-    properties::check_not_frozen(ctx, object)?;
+    properties::prepare_change(ctx, object)?;
     if is_primitive(descriptor) {
         return Err(error::type_error(ctx, "a property descriptor must be an object"));
     }
@@ -209,7 +227,7 @@ pub mod natives {
             return Ok(value);
         }
 
-        let object = JsObject::with_properties(ObjectKind::Plain, own_entries(ctx, &value)?.into_iter().collect());
+        let object = JsObject::with_properties(ObjectKind::Plain, code_units(&value));
         for name in ["length", "name"] {
             object.insert_hidden(name, of_primitive(ctx, &value, &name.into())?);
         }

@@ -18,7 +18,7 @@ use rhai::{Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableStrin
 use crate::builtins::{self, buffer, replacement};
 use crate::collections::holes::hole;
 use crate::collections::iteration::PendingLoop;
-use crate::collections::{collection, rhai_collections};
+use crate::collections::{collection, list_iterators, rhai_collections};
 use crate::functions::function::{Function, get_property, invoke, set_property};
 use crate::functions::{function_members, function_object};
 use crate::loader::arangosh_module::has_property;
@@ -111,9 +111,10 @@ pub(crate) fn no_properties(ctx: &Call, action: &str, value: &Dynamic, key: &str
     error::type_error(ctx, &error::no_property(action, &primitive_to_string(value), key))
 }
 
-/// Fails for a frozen object, as JavaScript's strict mode does.
-pub(crate) fn check_not_frozen(ctx: &Call, object: &JsObject) -> Result<()> {
-    if object.is_frozen() {
+/// Has to precede each change of an object. It fails for a frozen one, as JavaScript's strict mode does.
+pub(crate) fn prepare_change(ctx: &Call, object: &JsObject) -> Result<()> {
+    let (is_frozen, _position) = object.with(|content| (content.is_frozen, list_iterators::detach(content)));
+    if is_frozen {
         return Err(error::type_error(ctx, "a frozen object cannot be changed"));
     }
     Ok(())
@@ -262,7 +263,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     if let Some(key) = private_members::as_key(key) {
         return private_members::set(ctx, object, key, value);
     }
-    check_not_frozen(ctx, object)?;
+    prepare_change(ctx, object)?;
 
     match to_index(key) {
         Some(index) if object.is_array() => set_element(ctx, object, index, value),
@@ -340,7 +341,7 @@ fn set_byte(ctx: &Call, object: &JsObject, index: usize, value: &Dynamic) -> Res
 
 /// `delete object[name]`; in an array, that leaves a hole.
 pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
-    check_not_frozen(ctx, object)?;
+    prepare_change(ctx, object)?;
     replacement::check_removal(ctx, object, name)?;
     object.with(|content| match (&mut content.kind, array_index(name)) {
         (ObjectKind::Array(elements), Some(index)) => {

@@ -11,6 +11,8 @@ use agencysh_runtime::handle::HandleType;
 use rhai::Dynamic;
 
 use crate::collections::entries::Entries;
+use crate::collections::holes::filled;
+use crate::collections::list_iterators;
 use crate::objects::object::{Accessor, JsObject, ObjectContent, ObjectKind, Properties};
 use crate::values::convert::to_js;
 use crate::values::equality::same_value_zero;
@@ -137,14 +139,20 @@ fn is_copied(object: &JsObject) -> bool {
     object.with(|content| !matches!(content.kind, ObjectKind::Function(_) | ObjectKind::Handle(_)))
 }
 
-/// Returns a shallow copy of the content of an object. It is writable, and has no private members.
+/// Returns a shallow copy of the content of an object. It is writable, and has no private members and no holes.
 fn copied_content(original: &JsObject) -> ObjectContent {
+    let mut content = original.content();
+    list_iterators::detach(&mut content);
+    if let ObjectKind::Array(slots) = &mut content.kind {
+        *slots = std::mem::take(slots).into_iter().map(filled).collect();
+    }
+
     ObjectContent {
         read_only: BTreeSet::new(),
         is_frozen: false,
         private: None,
         owner: None,
-        ..original.content()
+        ..content
     }
 }
 

@@ -26,8 +26,12 @@ impl<'a> Emitter<'a> {
         }
 
         let from = self.value(value);
+        let value_type = self.types.expr(value);
         match pattern {
-            Pattern::Array { items, rest } if self.types.expr(value).is(Kinds::ARRAY) => {
+            // The rest is a slice here, which would keep holes.
+            Pattern::Array { items, rest }
+                if value_type.is(Kinds::ARRAY) && (rest.is_none() || !value_type.may_have_holes) =>
+            {
                 let list = self.hold_value(pattern, "list", from, self.is_constant_name(value));
                 self.destructure_list(items, rest.as_deref(), &list, mode);
             }
