@@ -245,7 +245,6 @@ fn a_pipe_goes_on_only_after_an_error_that_a_script_could_catch() {
         ("throw new Error('no');", true),
         ("missing();", true),
         ("var x = ;", true),
-        ("var fail = 0, dryRun = true;", false),
         ("new Proxy({}, {});", false),
         ("try { eval('new Proxy({}, {})'); } catch (error) {}", false),
     ] {

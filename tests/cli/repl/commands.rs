@@ -646,7 +646,7 @@ fn each_function_of_a_session_finds_the_modules_beside_its_own_file() {
 }
 
 #[test]
-fn a_declaration_of_a_predefined_name_may_repeat_its_value_but_not_replace_it() {
+fn a_declaration_of_a_predefined_name_may_repeat_or_replace_its_value() {
     let mut repl = Repl::start();
     repl.run(":language js");
     repl.run("var arangodb = require('@arangodb'), _ = require('underscore');");
@@ -659,11 +659,8 @@ fn a_declaration_of_a_predefined_name_may_repeat_its_value_but_not_replace_it() 
 
     for (entry, test) in [
         ("var db = { _drop: () => 4002 };", "db._drop('orders')"),
-        (
-            "const fs = require('path');",
-            "fs.basename('a/' + 4000 + 2).replace('000', '00')",
-        ),
-        ("function parseInt() { return 4002; }", "parseInt('1')"),
+        ("const fs = require('path');", "fs.basename('a/' + (4000 + 2))"),
+        ("function print() { return 4002; }", "print('1')"),
         ("(0, eval)('var arango = 4000');", "arango + 2"),
     ] {
         repl.run(entry);

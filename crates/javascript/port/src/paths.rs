@@ -207,22 +207,15 @@ impl Scopes<'_> {
                 None => self.global_path(name),
             },
             ExprKind::Call { callee, args, .. } if self.path_within(callee, aliases_left) == Some(Path::Require) => {
-                let module = match (self.requires.get(&expr.span), args.as_slice()) {
+                match (self.requires.get(&expr.span), args.as_slice()) {
                     (Some(Required::Module(module)), _) => Some(Path::Module(module.clone())),
                     (Some(Required::Missing(name)), _) => Some(Path::Missing(Missing::Module(name.clone()))),
                     (None, [arg]) if let ExprKind::Str(name) = &arg.kind => Path::of_shell(ShellModule::named(name)?),
                     _ => None,
-                };
-                module.filter(|module| !self.looks_like_global(module))
+                }
             }
             _ => None,
         }
-    }
-
-    /// Returns whether the short form of a path would be taken for the use of a replaced global name. In a ported file,
-    /// `db::_drop` does not show whether it came from `db` or from `require("internal").db`.
-    fn looks_like_global(&self, path: &Path) -> bool {
-        self.is_kept && self.replaced_globals.contains(path)
     }
 
     /// Returns the shell's name that an expression looks up, if the file expects its initial value there.
@@ -253,7 +246,7 @@ impl Scopes<'_> {
         }
         let member = object.member(name)?;
         let is_assigned = self.assigned_members.contains(&member) || self.assigned_members.contains(object);
-        if (is_assigned && matches!(member, Path::Member(..))) || self.looks_like_global(&member) {
+        if is_assigned && matches!(member, Path::Member(..)) {
             return None;
         }
         Some(member)

@@ -6,6 +6,7 @@
 
 use std::path::Path as FilePath;
 
+use agencysh_js::loader::globals;
 use agencysh_js::loader::lookup::Lookup;
 use agencysh_js::loader::translation::Form;
 use agencysh_runtime::script::paths::is_file_path;
@@ -45,7 +46,6 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>, audience: Audience)
     let unit = Unit::new(source, form, FilePath::new(text.name), Cycle::Unknown)?;
 
     let mut scopes = unit.scopes();
-    scopes.is_kept = audience == Audience::Reader;
     if let Some(session) = text.session {
         scopes.join_session(session);
         scopes.known_globals.extend(session.globals.iter().cloned());
@@ -184,7 +184,6 @@ impl Unit {
         scopes.has_installation = lookup.has_installation();
         scopes.has_startup_directory = lookup.search.has_startup_directory;
         scopes.is_ported = ported.is_some();
-        scopes.is_kept |= scopes.is_ported;
 
         // A function such as `load` may be called through any variable or object.
         let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));
@@ -198,14 +197,16 @@ impl Unit {
         scopes.binds_late = ported.is_none() || runs_dynamic_code || loads_unknown_file;
 
         let global_uses = GlobalObjectUses::of(scopes);
-        scopes.looks_up_shell = !scopes.is_kept && (scopes.may_run_unseen_code || global_uses.uses_any_member);
-        let assigned = scopes.known_globals.iter();
-        scopes.replaced_globals = assigned.filter_map(|name| Path::of_built_in(name)).collect();
+        // A function of a session outlives its entry.
+        let outlives_entry = scopes.session.is_some() && scopes.functions.len() > 1;
+        scopes.looks_up_shell =
+            !scopes.is_ported && (scopes.may_run_unseen_code || global_uses.uses_any_member || outlives_entry);
 
         if scopes.session.is_none() {
             self.inherit_variables(scopes);
             self.share_variables(scopes, &global_uses);
         }
+        scopes.has_replaced_global = scopes.known_globals.iter().any(|name| globals::is_built_in(name));
     }
 
     /// Returns the global names whose initial values the translation uses without a look at the global object.
@@ -220,7 +221,11 @@ impl Unit {
             }
         }
 
-        let mut bound = Vec::from_iter(names.into_iter().filter(|name| scopes.global_path(name).is_some()));
+        let is_bound = |name: &String| {
+            let can_change = globals::is_built_in(name) && !globals::PERMANENT_NAMES.contains(&name.as_str());
+            can_change && scopes.global_path(name).is_some()
+        };
+        let mut bound = Vec::from_iter(names.into_iter().filter(is_bound));
         bound.sort();
         bound
     }
@@ -250,8 +255,13 @@ impl Unit {
     fn share_variables(&self, scopes: &mut Scopes<'_>, global_uses: &GlobalObjectUses) {
         let outermost = (0..scopes.bindings.len()).filter(|id| self.source.is_outermost(scopes, *id));
         let shared = Vec::from_iter(outermost.filter(|id| self.is_shared(scopes, *id, global_uses)));
-        let repeated = shared.iter().copied().filter(|id| repeats_built_in(scopes, *id));
-        scopes.shell_variables = repeated.collect();
+        let (repeating, others): (Vec<_>, Vec<_>) = shared.iter().partition(|id| repeats_built_in(scopes, **id));
+        scopes.shell_variables = repeating;
+        // After `var db = …`, that is also the value of `global.db`.
+        let names = others.into_iter().map(|id| scopes.bindings[id].name.clone());
+        scopes
+            .known_globals
+            .extend(names.filter(|name| globals::is_built_in(name)));
 
         // A name for one of arangosh's modules stays an alias, so that its members are still checked. So does a
         // constant for an import, since no other code can change it. For the same reason, a ported script keeps a

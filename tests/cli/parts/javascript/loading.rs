@@ -369,15 +369,22 @@ fn a_file_that_would_miss_a_replaced_name_aborts_the_run() {
         ("fail", "fail()", true),
         ("_", "_.uniq([])", true),
         ("console", "[console].length", true),
+        ("internal", "internal.db._drop('orders')", true),
+        ("console", "console.dir(1)", true),
         ("parseInt", "parseInt('1')", false),
         ("Map", "new Map()", false),
     ] {
         let folder = folder_with(&[("tool.js", &format!("exports.run = () => {code};"))]);
-        let mut tools = vec!["./tool.rhai"];
-        tools.extend(Some("./tool.js").filter(|_| !needs_port));
         agencysh_in(&folder, &["port", "tool.js"]);
+        // The first releases did not list the globals in the header.
+        let port = std::fs::read_to_string(folder.path_of("tool.rhai")).unwrap();
+        let (header, rest) = port.split_once("; globals:").unwrap();
+        folder.file(
+            "released.rhai",
+            &format!("{header}\n{}", rest.split_once('\n').unwrap().1),
+        );
 
-        for tool in tools {
+        for tool in ["./tool.rhai", if needs_port { "./released.rhai" } else { "./tool.js" }] {
             let [load, replace] = [format!("require('{tool}');"), format!("globalThis.{name} = {{}};")];
             for main in [format!("{load} {replace}"), format!("{replace} {load}")] {
                 folder.file("main.js", &format!("try {{ {main} }} catch (error) {{}}"));
@@ -386,6 +393,19 @@ fn a_file_that_would_miss_a_replaced_name_aborts_the_run() {
             }
         }
     }
+}
+
+#[test]
+fn a_port_that_requires_a_module_is_not_affected_by_a_global_of_that_name() {
+    let folder = folder_with(&[
+        (
+            "tool.js",
+            "const fs = require('fs');\nexports.run = () => fs.join('a', 'b');",
+        ),
+        ("main.js", "function fs() {}\nprint(require('./tool.rhai').run());"),
+    ]);
+    agencysh_in(&folder, &["port", "tool.js"]);
+    assert_eq!(agencysh_in(&folder, &["--endpoint", "none", "main.js"]).stdout, "a/b\n");
 }
 
 #[test]

@@ -230,7 +230,6 @@ fn a_replaced_member_is_used_or_ends_the_run() {
             "typeof require('internal').db",
             false,
         ),
-        ("delete [global][0].db", "typeof db", false),
         ("Object.setPrototypeOf([Array.prototype][0], { a: 1 })", "[].a", false),
         (
             "swap(require('./helper'), 'drop')",

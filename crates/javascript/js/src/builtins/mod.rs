@@ -87,19 +87,11 @@ pub(crate) fn is_within(path: &str, root: &str) -> bool {
         .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
-/// Returns the functions of `js` whose call shows a use of the built-in name `root`.
+/// Returns the functions of `js` for the built-in name `root` and its members.
 pub(crate) fn functions_of(root: &str) -> impl Iterator<Item = &'static str> {
-    let all = || table::FUNCTIONS.iter().chain(table::CONSTRUCTORS);
-    // A function with several paths, such as `print` and `console.dir`, stands for the first.
-    let is_first = move |path: &str, name: &str| {
-        all()
-            .find(|(_, other)| *other == name)
-            .is_some_and(|(first, _)| *first == path)
-    };
-    all()
-        .filter(move |(path, name)| is_within(path, root) && is_first(path, name))
+    let all = table::FUNCTIONS.iter().chain(table::CONSTRUCTORS);
+    all.filter(move |(path, _)| is_within(path, root))
         .map(|(_, name)| *name)
-        .filter(|name| !table::OF_SYNTAX.contains(name))
 }
 
 /// Returns lodash's name for an underscore function, such as `includes` for `contains`.

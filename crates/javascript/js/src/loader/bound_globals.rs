@@ -4,6 +4,9 @@
 //! `db::_drop(name)`, and every translation writes `js::parse_int(text)`. Such a name is *bound* in that file, which
 //! would ignore a replacement. As for the [members of modules](super::replacements), the conflict is an error as soon
 //! as both sides exist.
+//!
+//! A translation lists its bound names, and so does the header of a port. A port without that list is assumed to bind
+//! each name whose translation it contains.
 
 use agencysh_runtime::library::{SOURCE_PREFIX, module_name, source_name};
 use agencysh_runtime::link::File;
@@ -36,11 +39,9 @@ pub(crate) fn check_file(call: &Call, file: &File) -> EngineResult<()> {
 
 fn check_sees(call: &Call, run: &Run, file: &File, name: &str) -> EngineResult<()> {
     let advice = match file.translation().and_then(TranslatedScript::of) {
-        Some(script) if script.bound_globals.iter().any(|bound| bound == name) => {
-            "give the new value another name".to_owned()
-        }
+        Some(script) if script.bound_globals.iter().any(|bound| bound == name) => "give the new value another name",
         None if !file.name().starts_with(SOURCE_PREFIX) && is_bound_in_rhai(run, file, name) => {
-            format!("port both files together, or write js::global_variable(\"{name}\") there")
+            "port both files together"
         }
         _ => return Ok(()),
     };
@@ -51,26 +52,41 @@ fn check_sees(call: &Call, run: &Run, file: &File, name: &str) -> EngineResult<(
     Err(error::unsupported(call, &message))
 }
 
-/// Returns whether a file in Rhai has one of the forms that `port` writes for a global name.
 fn is_bound_in_rhai(run: &Run, file: &File, name: &str) -> bool {
+    let text = run.extension::<Sources>().text(file.name());
+    let Some(header) = text.and_then(|text| PortHeader::read(file.name().as_ref(), &text)) else {
+        // This may be a port whose header was removed. Its other forms are too common to mean anything.
+        return matches!(globals::initial_value(name), Some(ShellModule::Library(path)) if imports(file, &path));
+    };
+
+    // The use may have been edited out.
+    let is_listed = header
+        .bound_globals
+        .is_none_or(|names| names.iter().any(|bound| bound == name));
+    is_listed && has_translation_of(file, name)
+}
+
+/// Returns whether a file uses a module of the standard library through an `import`.
+fn imports(file: &File, path: &str) -> bool {
+    let aliases = file.aliases_of(&source_name(path));
+    file.names.qualified.iter().any(|(alias, _)| aliases.contains(alias))
+}
+
+/// Returns whether a file has one of the forms that `port` writes for a global name.
+fn has_translation_of(file: &File, name: &str) -> bool {
     let names = &file.names;
     let calls_js = |function: &str| names.qualified.contains(&("js".into(), function.into()));
 
     match globals::initial_value(name) {
+        // Their members include other modules and built-in names: `internal.db` is written as `db` is.
+        _ if matches!(name, "internal" | "jsunity") => true,
         Some(ShellModule::Library(path)) => {
-            let aliases = file.aliases_of(&source_name(&path));
-            names.qualified.iter().any(|(alias, _)| aliases.contains(alias))
-                || names.required.iter().any(|module| module_name(module) == path)
+            imports(file, &path) || names.required.iter().any(|module| module_name(module) == path)
         }
         Some(ShellModule::Builtin(path)) => {
-            // In a script that was written by hand, `print` is Rhai's.
-            let is_port = || {
-                let text = run.extension::<Sources>().text(file.name());
-                text.is_some_and(|text| PortHeader::read(file.name().as_ref(), &text).is_some())
-            };
             names.built_ins.iter().any(|used| builtins::is_within(used, &path))
                 || builtins::functions_of(&path).any(calls_js)
-                || (name == "print" && names.called.contains(name) && is_port())
+                || (name == "print" && names.called.contains(name))
         }
         None if name == "ARGUMENTS" => names.qualified.iter().any(|(_, member)| member == "get_ARGUMENTS"),
         None => calls_js("globals"),

@@ -165,7 +165,7 @@ pub fn initial_value(name: &str) -> Option<ShellModule> {
 }
 
 /// Returns whether a name is one that the translator may replace by its initial value.
-pub(crate) fn is_built_in(name: &str) -> bool {
+pub fn is_built_in(name: &str) -> bool {
     name == "ARGUMENTS" || OWN_NAMES.contains(&name) || initial_value(name).is_some()
 }
 

@@ -2,11 +2,13 @@
 //!
 //! ```text
 //! // Ported from "orders.js", a jsunity suite
-//! // Hashes: source 5f1c0e6a9b3d2c47, translation 0a8e41d7c2b96f35
+//! // Hashes: source 5f1c0e6a9b3d2c47, translation 0a8e41d7c2b96f35; globals: JSON db
 //! ```
 //!
 //! Modification times would not work, because a checkout resets them. The comment also has the kind of a source that is
-//! or may be a test, since the translation does not always show that, and has to be found when its source is gone.
+//! or may be a test, since the translation does not always show that, and has to be found when its source is gone. The
+//! globals are the [bound](super::bound_globals) names: `db::_drop` does not show whether the source has used the global
+//! `db`, or has required it.
 
 use std::path::{Path, PathBuf};
 
@@ -26,6 +28,8 @@ const SOURCE_LINE: &str = "// Ported from ";
 const LOADED_MARK: &str = ", for internal.load";
 const HASHES_LINE: &str = "// Hashes: source ";
 const BETWEEN_HASHES: &str = ", translation ";
+const GLOBALS_MARK: &str = "; globals:";
+const NO_GLOBALS: &str = "none";
 
 const KIND_MARKS: [(FileKind, &str); 5] = [
     (FileKind::Suite, ", a jsunity suite"),
@@ -55,6 +59,8 @@ pub struct PortHeader {
     pub source_kind: FileKind,
     /// Whether it was translated for `internal.load`, which only the file that loads it shows.
     pub is_loaded: bool,
+    /// The global names whose initial values it uses. Ports of the first releases do not list them.
+    pub bound_globals: Option<Vec<String>>,
     /// Whether the rest of the file differs from what `port` has written.
     pub is_edited: bool,
 }
@@ -105,7 +111,12 @@ impl PortHeader {
         let kind = kind.map_or("", |(_, mark)| mark);
         let loaded = if self.is_loaded { LOADED_MARK } else { "" };
         let hashes = format!("{HASHES_LINE}{}{BETWEEN_HASHES}{own_hash}", self.source_hash);
-        let text = format!("{SOURCE_LINE}{name}{kind}{loaded}\n{hashes}\n{rest}");
+        let globals = match self.bound_globals.as_deref() {
+            Some([]) => format!("{GLOBALS_MARK} {NO_GLOBALS}"),
+            Some(names) => format!("{GLOBALS_MARK} {}", names.join(" ")),
+            None => String::new(),
+        };
+        let text = format!("{SOURCE_LINE}{name}{kind}{loaded}\n{hashes}{globals}\n{rest}");
         format!("{}\n", text.trim_end())
     }
 
@@ -125,6 +136,13 @@ impl PortHeader {
             .remove(first)
             .strip_prefix(HASHES_LINE)?
             .split_once(BETWEEN_HASHES)?;
+        let (own_hash, bound_globals) = match own_hash.split_once(GLOBALS_MARK) {
+            Some((hash, names)) => {
+                let names = names.split_whitespace().filter(|name| *name != NO_GLOBALS);
+                (hash, Some(names.map(str::to_owned).collect()))
+            }
+            None => (own_hash, None),
+        };
 
         // If both files have been renamed, the source is not gone.
         let mut source = normalized(&Self::script_directory(script).join(&name));
@@ -139,6 +157,7 @@ impl PortHeader {
             source_kind: kind.map_or(FileKind::Script, |(kind, _)| kind),
             is_loaded: marks.ends_with(LOADED_MARK),
             source_hash: source_hash.to_owned(),
+            bound_globals,
             is_edited: Self::hash(lines.join("\n").trim_end().as_bytes()) != own_hash,
         })
     }
@@ -205,6 +224,7 @@ mod tests {
                 source_hash: "1234".to_owned(),
                 source_kind: FileKind::Spec,
                 is_loaded: true,
+                bound_globals: Some(vec!["db".to_owned()]),
                 is_edited: false,
             };
             let text = written.prepend(script, translation);

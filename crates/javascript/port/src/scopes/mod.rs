@@ -200,10 +200,8 @@ pub(crate) struct Scopes<'a> {
     pub(crate) looks_up_shell: bool,
     /// The shared variables that repeat one of those names, as `var db = require("internal").db` does.
     pub(crate) shell_variables: Vec<BindingId>,
-    /// The initial values of the built-in names among `known_globals`.
-    pub(crate) replaced_globals: Vec<Path>,
-    /// Whether the translation is kept as ordinary Rhai.
-    pub(crate) is_kept: bool,
+    /// Whether one of `known_globals` is a built-in name.
+    pub(crate) has_replaced_global: bool,
     /// Whether ArangoDB's own modules are on the module path. They supply the members that ours lack.
     pub(crate) has_installation: bool,
     /// Whether the user has named an installation, which may be incomplete.
@@ -293,7 +291,7 @@ impl<'a> Scopes<'a> {
 
     /// Returns whether a value of unknown type may be an object of other code, with methods of any name.
     pub(crate) fn has_foreign_objects(&self) -> bool {
-        self.may_run_unseen_code || self.looks_up_shell || !self.replaced_globals.is_empty()
+        self.may_run_unseen_code || self.looks_up_shell || self.has_replaced_global
     }
 
     pub(crate) fn shared_names(&self) -> impl Iterator<Item = String> {

@@ -264,6 +264,7 @@ impl SourceFile {
             source_hash: PortHeader::hash(&self.contents),
             source_kind: self.kind.clone(),
             is_loaded,
+            bound_globals: Some(translation.bound_globals),
             is_edited: false,
         };
         let mut script = PortedScript {
