@@ -11,14 +11,15 @@
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use agencysh_js::loader::FoundModules;
 use agencysh_js::loader::lookup::{Importer, Lookup, SourceFiles, script_path, without_js};
 use agencysh_js::loader::translation::Form;
+use agencysh_js::loader::{FoundModules, globals};
 use agencysh_runtime::script::paths::{Search, has_extension, is_file_path};
 use foldhash::{HashMap, HashSet};
 
 use crate::emit::{self, Audience};
 use crate::exports::Cycle;
+use crate::global_uses::runs_dynamic_code;
 use crate::interface::{Interface, Module};
 use crate::plan::Plan;
 use crate::requires::{self, RequireCall, RequireTarget, Required};
@@ -60,6 +61,7 @@ pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Sourc
         graph,
         units,
         assignments: Assignments::default(),
+        replaced_globals: HashMap::default(),
     };
     project.find_assignments();
 
@@ -126,6 +128,8 @@ struct Graph {
     needs: Vec<Vec<FileId>>,
     /// Files that `internal.load` runs.
     loaded: HashSet<FileId>,
+    /// Files that compute the path of a module, or that may load a file in another way than by a direct call.
+    run_unknown_files: HashSet<FileId>,
     early_uses: Vec<EarlyUse>,
 }
 
@@ -163,11 +167,17 @@ impl Graph {
     fn add_dependencies(&mut self, finder: &Finder<'_>, user: FileId, source: &JsSource) -> Vec<FileId> {
         let mut needs = Vec::new();
         let scopes = Scopes::of(&source.program.body);
+        if runs_dynamic_code(&scopes) || scopes.member_names.contains("load") {
+            self.run_unknown_files.insert(user);
+        }
         for request in finder.requests(self, user, &scopes) {
             let is_early = request.is_used_at_once(&scopes);
             let files = match request.target {
                 RequireTarget::File { file, .. } => vec![file],
-                RequireTarget::AtRunTime(files) => files,
+                RequireTarget::AtRunTime(files) => {
+                    self.run_unknown_files.insert(user);
+                    files
+                }
                 _ => continue,
             };
             for file in files {
@@ -212,14 +222,28 @@ impl Graph {
 
     /// Returns whether `from` depends on `to`, directly or indirectly.
     fn reaches(&self, from: FileId, to: FileId) -> bool {
+        self.with_dependencies(self.needs[from].clone()).contains(&to)
+    }
+
+    /// Returns some files, and all that they depend on.
+    fn with_dependencies(&self, mut pending: Vec<FileId>) -> HashSet<FileId> {
         let mut seen = HashSet::default();
-        let mut pending = self.needs[from].clone();
         while let Some(id) = pending.pop() {
             if seen.insert(id) {
                 pending.extend(&self.needs[id]);
             }
         }
-        seen.contains(&to)
+        seen
+    }
+
+    /// Returns the files that may be in one run with `id`.
+    fn run_with(&self, id: FileId) -> HashSet<FileId> {
+        let all = 0..self.paths.len();
+        let users = Vec::from_iter(all.clone().filter(|user| *user == id || self.reaches(*user, id)));
+        if users.iter().any(|user| self.run_unknown_files.contains(user)) {
+            return all.collect();
+        }
+        self.with_dependencies(users)
     }
 }
 
@@ -248,18 +272,34 @@ struct PortProject<'a> {
     graph: Graph,
     units: Vec<Result<LinkedUnit, TranslateError>>,
     assignments: Assignments,
+    /// For each file, the built-in names that a file of its run may replace. One script's own `db` is no reason for
+    /// an unrelated script to look that name up.
+    replaced_globals: HashMap<FileId, HashSet<String>>,
 }
 
 impl PortProject<'_> {
     /// Stores in `assignments` the global variables and the members of modules that any file assigns to.
     fn find_assignments(&mut self) {
         let mut all = Assignments::default();
-        for (_, scopes) in (0..self.units.len()).filter_map(|id| self.scopes(id)) {
-            all.globals
-                .extend(scopes.shared_names().chain(scopes.known_globals.iter().cloned()));
+        let mut replaced_globals = HashMap::<_, HashSet<_>>::default();
+        for id in 0..self.units.len() {
+            let Some((_, scopes)) = self.scopes(id) else { continue };
+            let names = scopes.shared_names().chain(scopes.known_globals.iter().cloned());
+            let (built_in, own): (Vec<_>, Vec<_>) = names.partition(|name| globals::is_built_in(name));
+            all.globals.extend(own);
             all.members.extend(scopes.assigned_members);
+
+            if !built_in.is_empty() {
+                for other in self.graph.run_with(id) {
+                    replaced_globals
+                        .entry(other)
+                        .or_default()
+                        .extend(built_in.iter().cloned());
+                }
+            }
         }
         self.assignments = all;
+        self.replaced_globals = replaced_globals;
     }
 
     /// The scopes of a file, including what is known about the other files.
@@ -272,6 +312,8 @@ impl PortProject<'_> {
             .iter()
             .filter_map(|request| Some((request.call.span, self.required(id, request, &scopes)?)));
         scopes.requires = requires.collect();
+        let replaced = self.replaced_globals.get(&id).into_iter().flatten();
+        scopes.known_globals.extend(replaced.cloned());
 
         let lookup = self.finder.lookup(&self.graph, id);
         unit.complete(&mut scopes, &lookup, &requests, Some(&self.assignments));

@@ -79,6 +79,7 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>, audience: Audience)
 pub(crate) struct Assignments {
     /// Members of modules, which an import would not see.
     pub(crate) members: Vec<Path>,
+    /// Global variables, apart from the built-in names.
     pub(crate) globals: HashSet<String>,
 }
 
@@ -206,7 +207,8 @@ impl Unit {
             self.inherit_variables(scopes);
             self.share_variables(scopes, &global_uses);
         }
-        scopes.has_replaced_global = scopes.known_globals.iter().any(|name| globals::is_built_in(name));
+        let mut used = scopes.globals.keys().chain(&global_uses.members);
+        scopes.has_replaced_global = used.any(|name| scopes.known_globals.contains(name) && globals::is_built_in(name));
     }
 
     /// Returns the global names whose initial values the translation uses without a look at the global object.

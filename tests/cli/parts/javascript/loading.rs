@@ -291,6 +291,10 @@ fn every_file_sees_a_replaced_name_of_the_shell() {
             "mock",
         ),
         ("let db;\ndb = MOCK;\nprint(require('./outer').run());", "mock"),
+        (
+            "let db = MOCK;\nprint(require(['.', 'outer'].join('/')).run());",
+            "mock",
+        ),
         ("var db = MOCK;\nprint(globalThis.db._name());", "mock"),
         (
             "var db = MOCK;\nconst all = globalThis;\nprint(all.db._name());",
@@ -406,6 +410,17 @@ fn a_port_that_requires_a_module_is_not_affected_by_a_global_of_that_name() {
     ]);
     agencysh_in(&folder, &["port", "tool.js"]);
     assert_eq!(agencysh_in(&folder, &["--endpoint", "none", "main.js"]).stdout, "a/b\n");
+}
+
+#[test]
+fn a_replaced_name_does_not_change_the_port_of_an_unrelated_script() {
+    let folder = folder_with(&[
+        ("dry_run.js", "db = { _drop() {} };"),
+        ("clean.js", "db._drop('orders');"),
+    ]);
+    agencysh_in(&folder, &["port", "."]);
+    let port = std::fs::read_to_string(folder.path_of("clean.rhai")).unwrap();
+    assert_contains(&port, "db::_drop(");
 }
 
 #[test]

@@ -200,7 +200,7 @@ pub(crate) struct Scopes<'a> {
     pub(crate) looks_up_shell: bool,
     /// The shared variables that repeat one of those names, as `var db = require("internal").db` does.
     pub(crate) shell_variables: Vec<BindingId>,
-    /// Whether one of `known_globals` is a built-in name.
+    /// Whether the file uses a built-in name that is among `known_globals`.
     pub(crate) has_replaced_global: bool,
     /// Whether ArangoDB's own modules are on the module path. They supply the members that ours lack.
     pub(crate) has_installation: bool,
