@@ -148,29 +148,44 @@ pub fn remember(secret: &str) {
 ///
 /// Case, `-` and `_` do not matter, and neither does the section of an option such as `server.jwt-secret`. The key
 /// of a transaction, such as `/app/password`, has the name of its last segment.
+#[inline]
 pub fn is_secret_name(name: &str) -> bool {
-    if !may_end_like_secret_name(name) {
-        return false;
-    }
+    may_end_like_secret_name(name) && matches_secret_name(name)
+}
 
+fn matches_secret_name(name: &str) -> bool {
     let letters = unqualified_name(name).bytes().filter(|byte| !b"-_".contains(byte));
     let letters = letters.map(|byte| byte.to_ascii_lowercase());
     let ends_with = |suffix: &&str| letters.clone().rev().take(suffix.len()).eq(suffix.bytes().rev());
     SECRET_SUFFIXES.iter().any(ends_with) || SECRET_NAMES.iter().any(|secret| letters.clone().eq(secret.bytes()))
 }
 
-/// A quick test of the last two bytes, since each key of a large value is checked when it is read.
+/// A quick test, since each key of a large value is checked when it is read.
+#[inline]
 fn may_end_like_secret_name(name: &str) -> bool {
     const LOWER_CASE: u8 = 0x20;
+    let is_separator = |byte: &u8| matches!(byte, b'-' | b'_' | b'/');
 
-    match *name.as_bytes() {
-        [.., b'-' | b'_' | b'/'] | [.., b'-' | b'_', _] => true,
-        [.., before, last] => matches!(
-            &[before | LOWER_CASE, last | LOWER_CASE],
-            b"en" | b"et" | b"ey" | b"ie" | b"on" | b"rd" | b"se" | b"wd" | b"wt"
-        ),
-        _ => false,
-    }
+    let [.., before, last] = *name.as_bytes() else {
+        return false;
+    };
+    let endings: &[&str] = match &[before | LOWER_CASE, last | LOWER_CASE] {
+        b"en" => &["token"],
+        b"et" => &["secret"],
+        b"ey" => &["accesskey", "apikey", "privatekey"],
+        b"ie" => &["cookie"],
+        b"on" => &["authorization"],
+        b"rd" => &["password"],
+        b"se" => &["passphrase"],
+        b"wd" => &["passwd"],
+        b"wt" => &["jwt"],
+        _ => return is_separator(&before) || is_separator(&last),
+    };
+    endings.iter().any(|ending| {
+        let mut letters = name.bytes().rev().filter(|byte| !is_separator(byte));
+        let mut wanted = ending.bytes().rev();
+        wanted.all(|wanted| letters.next().is_some_and(|letter| letter | LOWER_CASE == wanted))
+    })
 }
 
 /// Returns whether a path leads to a secret, or to a part of one.
