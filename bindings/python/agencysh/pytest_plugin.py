@@ -360,7 +360,7 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
 
     # not loaded means not used
     if "agencysh._cluster" in sys.modules and outcome.excinfo is None:
-        from agencysh._pytest import watches, recorders
+        from agencysh._pytest import recorders, watches
 
         watches.begin_fixture(request, outcome.get_result())
         recorders.heal_before_end_of(request, outcome.get_result())

@@ -1,6 +1,7 @@
 //! For the pytest plugin: the timeline, the dump and the healing of a test in Python.
 //!
-//! All shells and agencies on the same servers report to one `RecorderSlot`, and a `TimelineRecorder` takes its place there.
+//! All shells and agencies on the same servers report to one `RecorderSlot`, and a `TimelineRecorder` takes its place
+//! there.
 
 use std::cell::RefCell;
 use std::path::PathBuf;

@@ -1,7 +1,7 @@
 //! Waits for something that gives no notice, by checking it again after a pause.
 //!
-//! [`until`] and [`until_some`] are for what this machine knows, such as the state of a process. A wait for servers uses
-//! `RunControl::poll`, which follows the clock of the run. All of them run [`with_pauses`].
+//! [`until`] and [`until_some`] are for what this machine knows, such as the state of a process. A wait for servers
+//! uses `RunControl::poll`, which follows the clock of the run. All of them run [`with_pauses`].
 
 use std::convert::Infallible;
 use std::time::{Duration, Instant};

@@ -2,8 +2,8 @@
 //!
 //! Parsing takes three steps. tree-sitter builds a concrete tree, with a node for every token. `tree` copies it into a
 //! form that is faster to read, and rejects it if it has an error, which `errors` describes, or one of the
-//! `early_errors`. `AstBuilder` then converts the copy to the types of `syntax`: statements, patterns, functions and classes here, and the rest in `expressions`
-//! and `identifiers`.
+//! `early_errors`. `AstBuilder` then converts the copy to the types of `syntax`: statements, patterns, functions and
+//! classes here, and the rest in `expressions` and `identifiers`.
 //!
 //! The strings in these modules come from the grammar, tree-sitter-javascript. A node has a *kind*, such as
 //! `if_statement`, and may fill a *field* of its parent, such as `condition`. It is *named* if it stands for a rule of
@@ -31,8 +31,8 @@ use crate::syntax::{
 };
 use crate::{cancel, wrapper};
 
-/// Parses text by the grammar alone, or returns its first error. The text may be several scripts, such as the lines of a
-/// session, which can declare a name again.
+/// Parses text by the grammar alone, or returns its first error. The text may be several scripts, such as the lines of
+/// a session, which can declare a name again.
 pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
     let tree = run_tree_sitter(source, None);
     build(&FlatTree::of(&tree, source)?, source)

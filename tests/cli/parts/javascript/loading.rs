@@ -385,13 +385,13 @@ fn a_file_that_would_miss_a_replaced_name_aborts_the_run() {
         let (header, rest) = port.split_once("; globals:").unwrap();
         folder.file(
             "released.rhai",
-            &format!("{header}\n{}", rest.split_once('\n').unwrap().1),
+            format!("{header}\n{}", rest.split_once('\n').unwrap().1),
         );
 
         for tool in ["./tool.rhai", if needs_port { "./released.rhai" } else { "./tool.js" }] {
             let [load, replace] = [format!("require('{tool}');"), format!("globalThis.{name} = {{}};")];
             for main in [format!("{load} {replace}"), format!("{replace} {load}")] {
-                folder.file("main.js", &format!("try {{ {main} }} catch (error) {{}}"));
+                folder.file("main.js", format!("try {{ {main} }} catch (error) {{}}"));
                 let result = agencysh_in(&folder, &["--endpoint", "none", "main.js"]);
                 assert_contains(&result.stderr, &format!("the global variable '{name}' is replaced"));
             }

@@ -20,8 +20,8 @@ print(Object.values(pruned).join(), JSON.stringify(Object.entries(pruned)), [...
 
 const rest = [7, , 8];
 for (const list of [
-  [1, , 3], [, ], [1, , ...rest], [, ...rest, rest.length.toFixed()], [...[1, , 2]], new Array(2), Array(2).map(() => 1),
-  pruned.map(value => value * 2), pruned.slice(1), pruned.concat(rest), pruned.slice().reverse(),
+  [1, , 3], [, ], [1, , ...rest], [, ...rest, rest.length.toFixed()], [...[1, , 2]], new Array(2),
+  Array(2).map(() => 1), pruned.map(value => value * 2), pruned.slice(1), pruned.concat(rest), pruned.slice().reverse(),
   [3, , undefined, 1].sort(), [[1, , 2], , 3].flat(), pruned.flatMap(value => [value, , value]),
   Array.from(pruned), Array(2).fill(0), pruned.toReversed(), Object.assign([], pruned), rest.slice().splice(1, 2),
 ]) {

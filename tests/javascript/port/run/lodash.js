@@ -38,7 +38,8 @@ show([[2, 1], [4, 3]].map(_.sortBy), _.map([[1, 2], [3, 4]], _.take), [{ a: 1 },
 
 // Holes count as elements
 const sparse = [, 1];
-for (const copy of [_.flatten([sparse]), _.concat(sparse), _.flatMap([0], () => sparse), _.clone(sparse), _.cloneDeep(sparse)]) {
+const joined = [_.flatten([sparse]), _.concat(sparse), _.flatMap([0], () => sparse)];
+for (const copy of [...joined, _.clone(sparse), _.cloneDeep(sparse)]) {
   show(Object.keys(copy));
 }
 show(_.keys(sparse), _.toPairs(sparse).length, _.size("a😀"), _.toArray("a😀"));

@@ -7,8 +7,8 @@
 //!
 //! Modification times would not work, because a checkout resets them. The comment also has the kind of a source that is
 //! or may be a test, since the translation does not always show that, and has to be found when its source is gone. The
-//! globals are the [bound](super::bound_globals) names: `db::_drop` does not show whether the source has used the global
-//! `db`, or has required it.
+//! globals are the [bound](super::bound_globals) names: `db::_drop` does not show whether the source has used the
+//! global `db`, or has required it.
 
 use std::path::{Path, PathBuf};
 
