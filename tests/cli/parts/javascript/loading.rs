@@ -424,6 +424,16 @@ fn a_replaced_name_does_not_change_the_port_of_an_unrelated_script() {
 }
 
 #[test]
+fn the_port_of_a_module_with_eval_keeps_its_exports() {
+    let folder = folder_with(&[
+        ("tool.js", "exports.run = () => eval('6 * 7');"),
+        ("main.js", "print(require('./tool').run());"),
+    ]);
+    agencysh_in(&folder, &["port", "."]);
+    assert_eq!(agencysh_in(&folder, &["--endpoint", "none", "main.rhai"]).stdout, "42\n");
+}
+
+#[test]
 fn what_a_name_of_the_shell_lacks_aborts_the_run_beside_other_code() {
     for code in ["fs.readDecrypt", "_.template", "db._getLicense(1)", "console.log = 1"] {
         let main = format!("require('./module');\ntry {{ print({code}); }} catch (e) {{ }}");

@@ -205,7 +205,7 @@ impl Emitter<'_> {
             this.heading();
             heading = this.out.block.len();
             this.declare_inherited();
-            if *this.form == Form::Module && scopes.binds_late {
+            if *this.form == Form::Module && !scopes.is_ported {
                 // From here on, `require` returns `module.exports` and not the functions of the file.
                 this.push_effect(js("current_module", []));
             }
