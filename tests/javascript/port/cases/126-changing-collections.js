@@ -18,6 +18,7 @@ print([...pending].join());
 
 const values = jobs.values();
 jobs.set("e", 5);
+values.label = "counts";
 print(values.next().value);
 const [second] = values;
 for (const value of values) {

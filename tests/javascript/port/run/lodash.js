@@ -42,4 +42,5 @@ const joined = [_.flatten([sparse]), _.concat(sparse), _.flatMap([0], () => spar
 for (const copy of [...joined, _.clone(sparse), _.cloneDeep(sparse)]) {
   show(Object.keys(copy));
 }
+show(_.flattenDeep([[sparse]]).length, Object.keys(_.assign({}, sparse)), Object.keys(_.merge({}, { sparse }).sparse));
 show(_.keys(sparse), _.toPairs(sparse).length, _.size("a😀"), _.toArray("a😀"));

@@ -142,7 +142,7 @@ fn call_read_only(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) ->
             .unwrap_or_default(),
         "flat" => {
             let depth = if first.is_unit() { 1.0 } else { to_number(ctx, first)? };
-            new_array(flatten(ctx, array, depth)?)
+            new_array(flatten(ctx, array, depth, JsObject::slots)?)
         }
         _ => return call_with_callback(ctx, array, name, args),
     }))
@@ -229,14 +229,20 @@ fn position(
 }
 
 /// Replaces nested arrays by their elements, down to `depth` levels. That is a float because it may be `Infinity`.
-fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
+/// `read` returns the elements of each array.
+pub(crate) fn flatten(
+    ctx: &Call,
+    array: &JsObject,
+    depth: f64,
+    read: fn(&JsObject) -> Option<Vec<Dynamic>>,
+) -> Result<Vec<Dynamic>> {
     let _level = Level::enter(ctx)?;
     let mut flat = Vec::new();
-    let slots = array.slots().unwrap_or_default();
+    let slots = read(array).unwrap_or_default();
     for element in slots.into_iter().filter(|slot| !is_hole(slot)) {
         let inner = JsObject::of(&element);
         match inner.filter(|inner| depth >= 1.0 && inner.is_array()) {
-            Some(inner) => flat.extend(flatten(ctx, &inner, depth - 1.0)?),
+            Some(inner) => flat.extend(flatten(ctx, &inner, depth - 1.0, read)?),
             None => flat.push(element),
         }
     }
@@ -263,7 +269,7 @@ fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]
                 let result = call_function(ctx, callback, args.get(1), arguments)?;
                 // Flatten each result immediately, since the next call of the callback may modify it.
                 let result = JsObject::new(ObjectKind::Array(vec![to_js(result)]));
-                results.extend(flatten(ctx, &result, 1.0)?);
+                results.extend(flatten(ctx, &result, 1.0, JsObject::slots)?);
             }
             new_array(results)
         }

@@ -163,7 +163,7 @@ fn add_assign(ctx: &Call, target: &mut Dynamic, value: Dynamic) -> Result<()> {
 }
 
 fn extend(ctx: &Call, list: &JsObject, more: Vec<Dynamic>) -> Result<()> {
-    properties::prepare_change(ctx, list)?;
+    properties::prepare_list_change(ctx, list)?;
     list.with_elements(|elements| elements.extend(more));
     check_size(ctx, list)
 }
@@ -173,12 +173,12 @@ pub(crate) fn call_on_list(ctx: &Call, list: &JsObject, name: &str, args: &[Dyna
     Ok(Some(match (name, args) {
         ("append", [more]) => extend(ctx, list, collection::iterate(ctx, more)?)?.into(),
         ("clear", []) => {
-            properties::prepare_change(ctx, list)?;
+            properties::prepare_list_change(ctx, list)?;
             list.with_elements(Vec::clear);
             Dynamic::UNIT
         }
         ("remove", [position]) if let Ok(position) = position.as_int() => {
-            properties::prepare_change(ctx, list)?;
+            properties::prepare_list_change(ctx, list)?;
             list.with_elements(|elements| remove_element(elements, position))
         }
         ("all", [_]) | ("index_of", [_] | [_, _]) => {

@@ -6,6 +6,8 @@ use rhai::Dynamic;
 use super::arguments::{array_elements, list_elements, list_length};
 use crate::collections::collection;
 use crate::collections::entries::Entries;
+use crate::collections::array_methods;
+use crate::objects::object::{JsObject, ObjectKind};
 use crate::collections::holes::with_holes_filled;
 use crate::functions::function::call;
 use crate::lodash::iteratee::Iteratee;
@@ -288,12 +290,8 @@ pub mod natives {
     /// assert::equal(js::flatten_deep([[1], [2, [3]]]).len, 3);
     /// ```
     fn flatten_deep(ctx: &Call, list: Dynamic) -> Result {
-        call_method(
-            ctx,
-            &new_array(list_elements(ctx, &list)?),
-            "flat",
-            &[f64::INFINITY.into()],
-        )
+        let list = JsObject::new(ObjectKind::Array(list_elements(ctx, &list)?));
+        array_methods::flatten(ctx, &list, f64::INFINITY, JsObject::elements).map(new_array)
     }
 
     /// Returns lists of the first elements of all lists, of the second ones, and so on.

@@ -28,7 +28,7 @@ const MAX_MERGE_DEPTH: usize = 100;
 
 /// The enumerable properties of any value, including inherited ones.
 fn all_entries(ctx: &Call, value: &Dynamic) -> Result<Vec<(ImmutableString, Dynamic)>> {
-    let value = to_js(function_object::holder(ctx, value));
+    let value = with_holes_filled(to_js(function_object::holder(ctx, value)));
     let mut entries = Vec::new();
     for key in enumerable_keys(&value) {
         entries.push((key.clone(), member(ctx, &value, &key.into())?));
@@ -513,7 +513,8 @@ pub mod natives {
     /// assert::equal(js::assign_own((), #{ tries: 5 }).tries, 5);
     /// ```
     fn assign_own(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
-        collection::assign(ctx, target_or_new(target), &sources.0)
+        let sources = Vec::from_iter(sources.0.into_iter().map(with_holes_filled));
+        collection::assign(ctx, target_or_new(target), &sources)
     }
 
     /// Copies the own and inherited properties of objects to another one, and returns that.

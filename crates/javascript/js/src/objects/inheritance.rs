@@ -73,7 +73,7 @@ pub(crate) fn prototype_of(ctx: &Call, value: &Dynamic) -> Result {
 /// `Object.setPrototypeOf(object, prototype)`
 pub(crate) fn set_prototype(ctx: &Call, object: &JsObject, prototype: &Dynamic) -> Result<()> {
     let parent = checked_prototype(ctx, prototype)?;
-    properties::prepare_change(ctx, object)?;
+    properties::check_not_frozen(ctx, object)?;
     crate::builtins::replacement::check_prototype(ctx, object)?;
 
     let mut ancestors = std::iter::successors(parent.clone(), JsObject::prototype);

@@ -145,7 +145,7 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
 }
 
 fn check_definable(ctx: &Call, object: &JsObject, name: &str, descriptor: &Dynamic) -> Result<()> {
-    properties::prepare_change(ctx, object)?;
+    properties::check_not_frozen(ctx, object)?;
     if is_primitive(descriptor) {
         return Err(error::type_error(ctx, "a property descriptor must be an object"));
     }

@@ -345,7 +345,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
 
     // `agency.push(…)` does not change its wrapper, which is frozen.
     if array_methods::is_mutating(name) && handles::handle_of(object).is_none() {
-        properties::prepare_change(ctx, object)?;
+        properties::prepare_list_change(ctx, object)?;
     }
     let result = match methods(ctx, object, name, args)? {
         None => call_on_any_object(ctx, object, name, args)?,

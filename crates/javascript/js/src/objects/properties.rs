@@ -111,12 +111,18 @@ pub(crate) fn no_properties(ctx: &Call, action: &str, value: &Dynamic, key: &str
     error::type_error(ctx, &error::no_property(action, &primitive_to_string(value), key))
 }
 
-/// Has to precede each change of an object. It fails for a frozen one, as JavaScript's strict mode does.
-pub(crate) fn prepare_change(ctx: &Call, object: &JsObject) -> Result<()> {
-    let (is_frozen, _position) = object.with(|content| (content.is_frozen, list_iterators::detach(content)));
-    if is_frozen {
+/// Fails for a frozen object, as JavaScript's strict mode does.
+pub(crate) fn check_not_frozen(ctx: &Call, object: &JsObject) -> Result<()> {
+    if object.is_frozen() {
         return Err(error::type_error(ctx, "a frozen object cannot be changed"));
     }
+    Ok(())
+}
+
+/// Has to precede each method that changes the elements of a list.
+pub(crate) fn prepare_list_change(ctx: &Call, list: &JsObject) -> Result<()> {
+    check_not_frozen(ctx, list)?;
+    drop(list.with(list_iterators::detach));
     Ok(())
 }
 
@@ -263,7 +269,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     if let Some(key) = private_members::as_key(key) {
         return private_members::set(ctx, object, key, value);
     }
-    prepare_change(ctx, object)?;
+    check_not_frozen(ctx, object)?;
 
     match to_index(key) {
         Some(index) if object.is_array() => set_element(ctx, object, index, value),
@@ -319,6 +325,7 @@ fn set_element(ctx: &Call, array: &JsObject, index: usize, value: Dynamic) -> Re
     if index >= MAX_ARRAY_LENGTH {
         return Err(too_long(ctx));
     }
+    drop(array.with(list_iterators::detach));
     array.with_elements(|elements| {
         if index >= elements.len() {
             elements.resize(index + 1, hole());
@@ -341,7 +348,7 @@ fn set_byte(ctx: &Call, object: &JsObject, index: usize, value: &Dynamic) -> Res
 
 /// `delete object[name]`; in an array, that leaves a hole.
 pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
-    prepare_change(ctx, object)?;
+    check_not_frozen(ctx, object)?;
     replacement::check_removal(ctx, object, name)?;
     object.with(|content| match (&mut content.kind, array_index(name)) {
         (ObjectKind::Array(elements), Some(index)) => {
