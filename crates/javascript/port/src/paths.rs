@@ -204,7 +204,7 @@ impl Scopes<'_> {
         match &expr.kind {
             ExprKind::Name(name) => match self.binding_of(expr) {
                 Some(id) => self.alias_within(id, aliases_left.checked_sub(1)?),
-                None => self.global_path(name),
+                None => self.resolve_global(name),
             },
             ExprKind::Call { callee, args, .. } if self.path_within(callee, aliases_left) == Some(Path::Require) => {
                 match (self.requires.get(&expr.span), args.as_slice()) {
@@ -242,7 +242,7 @@ impl Scopes<'_> {
     /// Returns the path of a member, unless some file assigns to it, which makes its value unknown.
     pub(crate) fn member_path(&self, object: &Path, name: &str) -> Option<Path> {
         if *object == Path::Global {
-            return self.global_path(name);
+            return self.resolve_global(name);
         }
         let member = object.member(name)?;
         let is_assigned = self.assigned_members.contains(&member) || self.assigned_members.contains(object);
@@ -250,6 +250,16 @@ impl Scopes<'_> {
             return None;
         }
         Some(member)
+    }
+
+    /// Like [`Self::global_path`], for a use of that name, which is then known to be bound.
+    fn resolve_global(&self, name: &str) -> Option<Path> {
+        let path = self.global_path(name)?;
+        let mut resolved = self.resolved_globals.borrow_mut();
+        if !resolved.contains(name) {
+            resolved.insert(name.to_owned());
+        }
+        Some(path)
     }
 
     /// Returns the path of an undeclared name, unless its value is only known at run time.

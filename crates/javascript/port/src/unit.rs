@@ -212,9 +212,9 @@ impl Unit {
     }
 
     /// Returns the global names whose initial values the translation uses without a look at the global object.
+    /// All code must have been translated.
     pub(crate) fn bound_globals(&self, scopes: &Scopes<'_>) -> Vec<String> {
-        let mut names = GlobalObjectUses::of(scopes).members;
-        names.extend(scopes.globals.keys().cloned());
+        let mut names = scopes.resolved_globals.borrow().clone();
         for (id, binding) in scopes.bindings.iter().enumerate() {
             let is_global_var =
                 binding.kind == BindingKind::Var && self.is_global() && self.source.is_outermost(scopes, id);
@@ -227,9 +227,7 @@ impl Unit {
             let can_change = globals::is_built_in(name) && !globals::PERMANENT_NAMES.contains(&name.as_str());
             can_change && scopes.global_path(name).is_some()
         };
-        let mut bound = Vec::from_iter(names.into_iter().filter(is_bound));
-        bound.sort();
-        bound
+        names.into_iter().filter(is_bound).collect()
     }
 
     /// Finds the variables that begin with the value of a predefined global, as in `var ARGUMENTS = ARGUMENTS || []`.

@@ -375,6 +375,8 @@ fn a_file_that_would_miss_a_replaced_name_aborts_the_run() {
         ("console", "[console].length", true),
         ("internal", "internal.db._drop('orders')", true),
         ("console", "console.dir(1)", true),
+        ("db", "{ const { db } = global; db._drop('orders'); }", true),
+        ("Date", "{ const all = globalThis; all.Date.now(); }", false),
         ("parseInt", "parseInt('1')", false),
         ("Map", "new Map()", false),
     ] {
@@ -409,7 +411,15 @@ fn a_port_that_requires_a_module_is_not_affected_by_a_global_of_that_name() {
         ("main.js", "function fs() {}\nprint(require('./tool.rhai').run());"),
     ]);
     agencysh_in(&folder, &["port", "tool.js"]);
-    assert_eq!(agencysh_in(&folder, &["--endpoint", "none", "main.js"]).stdout, "a/b\n");
+    let run = || agencysh_in(&folder, &["--endpoint", "none", "main.js"]).stdout;
+    assert_eq!(run(), "a/b\n");
+
+    // A port without the list may use the global, but a string cannot be a mock.
+    let port = std::fs::read_to_string(folder.path_of("tool.rhai")).unwrap();
+    folder.file("tool.rhai", port.replace("; globals: none", ""));
+    assert_eq!(run(), "");
+    folder.file("main.js", "const fs = 'ext4';\nprint(require('./tool.rhai').run());");
+    assert_eq!(run(), "a/b\n");
 }
 
 #[test]
@@ -430,7 +440,10 @@ fn the_port_of_a_module_with_eval_keeps_its_exports() {
         ("main.js", "print(require('./tool').run());"),
     ]);
     agencysh_in(&folder, &["port", "."]);
-    assert_eq!(agencysh_in(&folder, &["--endpoint", "none", "main.rhai"]).stdout, "42\n");
+    assert_eq!(
+        agencysh_in(&folder, &["--endpoint", "none", "main.rhai"]).stdout,
+        "42\n"
+    );
 }
 
 #[test]

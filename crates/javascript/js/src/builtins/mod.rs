@@ -87,10 +87,10 @@ pub(crate) fn is_within(path: &str, root: &str) -> bool {
         .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
-/// Returns the functions of `js` for the built-in name `root` and its members.
+/// Returns the functions of `js` for the built-in name `root` and its members, except those that also stand for syntax.
 pub(crate) fn functions_of(root: &str) -> impl Iterator<Item = &'static str> {
     let all = table::FUNCTIONS.iter().chain(table::CONSTRUCTORS);
-    all.filter(move |(path, _)| is_within(path, root))
+    all.filter(move |(path, name)| is_within(path, root) && !table::OF_SYNTAX.contains(name))
         .map(|(_, name)| *name)
 }
 

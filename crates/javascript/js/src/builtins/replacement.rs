@@ -9,6 +9,7 @@ use rhai::{Dynamic, ImmutableString};
 use crate::functions::function::get_property;
 use crate::loader::{bound_globals, globals, modules, replacements};
 use crate::objects::object::JsObject;
+use crate::values::coercion::is_primitive;
 use crate::values::equality::same_value_zero;
 use crate::{Call, Result, error, run_of};
 
@@ -39,7 +40,7 @@ pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value
     // Rhai writes a member back after a change inside of it, so the same value is no replacement.
     let former = match &owner {
         ObjectOwner::Global if globals::PERMANENT_NAMES.contains(&name.as_str()) => get_property(ctx, object, name)?,
-        ObjectOwner::Global if globals::is_built_in(name) => return check_built_in_name(ctx, name, value),
+        ObjectOwner::Global if globals::is_built_in(name) => return check_built_in_name(ctx, object, name, value),
         ObjectOwner::Global if is_own => return Ok(()),
         ObjectOwner::Module(_) if !is_own => Dynamic::UNIT,
         _ => get_property(ctx, object, name)?,
@@ -78,13 +79,16 @@ pub(crate) fn check_removal(ctx: &Call, object: &JsObject, name: &str) -> Result
     Ok(())
 }
 
-fn check_built_in_name(ctx: &Call, name: &str, value: &Dynamic) -> Result<()> {
+fn check_built_in_name(ctx: &Call, object: &JsObject, name: &str, value: &Dynamic) -> Result<()> {
     let original = globals::predefined_value(ctx, name)?;
-    // The files are checked at the first replacement, and later ones when they begin.
-    if is_same_global(name, &original, value) || globals::is_replaced(&*run_of(ctx)?, name) {
+    // The files have been checked for the current value, unless a mock takes the place of a primitive.
+    let is_like_current = object
+        .own_property(name)
+        .is_some_and(|current| !is_primitive(&current) || is_primitive(value));
+    if is_same_global(name, &original, value) || (is_like_current && globals::is_replaced(&*run_of(ctx)?, name)) {
         return Ok(());
     }
-    bound_globals::check_replacement(ctx, name)
+    bound_globals::check_replacement(ctx, name, value)
 }
 
 /// Returns whether a value leaves a global name as it was. underscore is lodash with some other names, so scripts may

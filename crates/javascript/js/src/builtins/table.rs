@@ -238,6 +238,9 @@ pub(super) const CONSTRUCTORS: &[(&str, &str)] = &[
     ("Set", "set"),
 ];
 
+/// The functions of lodash that the translator also writes for JavaScript's syntax.
+pub(super) const OF_SYNTAX: &[&str] = &["handle", "keys_in"];
+
 /// The path of each function, and its name in `js`.
 pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("SYS_LOAD", "load"),

@@ -5,8 +5,9 @@
 //! would ignore a replacement. As for the [members of modules](super::replacements), the conflict is an error as soon
 //! as both sides exist.
 //!
-//! A translation lists its bound names, and so does the header of a port. A port without that list is assumed to bind
-//! each name whose translation it contains.
+//! A translation lists its bound names, and so does the header of a port. Of a port without that list, and of other
+//! Rhai, it is not known whether `db::_drop` stands for the global or for a `require`. It is taken for the global if
+//! the new value could be a mock, which a string or a number cannot.
 
 use agencysh_runtime::library::{SOURCE_PREFIX, module_name, source_name};
 use agencysh_runtime::link::File;
@@ -16,32 +17,36 @@ use agencysh_runtime::source::Sources;
 use crate::loader::lookup::ShellModule;
 use crate::loader::translation::TranslatedScript;
 use crate::loader::{PortHeader, globals};
+use crate::values::coercion::is_primitive;
 use crate::{builtins, error, run_of};
 
-/// Aborts the run if one of its files would not see a new value of `name`.
-pub(crate) fn check_replacement(call: &Call, name: &str) -> EngineResult<()> {
+/// Aborts the run if one of its files would not see this new `value` of `name`.
+pub(crate) fn check_replacement(call: &Call, name: &str, value: &Dynamic) -> EngineResult<()> {
     let run = run_of(call)?;
     let Some(linker) = run.linker() else { return Ok(()) };
     for file in linker.files() {
-        check_sees(call, &run, &file, name)?;
+        check_sees(call, &file, name, value)?;
     }
     Ok(())
 }
 
 /// Aborts the run if a file that has just begun, or has imported a module, would miss a replacement.
 pub(crate) fn check_file(call: &Call, file: &File) -> EngineResult<()> {
-    let run = run_of(call)?;
-    for name in globals::replaced_names(&run) {
-        check_sees(call, &run, file, &name)?;
+    for (name, value) in globals::replaced(&*run_of(call)?) {
+        check_sees(call, file, &name, &value)?;
     }
     Ok(())
 }
 
-fn check_sees(call: &Call, run: &Run, file: &File, name: &str) -> EngineResult<()> {
+fn check_sees(call: &Call, file: &File, name: &str, value: &Dynamic) -> EngineResult<()> {
     let advice = match file.translation().and_then(TranslatedScript::of) {
-        Some(script) if script.bound_globals.iter().any(|bound| bound == name) => "give the new value another name",
-        None if !file.name().starts_with(SOURCE_PREFIX) && is_bound_in_rhai(run, file, name) => {
-            "port both files together"
+        Some(script) if script.bound_globals.iter().any(|bound| bound == name) => {
+            "give the new value another name".to_owned()
+        }
+        None if !file.name().starts_with(SOURCE_PREFIX) && is_bound_in_rhai(&*run_of(call)?, file, name, value) => {
+            format!(
+                "port it together with the file that assigns {name}, or write js::global_variable(\"{name}\") in it"
+            )
         }
         _ => return Ok(()),
     };
@@ -52,18 +57,22 @@ fn check_sees(call: &Call, run: &Run, file: &File, name: &str) -> EngineResult<(
     Err(error::unsupported(call, &message))
 }
 
-fn is_bound_in_rhai(run: &Run, file: &File, name: &str) -> bool {
+fn is_bound_in_rhai(run: &Run, file: &File, name: &str, value: &Dynamic) -> bool {
     let text = run.extension::<Sources>().text(file.name());
-    let Some(header) = text.and_then(|text| PortHeader::read(file.name().as_ref(), &text)) else {
+    match text.and_then(|text| PortHeader::read(file.name().as_ref(), &text)) {
+        Some(PortHeader {
+            bound_globals: Some(names),
+            is_edited,
+            ..
+        }) => {
+            // The use may have been edited out.
+            names.iter().any(|bound| bound == name) && (!is_edited || has_translation_of(file, name))
+        }
+        _ if is_primitive(value) => false,
+        Some(_) => has_translation_of(file, name),
         // This may be a port whose header was removed. Its other forms are too common to mean anything.
-        return matches!(globals::initial_value(name), Some(ShellModule::Library(path)) if imports(file, &path));
-    };
-
-    // The use may have been edited out.
-    let is_listed = header
-        .bound_globals
-        .is_none_or(|names| names.iter().any(|bound| bound == name));
-    is_listed && has_translation_of(file, name)
+        None => matches!(globals::initial_value(name), Some(ShellModule::Library(path)) if imports(file, &path)),
+    }
 }
 
 /// Returns whether a file uses a module of the standard library through an `import`.
@@ -78,8 +87,15 @@ fn has_translation_of(file: &File, name: &str) -> bool {
     let calls_js = |function: &str| names.qualified.contains(&("js".into(), function.into()));
 
     match globals::initial_value(name) {
-        // Their members include other modules and built-in names: `internal.db` is written as `db` is.
-        _ if matches!(name, "internal" | "jsunity") => true,
+        // `internal.db` is written as `db` is, and jsunity's assertions as the global ones are.
+        _ if name == "internal"
+            && ["arango", "db", "print"]
+                .iter()
+                .any(|member| has_translation_of(file, member)) =>
+        {
+            true
+        }
+        _ if name == "jsunity" && builtins::functions_of("assertions").any(calls_js) => true,
         Some(ShellModule::Library(path)) => {
             imports(file, &path) || names.required.iter().any(|module| module_name(module) == path)
         }

@@ -185,11 +185,16 @@ pub(crate) fn is_replaced(run: &NativeContext, name: &str) -> bool {
     }
 }
 
-/// Returns the names for which [`is_replaced`] is true.
-pub(crate) fn replaced_names(run: &NativeContext) -> Vec<String> {
-    let mut names: Vec<String> = lock(&run.extension::<Globals>().originals).keys().cloned().collect();
-    names.retain(|name| is_replaced(run, name));
-    names
+/// Returns the names for which [`is_replaced`] is true, with their values.
+pub(crate) fn replaced(run: &NativeContext) -> Vec<(String, Dynamic)> {
+    let globals = run.extension::<Globals>();
+    let used: Vec<String> = lock(&globals.originals).keys().cloned().collect();
+    let names = used.into_iter().filter(|name| is_replaced(run, name));
+    let with_value = |name: String| {
+        let value = globals.own(&name).unwrap_or_default();
+        (name, value)
+    };
+    names.map(with_value).collect()
 }
 
 /// Keeps a built-in name that has been deleted from getting its initial value again.
@@ -246,10 +251,11 @@ pub(crate) fn move_to(from: &NativeContext, to: &NativeContext, dropped: &[&str]
 
     // The initial values belong to the former run, so only the fact that a name is replaced is passed on.
     let globals = to.extension::<Globals>();
-    let replaced = replaced_names(from)
-        .into_iter()
-        .filter(|name| !dropped.contains(&name.as_str()));
-    lock(&globals.originals).extend(replaced.map(|name| (name, Dynamic::UNIT)));
+    for (name, _) in replaced(from) {
+        if !dropped.contains(&name.as_str()) {
+            lock(&globals.originals).insert(name, Dynamic::UNIT);
+        }
+    }
     globals.object.get_or_init(|| object);
 }
 

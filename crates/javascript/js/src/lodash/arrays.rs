@@ -4,15 +4,13 @@ use agencysh_macros::natives;
 use rhai::Dynamic;
 
 use super::arguments::{array_elements, list_elements, list_length};
-use crate::collections::collection;
 use crate::collections::entries::Entries;
-use crate::collections::array_methods;
-use crate::objects::object::{JsObject, ObjectKind};
 use crate::collections::holes::with_holes_filled;
+use crate::collections::{array_methods, collection};
 use crate::functions::function::call;
 use crate::lodash::iteratee::Iteratee;
 use crate::objects::methods::call_method;
-use crate::objects::object::{JsObject, new_array};
+use crate::objects::object::{JsObject, ObjectKind, new_array};
 use crate::objects::properties;
 use crate::values::coercion::{relative_index, to_number, truthy};
 use crate::values::convert::{from_len, from_number, is_function, to_js};

@@ -11,6 +11,7 @@ mod builder;
 mod constructors;
 mod presence;
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use agencysh_js::is_constructor_name;
@@ -200,6 +201,8 @@ pub(crate) struct Scopes<'a> {
     pub(crate) looks_up_shell: bool,
     /// The shared variables that repeat one of those names, as `var db = require("internal").db` does.
     pub(crate) shell_variables: Vec<BindingId>,
+    /// The undeclared names and members of `global` that have been resolved to their initial values.
+    pub(crate) resolved_globals: RefCell<BTreeSet<String>>,
     /// Whether the file uses a built-in name that is among `known_globals`.
     pub(crate) has_replaced_global: bool,
     /// Whether ArangoDB's own modules are on the module path. They supply the members that ours lack.
