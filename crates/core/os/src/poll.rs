@@ -37,6 +37,23 @@ pub fn until_some<T, E>(timeout: Duration, check: impl FnMut() -> Result<Option<
     with_pauses(timeout, || start.elapsed(), pause, check)
 }
 
+/// As [`until_some`], but with a fixed `interval`, during which no other task of the thread runs.
+///
+/// # Errors
+/// The first error of `check`.
+pub fn blocking<T, E>(
+    interval: Duration,
+    timeout: Duration,
+    check: impl FnMut() -> Result<Option<T>, E>,
+) -> Result<Option<T>, E> {
+    let start = Instant::now();
+    let pause = |_| {
+        std::thread::sleep(interval);
+        Ok(())
+    };
+    with_pauses(timeout, || start.elapsed(), pause, check)
+}
+
 /// Calls `check` until it has a value, at least once and also after the last pause. `pause` gets the time so far.
 ///
 /// # Errors

@@ -202,28 +202,30 @@ fn check_replacement(
     name: &str,
     removed: &str,
 ) -> NativeResult<bool> {
-    let clock = client.control().environment();
-    let began = clock.now();
     let checksums = Advice::command("shards --checksums");
     context.note("waiting for a new follower; Ctrl-C ends only the wait");
     let mut mirror = Mirror::default();
-    loop {
-        let tree = mirror.read(client, &Scope::whole())?;
-        if tree
-            .find_shard(name)
-            .is_none_or(|shard| shard.problem(str::to_owned).is_none())
-        {
-            break;
-        }
-        if tree.maintenance(client.cluster_time()?).is_active() || clock.since(began) >= REPLACEMENT_TIMEOUT {
-            context.note(advice![
-                "no new follower is in sync yet; check later with `",
-                checksums,
-                "`"
-            ]);
-            return Ok(false);
-        }
-        client.control().sleep(POLL_INTERVAL)?;
+    let is_in_sync = client
+        .control()
+        .poll(POLL_INTERVAL, REPLACEMENT_TIMEOUT, || -> NativeResult<_> {
+            let tree = mirror.read(client, &Scope::whole())?;
+            if tree
+                .find_shard(name)
+                .is_none_or(|shard| shard.problem(str::to_owned).is_none())
+            {
+                return Ok(Some(true));
+            }
+            // In maintenance mode, the supervision adds no follower.
+            let is_in_maintenance = tree.maintenance(client.cluster_time()?).is_active();
+            Ok(if is_in_maintenance { Some(false) } else { None })
+        })?;
+    if is_in_sync != Some(true) {
+        context.note(advice![
+            "no new follower is in sync yet; check later with `",
+            checksums,
+            "`"
+        ]);
+        return Ok(false);
     }
 
     let comparison = compare(client, name)?;

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use agencysh_os::directory_lock::LOCK_FILE;
+use agencysh_os::poll;
 use agencysh_os::process_identity::has_ended;
 
 /// Time between two checks of the parent process.
@@ -39,14 +40,13 @@ pub fn from_environment() -> Option<PathBuf> {
 pub fn lock_after_parent_exit(lock: &Path) -> io::Result<File> {
     let file = File::open(lock)?;
     let parent = std::env::var(PROCESS_VARIABLE).unwrap_or_default();
-    loop {
-        match file.try_lock_shared() {
-            Err(TryLockError::WouldBlock) if !has_ended(&parent) => std::thread::sleep(POLL_INTERVAL),
-            // Either we have the lock, or the parent has ended and only a forked child still holds it.
-            Ok(()) | Err(TryLockError::WouldBlock) => return Ok(file),
-            Err(TryLockError::Error(error)) => return Err(error),
-        }
-    }
+    poll::blocking(POLL_INTERVAL, poll::FOREVER, || match file.try_lock_shared() {
+        Err(TryLockError::WouldBlock) if !has_ended(&parent) => Ok(None),
+        // Either we have the lock, or the parent has ended and only a forked child still holds it.
+        Ok(()) | Err(TryLockError::WouldBlock) => Ok(Some(())),
+        Err(TryLockError::Error(error)) => Err(error),
+    })?;
+    Ok(file)
 }
 
 #[cfg(test)]

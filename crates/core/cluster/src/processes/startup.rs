@@ -330,7 +330,8 @@ impl ProcessCluster {
     ) -> Result<()> {
         let processes = &mut self.processes[processes];
         let begin = Instant::now();
-        loop {
+        let mut problem = String::new();
+        let check = || {
             if let Some(exit) = processes.iter_mut().find_map(ServerProcess::poll_unexpected_exit) {
                 return Err(start_error(exit));
             }
@@ -338,18 +339,17 @@ impl ProcessCluster {
                 return Err(ProcessClusterError::Interrupted);
             }
 
-            match find_problem(processes) {
-                None => return Ok(()),
-                Some(problem) if begin.elapsed() > timeout => {
-                    let seconds = begin.elapsed().as_secs();
-                    return Err(ProcessClusterError::NotReady { seconds, problem });
-                }
-                Some(problem) => {
-                    run.services().note_seen(|| problem);
-                    std::thread::sleep(POLL_INTERVAL);
-                }
-            }
-        }
+            let Some(latest) = find_problem(processes) else {
+                return Ok(Some(()));
+            };
+            run.services().note_seen(|| latest.clone());
+            problem = latest;
+            Ok(None)
+        };
+
+        let is_ready = poll::blocking(POLL_INTERVAL, timeout, check)?;
+        let seconds = begin.elapsed().as_secs();
+        is_ready.ok_or(ProcessClusterError::NotReady { seconds, problem })
     }
 
     /// Waits until all agents report the same leader, and sets their server ids.
