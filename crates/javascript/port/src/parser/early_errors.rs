@@ -156,10 +156,10 @@ impl<'s> FunctionChecker<'s> {
 
     fn declare_function(&mut self, function: FlatNode<'_>) -> Checked {
         // In `if (test) function f() {}`, the function has a scope of its own.
-        let Some(name) = function
-            .child_by_field_name("name")
-            .filter(|_| !is_single_statement(function))
-        else {
+        if is_single_statement(function) {
+            return Ok(());
+        }
+        let Some(name) = function.child_by_field_name("name") else {
             return Ok(());
         };
         if self.scopes.len() == 1 {
